@@ -1,44 +1,46 @@
-# The commands that users and CI rely on. What each does in detail stands in the scripts it calls.
+# Entry points for users and CI. Most targets delegate to the scripts in .ci.
 
 CONFIGURATION ?= Release
-# Without the SDK's greetings, which end in what looks like an error where the SDK cannot be written to.
+# Suppress the SDK's first-run messages, which include a misleading error if the SDK directory is read-only.
 export DOTNET_NOLOGO = 1
 export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 
-# Analyzers take longer than the compiler. They are heard where all is built at once: in the solution, by `make test`.
+# Analyzers are slower than the compiler, so they run only once, when `make test` builds the whole solution.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down bench images release crds format
+.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down bench images release crds pictures format
 
 help:
 	@printf '%s\n' \
-	  'make demo       the whole of it from nothing: on the reachable Kubernetes (KUBECONFIG or current context), else three members on loopback' \
-	  'make demo-down  removes what demo left running' \
-	  'make test       the tests that take ten minutes together; the last line counts them' \
-	  'make test-all   every test, also of whole clusters beside etcd: half an hour' \
-	  'make soak       the tests that search at random or under load, at their full length: some hours' \
-	  'make fuzz       coverage-guided fuzzing of every parser of untrusted input: ten minutes for each of ten targets' \
-	  'make bench      the store beside etcd, in ratios (BENCH_ARGS="--quick" for a short run)' \
-	  'make next-format  out/store-next/store, the other side of the tests of upgrades' \
-	  'make build      out/store/store and out/operator/store-operator' \
-	  'make plugin     out/plugin/kubectl-storecluster, the kubectl plugin for this machine' \
-	  'make images     out/images/store.tar and out/images/operator.tar' \
-	  'make release VERSION=1.2.3  out/release: images for both architectures, chart, plugin, bills of materials, checksums' \
-	  'make crds       crds/ and the chart'\''s copy, after a change of the API types' \
-	  'make format     formats the C# code; continuous integration checks it'
+	  'make demo         Run the demo on the current Kubernetes context, or with three local members' \
+	  'make demo-down    Stop the demo and delete its data' \
+	  'make test         Run the short test suite (about 10 minutes)' \
+	  'make test-all     Run all tests, including end-to-end and etcd comparison tests (about 30 minutes)' \
+	  'make soak         Run the randomized and load tests at full length (several hours)' \
+	  'make fuzz         Fuzz all parsers of untrusted input (10 targets, 10 minutes each)' \
+	  'make bench        Benchmark against etcd (BENCH_ARGS="--quick" for a short run)' \
+	  'make next-format  Build out/store-next/store with the next on-disk format, for the upgrade tests' \
+	  'make build        Build out/store/store and out/operator/store-operator' \
+	  'make plugin       Build the kubectl plugin for this platform as out/plugin/kubectl-storecluster' \
+	  'make images       Build the container images as out/images/store.tar and out/images/operator.tar' \
+	  'make release      Build images, chart, plugin, SBOMs and checksums in out/release (set VERSION=1.2.3)' \
+	  'make crds         Regenerate the CRDs in crds/ and in the Helm chart after changing the API types' \
+	  'make pictures     Regenerate the diagram, chart and screenshot of the README' \
+	  'make format       Format the C# code (CI checks the formatting)'
 
 build: sdk
-	@echo 'Compiling the store to a native program: 2 to 5 minutes on two cores'
+	@echo 'Building the store as a native executable (2 to 5 minutes on two cores)'
 	@CONFIGURATION=$(CONFIGURATION) .ci/publish-store out/store
-	@echo 'out/store/store is there. The operator follows: half a minute'
+	@echo 'Built out/store/store. Building the operator (about 30 seconds)'
 	@$(PUBLISH) operator/Operator.Controller -o out/operator
-	@echo 'out/operator/store-operator is there'
+	@echo 'Built out/operator/store-operator'
 
 plugin: sdk
 	@CONFIGURATION=$(CONFIGURATION) .ci/publish-plugin out/plugin
 	@echo 'Copy out/plugin/kubectl-storecluster to a directory on your PATH'
 
-# The next version as far as its format on disk goes, for the tests of upgrades; objects of its own, so that it does not disturb the others.
+# Builds a store with the next on-disk format for the upgrade tests. A separate artifacts path keeps it from interfering
+# with the regular build.
 next-format:
 	dotnet build store/Store -c $(CONFIGURATION) -p:NextFormat=true -p:RunAnalyzers=false -v q --nologo --artifacts-path out/next-format -o out/store-next
 
@@ -48,7 +50,7 @@ test: sdk
 test-all: export LENGTH = all
 test-all: test
 
-# Each of these variables stands in tests/README.md, with the length that `make test-all` takes.
+# tests/README.md documents these variables and the values that `make test-all` uses.
 soak: export SIMULATION_SEEDS ?= 10000
 soak: export STORE_RAFT_SEEDS ?= 4000
 soak: export WATCH_SEEDS ?= 3000
@@ -101,9 +103,12 @@ release:
 crds:
 	dotnet run --project operator/Operator.Controller -- crds crds charts/store-operator/crd-bases
 
+pictures:
+	@.ci/pictures
+
 format:
 	dotnet tool restore >/dev/null
 	dotnet csharpier format .
 
 .DEFAULT:
-	@echo "There is no target '$@'. These are there:"; $(MAKE) --no-print-directory help; exit 2
+	@echo "Unknown target '$@'. Available targets:"; $(MAKE) --no-print-directory help; exit 2

@@ -5,7 +5,7 @@ metadata:
   name: storebackups.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "02a38ce08411a7fb"
+    storecluster.io/schema-hash: "00e0810f3c176633"
 spec:
   group: storecluster.io
   names:
@@ -26,7 +26,7 @@ spec:
         - name: Cluster
           type: string
           jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
+          description: Name of the StoreCluster
         - name: Phase
           type: string
           jsonPath: ".status.phase"
@@ -34,30 +34,30 @@ spec:
         - name: Revision
           type: integer
           jsonPath: ".status.revision"
-          description: The revision that it holds
+          description: Revision that the backup contains
         - name: Bytes
           type: integer
           jsonPath: ".status.storedBytes"
-          description: What is stored of it
+          description: Stored size of the backup
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
         - name: Message
           type: string
           jsonPath: ".status.message"
-          description: What is waited for, or what went wrong
+          description: Details about the progress or failure
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: StoreBackup has one full backup of a StoreCluster taken, now and once.
+          description: StoreBackup requests a single on-demand full backup of a StoreCluster.
           properties:
             apiVersion:
               type: string
-              description: Version of the schema of this object.
+              description: The API version of this object's schema.
             kind:
               type: string
-              description: Kind of this object.
+              description: The kind of this object.
             metadata:
               type: object
             spec:
@@ -72,23 +72,23 @@ spec:
                       pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-                          message: write it like payments
+                          message: must have a valid format, such as payments
                       maxLength: 40
                   required:
                     - name
-                  description: The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.
+                  description: The StoreCluster to back up. It must be in the same namespace and have spec.backup set.
                 timeoutSeconds:
                   type: integer
                   format: int32
-                  description: "After so many seconds it has failed, also when it could not begin. What an agent has begun it still ends. Default: 3600."
+                  description: "Number of seconds after which the StoreBackup is marked as failed, even if it has not started. An agent still finishes a backup that is already running. Default: 3600."
                   minimum: 60
                   maximum: 604800
               required:
                 - clusterRef
-              description: What is wanted. It cannot be changed.
+              description: Specification of the backup. It is immutable.
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: "a StoreBackup cannot be changed: make another one"
+                  message: a StoreBackup is immutable; create a new one
             status:
               type: object
               properties:
@@ -101,16 +101,16 @@ spec:
                   description: Pending, Running, Succeeded or Failed. The last two are final.
                 message:
                   type: string
-                  description: What is waited for, or what went wrong.
+                  description: Details about what the backup is waiting for, or why it failed.
                 cluster:
                   type: string
-                  description: The StoreCluster that it is of, as it was when it began.
+                  description: Name of the StoreCluster, as recorded when the backup started.
                 clusterID:
                   type: string
-                  description: The status.clusterID of that StoreCluster.
+                  description: The status.clusterID of the StoreCluster.
                 backupSetID:
                   type: string
-                  description: Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.
+                  description: Identifies the cluster's backups in the backup target. Use it as backupSetID in a restore. Set when the backup succeeds.
                 source:
                   type: object
                   properties:
@@ -122,7 +122,7 @@ spec:
                           properties:
                             bucket:
                               type: string
-                              description: "Name of the bucket. It has to be there. Example: backups."
+                              description: "Name of the bucket, which must already exist. Example: backups."
                               pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                               maxLength: 63
                             prefix:
@@ -132,17 +132,17 @@ spec:
                               maxLength: 512
                             endpoint:
                               type: string
-                              description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                              description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               maxLength: 253
                             region:
                               type: string
-                              description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                              description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                               pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               maxLength: 63
                             pathStyle:
                               type: boolean
-                              description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                              description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                             credentialsSecretRef:
                               type: object
                               properties:
@@ -153,7 +153,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                              description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                             caSecretRef:
                               type: object
                               properties:
@@ -164,38 +164,38 @@ spec:
                                   maxLength: 253
                                 key:
                                   type: string
-                                  description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                  description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                              description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                             serverSideEncryption:
                               type: object
                               properties:
                                 algorithm:
                                   type: string
-                                  description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                  description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                   enum:
                                     - AES256
                                     - "aws:kms"
                                 kmsKeyID:
                                   type: string
-                                  description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                  description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                   pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                   maxLength: 2048
                               required:
                                 - algorithm
-                              description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                              description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                           required:
                             - bucket
-                          description: A bucket of S3, or of a server that speaks like it.
+                          description: A bucket in Amazon S3 or in an S3-compatible object store.
                         azure:
                           type: object
                           properties:
                             container:
                               type: string
-                              description: "Name of the container. It has to be there. Example: backups."
+                              description: "Name of the container, which must already exist. Example: backups."
                               pattern: "^[a-z0-9](-?[a-z0-9])*$"
                               maxLength: 63
                             prefix:
@@ -205,12 +205,12 @@ spec:
                               maxLength: 512
                             account:
                               type: string
-                              description: "The storage account, unless the credentials name it. Example: payments."
+                              description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                               pattern: "^[a-z0-9]+$"
                               maxLength: 24
                             endpoint:
                               type: string
-                              description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                              description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               maxLength: 253
                             credentialsSecretRef:
@@ -223,23 +223,23 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                           required:
                             - container
                             - credentialsSecretRef
-                          description: A container of Azure Blob Storage.
+                          description: A container in Azure Blob Storage.
                         volume:
                           type: object
                           properties:
                             claimName:
                               type: string
-                              description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                              description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               maxLength: 253
                           required:
                             - claimName
                           description: A volume that every member mounts.
-                      description: Where backups are kept.
+                      description: The location where the backups are stored.
                     encryptionKeySecretRef:
                       type: object
                       properties:
@@ -250,48 +250,48 @@ spec:
                           maxLength: 253
                         key:
                           type: string
-                          description: "Key of its data. Default: key."
+                          description: "Key in the Secret that contains the encryption key. Default: key."
                           pattern: "^[-._a-zA-Z0-9]+$"
                           maxLength: 253
                       required:
                         - name
-                      description: The Secret, in the same namespace, with the key that they are encrypted with; absent when they are not.
+                      description: The Secret in the same namespace that contains the encryption key. Absent if the backups are unencrypted.
                   required:
                     - target
-                  description: Where backups of that cluster went when it began, and what they are encrypted with.
-                after:
+                  description: The cluster's backup target and encryption key at the time the backup started.
+                previousFullBackup:
                   type: string
-                  description: The newest full backup when it began; the next one is this.
+                  description: ID of the latest full backup at the time this backup started. This StoreBackup succeeds when a newer full backup exists.
                 startTime:
                   type: string
                   format: date-time
-                  description: When it began, or since when it is waited for. It is written here before the first request.
+                  description: Time at which the backup started, or started waiting. It is recorded before the first request to an agent.
                 completionTime:
                   type: string
                   format: date-time
-                  description: When it was seen to have succeeded or failed.
+                  description: Time at which the operator observed that the backup had succeeded or failed.
                 location:
                   type: string
-                  description: Where it is.
+                  description: The location where the backup is stored.
                 id:
                   type: string
-                  description: Its name there.
+                  description: ID of the backup in the backup target.
                 revision:
                   type: integer
                   format: int64
-                  description: The revision that it holds.
+                  description: The store revision that the backup contains.
                 time:
                   type: string
                   format: date-time
-                  description: The moment that it holds.
+                  description: The point in time that the backup represents.
                 bytes:
                   type: integer
                   format: int64
-                  description: Bytes of its content.
+                  description: Uncompressed size of the backup, in bytes.
                 storedBytes:
                   type: integer
                   format: int64
-                  description: Bytes that are stored of it, compressed.
+                  description: Compressed size of the backup in the backup target, in bytes.
                 conditions:
                   type: array
                   items:
@@ -299,39 +299,39 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: What the condition is about.
+                        description: Type of the condition.
                       status:
                         type: string
-                        description: True, False or Unknown.
+                        description: "Status of the condition: True, False or Unknown."
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable reason for the condition's status.
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of the condition's status.
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: The spec's generation that was looked at.
+                        description: The generation of the spec that the condition is based on.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: When status last changed.
+                        description: Time at which the condition's status last changed.
                     required:
                       - type
                       - status
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
+                  description: Conditions of the backup. Reconciling is set while the backup is in progress, and Complete or Failed is set when it finishes. Stalled is set if the backup has failed or needs user action.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What became of it.
+              description: Most recently observed status of the backup.
               default:
                 observedGeneration: -1
           required:

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "7eb697a64378096e"
+    storecluster.io/schema-hash: "7f7aa4bbfe7f290b"
 spec:
   group: storecluster.io
   names:
@@ -30,43 +30,43 @@ spec:
         - name: Ready
           type: string
           jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-          description: Matches its spec
+          description: Whether the cluster matches its spec
         - name: Status
           type: string
           jsonPath: ".status.phase"
-          description: What the cluster is doing
+          description: Current phase of the cluster
         - name: Members
           type: integer
           jsonPath: ".status.readyReplicas"
-          description: Members that serve
+          description: Number of ready members
         - name: Desired
           type: integer
           jsonPath: ".spec.replicas"
-          description: Members that are wanted
+          description: Desired number of members
         - name: Leader
           type: string
           jsonPath: ".status.leader"
-          description: The member that leads
+          description: Name of the current leader
         - name: Version
           type: string
           jsonPath: ".status.version"
-          description: The lowest version that runs
+          description: Lowest version among the running members
         - name: Reason
           type: string
           jsonPath: ".status.conditions[0].reason"
-          description: Of Stalled, Reconciling or Ready
+          description: Reason of the Stalled, Reconciling or Ready condition
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
         - name: Blocked
           type: string
           jsonPath: ".status.blocked[0].reason"
-          description: Why nothing moves
+          description: Reason why the operator cannot proceed
           priority: 1
         - name: Backup
           type: string
           jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
-          description: Backups are recent enough
+          description: Whether backups meet the recovery point objective
           priority: 1
         - name: Message
           type: string
@@ -76,14 +76,14 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator forms, heals and scales.
+          description: StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator bootstraps, repairs and scales.
           properties:
             apiVersion:
               type: string
-              description: Version of the schema of this object.
+              description: The API version of this object's schema.
             kind:
               type: string
-              description: Kind of this object.
+              description: The kind of this object.
             metadata:
               type: object
             spec:
@@ -91,23 +91,23 @@ spec:
               properties:
                 version:
                   type: string
-                  description: "Version of the store, such as 1.4.0: the tag of the operator's default image, or of image where that has none. The operator's default when absent."
+                  description: Version of the store, such as 1.4.0. It is used as the tag of the operator's default image, or of spec.image if that image has no tag. If omitted, the operator's default version is used.
                   pattern: "^[0-9]+([.][0-9]+){1,2}(-[0-9A-Za-z.-]+)?$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9]+([.][0-9]+){1,2}(-[0-9A-Za-z.-]+)?$')"
-                      message: write it like 1.4.0
+                      message: must have a valid format, such as 1.4.0
                   maxLength: 64
                 image:
                   type: string
-                  description: "The store's image, such as registry.example/store:1.4.0 or registry.example/store@sha256:... (imageName in CloudNativePG). The operator's default image when absent."
+                  description: "Container image of the store, such as registry.example/store:1.4.0 or registry.example/store@sha256:... (imageName in CloudNativePG). If omitted, the operator's default image is used."
                   pattern: "^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[a-z0-9]+([._:/-]+[a-z0-9]+)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]{64})?$')"
-                      message: "write it like registry.example/store:1.4.0"
+                      message: "must have a valid format, such as registry.example/store:1.4.0"
                   maxLength: 512
                 imagePullPolicy:
                   type: string
-                  description: "When the kubelet pulls the image. One of: Always, IfNotPresent, Never. Default: IfNotPresent."
+                  description: "Pull policy for the store image. One of: Always, IfNotPresent, Never. Default: IfNotPresent."
                   enum:
                     - Always
                     - IfNotPresent
@@ -127,11 +127,11 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                           required:
                             - name
-                          description: "The simplest way to copy a cluster: any StoreBackup of it, in the same namespace. It says where the backups are and what they are encrypted with, also when its StoreCluster is gone. What it holds is restored unless time or revision ask for another state of that cluster. What is not there or not ready yet is waited for."
+                          description: "The StoreBackup to restore, in the same namespace. This is the simplest way to clone a cluster: the StoreBackup provides the backup location and the encryption key, even if its StoreCluster has been deleted. To restore a different recovery point of the same cluster, also set 'time' or 'revision'. If the StoreBackup does not exist or has not completed, the operator waits for it."
                         from:
                           type: object
                           properties:
@@ -140,11 +140,11 @@ spec:
                               properties:
                                 bucket:
                                   type: string
-                                  description: "Name of the bucket. It has to be there. Example: backups."
+                                  description: "Name of the bucket, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                      message: write it like backups
+                                      message: must have a valid format, such as backups
                                   maxLength: 63
                                 prefix:
                                   type: string
@@ -152,27 +152,27 @@ spec:
                                   pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                      message: write it like backups/payments
+                                      message: must have a valid format, such as backups/payments
                                   maxLength: 512
                                 endpoint:
                                   type: string
-                                  description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
-                                      message: "write it like https://minio.example:9000"
+                                      message: "must have a valid format, such as https://minio.example:9000"
                                   maxLength: 253
                                 region:
                                   type: string
-                                  description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                                   pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
-                                      message: write it like eu-west-1
+                                      message: must have a valid format, such as eu-west-1
                                   maxLength: 63
                                 pathStyle:
                                   type: boolean
-                                  description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                                 credentialsSecretRef:
                                   type: object
                                   properties:
@@ -182,11 +182,11 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                                 caSecretRef:
                                   type: object
                                   properties:
@@ -196,55 +196,55 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                     key:
                                       type: string
-                                      description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                       pattern: "^[-._a-zA-Z0-9]+$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                          message: write it like ca.crt
+                                          message: must have a valid format, such as ca.crt
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                                 serverSideEncryption:
                                   type: object
                                   properties:
                                     algorithm:
                                       type: string
-                                      description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                       enum:
                                         - AES256
                                         - "aws:kms"
                                     kmsKeyID:
                                       type: string
-                                      description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                       pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                          message: write it like alias/backups
+                                          message: must have a valid format, such as alias/backups
                                       maxLength: 2048
                                   required:
                                     - algorithm
                                   x-kubernetes-validations:
                                     - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                      message: "kmsKeyID goes with algorithm: aws:kms"
-                                  description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                                      message: "kmsKeyID requires algorithm: aws:kms"
+                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                               required:
                                 - bucket
-                              description: A bucket of S3, or of a server that speaks like it.
+                              description: A bucket in Amazon S3 or in an S3-compatible object store.
                             azure:
                               type: object
                               properties:
                                 container:
                                   type: string
-                                  description: "Name of the container. It has to be there. Example: backups."
+                                  description: "Name of the container, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9](-?[a-z0-9])*$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                      message: write it like backups
+                                      message: must have a valid format, such as backups
                                   maxLength: 63
                                 prefix:
                                   type: string
@@ -252,23 +252,23 @@ spec:
                                   pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                      message: write it like backups/payments
+                                      message: must have a valid format, such as backups/payments
                                   maxLength: 512
                                 account:
                                   type: string
-                                  description: "The storage account, unless the credentials name it. Example: payments."
+                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                                   pattern: "^[a-z0-9]+$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]+$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 24
                                 endpoint:
                                   type: string
-                                  description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
-                                      message: "write it like https://payments.blob.core.windows.net"
+                                      message: "must have a valid format, such as https://payments.blob.core.windows.net"
                                   maxLength: 253
                                 credentialsSecretRef:
                                   type: object
@@ -279,44 +279,44 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                               required:
                                 - container
                                 - credentialsSecretRef
-                              description: A container of Azure Blob Storage.
+                              description: A container in Azure Blob Storage.
                             volume:
                               type: object
                               properties:
                                 claimName:
                                   type: string
-                                  description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like backups
+                                      message: must have a valid format, such as backups
                                   maxLength: 253
                               required:
                                 - claimName
                               description: A volume that every member mounts.
                           x-kubernetes-validations:
                             - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                              message: a backup target is one of s3, azure and volume
-                          description: Where the backups are, when no StoreBackup is named.
+                              message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                          description: The location of the backups. Use it instead of backupRef if there is no StoreBackup.
                           nullable: true
                         snapshot:
                           type: object
                           properties:
                             url:
                               type: string
-                              description: "Where the file is, such as https://files.example/etcd.db. Its server needs a public address, unless the operator allows the URL (--allowed-snapshot-urls)."
+                              description: "URL of the snapshot file, such as https://files.example/etcd.db. The server must have a public address, unless the operator's --allowed-snapshot-urls flag allows the URL."
                               pattern: "^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$')"
-                                  message: "write it like https://files.example/etcd.db"
+                                  message: "must have a valid format, such as https://files.example/etcd.db"
                               maxLength: 2048
                             credentialsSecretRef:
                               type: object
@@ -327,11 +327,11 @@ spec:
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 253
                               required:
                                 - name
-                              description: "The Secret, in the same namespace, with authorization: what the server of url wants in the header of that name, such as Bearer and a token."
+                              description: The Secret in the same namespace with the credentials for 'url'. The value of its 'authorization' key, such as 'Bearer TOKEN', is sent as the Authorization header.
                             caSecretRef:
                               type: object
                               properties:
@@ -341,19 +341,19 @@ spec:
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 253
                                 key:
                                   type: string
-                                  description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                  description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                      message: write it like ca.crt
+                                      message: must have a valid format, such as ca.crt
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with the authority that the certificate of url's server is of. The usual ones when absent.
+                              description: The Secret in the same namespace that contains the CA certificate used to verify the server at 'url'. If omitted, the system trust store is used.
                             from:
                               type: object
                               properties:
@@ -362,11 +362,11 @@ spec:
                                   properties:
                                     bucket:
                                       type: string
-                                      description: "Name of the bucket. It has to be there. Example: backups."
+                                      description: "Name of the bucket, which must already exist. Example: backups."
                                       pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                          message: write it like backups
+                                          message: must have a valid format, such as backups
                                       maxLength: 63
                                     prefix:
                                       type: string
@@ -374,27 +374,27 @@ spec:
                                       pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                          message: write it like backups/payments
+                                          message: must have a valid format, such as backups/payments
                                       maxLength: 512
                                     endpoint:
                                       type: string
-                                      description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                                      description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                                       pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
-                                          message: "write it like https://minio.example:9000"
+                                          message: "must have a valid format, such as https://minio.example:9000"
                                       maxLength: 253
                                     region:
                                       type: string
-                                      description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                                      description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                                       pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
-                                          message: write it like eu-west-1
+                                          message: must have a valid format, such as eu-west-1
                                       maxLength: 63
                                     pathStyle:
                                       type: boolean
-                                      description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                                      description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                                     credentialsSecretRef:
                                       type: object
                                       properties:
@@ -404,11 +404,11 @@ spec:
                                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                           x-kubernetes-validations:
                                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                              message: write it like payments
+                                              message: must have a valid format, such as payments
                                           maxLength: 253
                                       required:
                                         - name
-                                      description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                                      description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                                     caSecretRef:
                                       type: object
                                       properties:
@@ -418,55 +418,55 @@ spec:
                                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                           x-kubernetes-validations:
                                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                              message: write it like payments
+                                              message: must have a valid format, such as payments
                                           maxLength: 253
                                         key:
                                           type: string
-                                          description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                          description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                           pattern: "^[-._a-zA-Z0-9]+$"
                                           x-kubernetes-validations:
                                             - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                              message: write it like ca.crt
+                                              message: must have a valid format, such as ca.crt
                                           maxLength: 253
                                       required:
                                         - name
-                                      description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                                      description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                                     serverSideEncryption:
                                       type: object
                                       properties:
                                         algorithm:
                                           type: string
-                                          description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                          description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                           enum:
                                             - AES256
                                             - "aws:kms"
                                         kmsKeyID:
                                           type: string
-                                          description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                          description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                           pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                           x-kubernetes-validations:
                                             - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                              message: write it like alias/backups
+                                              message: must have a valid format, such as alias/backups
                                           maxLength: 2048
                                       required:
                                         - algorithm
                                       x-kubernetes-validations:
                                         - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                          message: "kmsKeyID goes with algorithm: aws:kms"
-                                      description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                                          message: "kmsKeyID requires algorithm: aws:kms"
+                                      description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                                   required:
                                     - bucket
-                                  description: A bucket of S3, or of a server that speaks like it.
+                                  description: A bucket in Amazon S3 or in an S3-compatible object store.
                                 azure:
                                   type: object
                                   properties:
                                     container:
                                       type: string
-                                      description: "Name of the container. It has to be there. Example: backups."
+                                      description: "Name of the container, which must already exist. Example: backups."
                                       pattern: "^[a-z0-9](-?[a-z0-9])*$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                          message: write it like backups
+                                          message: must have a valid format, such as backups
                                       maxLength: 63
                                     prefix:
                                       type: string
@@ -474,23 +474,23 @@ spec:
                                       pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                          message: write it like backups/payments
+                                          message: must have a valid format, such as backups/payments
                                       maxLength: 512
                                     account:
                                       type: string
-                                      description: "The storage account, unless the credentials name it. Example: payments."
+                                      description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                                       pattern: "^[a-z0-9]+$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]+$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 24
                                     endpoint:
                                       type: string
-                                      description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                                      description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                                       pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
-                                          message: "write it like https://payments.blob.core.windows.net"
+                                          message: "must have a valid format, such as https://payments.blob.core.windows.net"
                                       maxLength: 253
                                     credentialsSecretRef:
                                       type: object
@@ -501,50 +501,50 @@ spec:
                                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                           x-kubernetes-validations:
                                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                              message: write it like payments
+                                              message: must have a valid format, such as payments
                                           maxLength: 253
                                       required:
                                         - name
-                                      description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                                      description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                                   required:
                                     - container
                                     - credentialsSecretRef
-                                  description: A container of Azure Blob Storage.
+                                  description: A container in Azure Blob Storage.
                                 volume:
                                   type: object
                                   properties:
                                     claimName:
                                       type: string
-                                      description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                                      description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like backups
+                                          message: must have a valid format, such as backups
                                       maxLength: 253
                                   required:
                                     - claimName
                                   description: A volume that every member mounts.
                               x-kubernetes-validations:
                                 - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                                  message: a backup target is one of s3, azure and volume
-                              description: The volume, bucket or container that the file lies in, where it has no URL.
+                                  message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                              description: The volume, bucket or container that contains the snapshot file. Use it instead of 'url'.
                               nullable: true
                             path:
                               type: string
-                              description: The file's path there, below its prefix, such as old/etcd.db.
+                              description: Path of the snapshot file, relative to the prefix of the location in 'from', such as old/etcd.db.
                               pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$')"
-                                  message: write it like old/etcd.db
+                                  message: must have a valid format, such as old/etcd.db
                               maxLength: 512
                           x-kubernetes-validations:
                             - rule: "has(self.url) != has(self.from)"
-                              message: a snapshot is at one of url and from
+                              message: a snapshot must set exactly one of 'url' and 'from'
                             - rule: has(self.from) == has(self.path)
-                              message: from and path go together
+                              message: "'from' and 'path' must be set together"
                             - rule: "has(self.url) || !(has(self.credentialsSecretRef) || has(self.caSecretRef))"
-                              message: credentialsSecretRef and caSecretRef go with url; from has its own
-                          description: A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.
+                              message: credentialsSecretRef and caSecretRef apply only to 'url'; if you use 'from', set them in the backup target
+                          description: Restores a file written by 'etcdctl snapshot save', from either etcd or StoreCluster, instead of a backup.
                           nullable: true
                         encryptionKeySecretRef:
                           type: object
@@ -555,55 +555,55 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                             key:
                               type: string
-                              description: "Key of its data. Default: key."
+                              description: "Key in the Secret that contains the encryption key. Default: key."
                               pattern: "^[-._a-zA-Z0-9]+$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                  message: write it like key
+                                  message: must have a valid format, such as key
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with the key that reads them. A StoreBackup knows which it was encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards. For backups that are not encrypted it is absent.
+                          description: The Secret in the same namespace that contains the key to decrypt the backups. With backupRef, it defaults to the Secret that the StoreBackup was encrypted with. Backups that are encrypted with a public key require a separate Secret with the private key; delete that Secret after the restore. Omit this field for unencrypted backups.
                         backupSetID:
                           type: string
-                          description: "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups, or its status.clusterID if no copy of it shares the location. Example: 8e9e05c52164694d."
+                          description: "The backup set to restore if the location contains backups of several clusters. Use the status.backupSetID of any StoreBackup of the source cluster. If no clone of that cluster shares the location, you can also use its status.clusterID. Example: 8e9e05c52164694d."
                           pattern: "^[0-9a-f]{1,16}$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[0-9a-f]{1,16}$')"
-                              message: write it like 8e9e05c52164694d
+                              message: must have a valid format, such as 8e9e05c52164694d
                           maxLength: 16
                         time:
                           type: string
-                          description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
+                          description: "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest state if backupRef is not set."
                           pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
-                              message: "write it like 2026-11-27T20:34:00Z"
+                              message: "must have a valid format, such as 2026-11-27T20:34:00Z"
                             - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
                               message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                           maxLength: 33
                         revision:
                           type: integer
                           format: int64
-                          description: The state of this revision, such as 120000.
+                          description: The revision to restore, such as 120000.
                           minimum: 1
                           maximum: 9000000000000000000
                       x-kubernetes-validations:
                         - rule: "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1"
-                          message: a restore is from one of backupRef, from and snapshot
+                          message: a restore must set exactly one of 'backupRef', 'from' and 'snapshot'
                         - rule: "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) || has(self.encryptionKeySecretRef))"
-                          message: a snapshot is a single unencrypted state; omit backupSetID, time, revision and encryptionKeySecretRef
+                          message: a snapshot is unencrypted and contains a single point in time; omit 'backupSetID', 'time', 'revision' and 'encryptionKeySecretRef'
                         - rule: "!has(self.backupRef) || !has(self.backupSetID)"
-                          message: a restore from a StoreBackup has its backupSetID from there; leave it out, or write from instead of backupRef
+                          message: backupSetID cannot be combined with backupRef, because the StoreBackup provides it; remove backupSetID, or use 'from' instead of backupRef
                         - rule: "!has(self.time) || !has(self.revision)"
-                          message: bootstrap.restore has time and revision; give one of them, or neither for the latest
+                          message: bootstrap.restore sets both 'time' and 'revision'; set only one, or neither to restore the latest state
                         - rule: "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from) && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket == oldSelf.from.s3.bucket && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) || self.from.s3.prefix == oldSelf.from.s3.prefix))) && (!has(self.from) || !has(self.from.azure) || (has(oldSelf.from.azure) && self.from.azure.container == oldSelf.from.azure.container && has(self.from.azure.prefix) == has(oldSelf.from.azure.prefix) && (!has(self.from.azure.prefix) || self.from.azure.prefix == oldSelf.from.azure.prefix) && has(self.from.azure.account) == has(oldSelf.from.azure.account) && (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account))) && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume == oldSelf.from.volume))"
-                          message: "bootstrap.restore cannot be changed: it says how the cluster begins, so make another StoreCluster. It can be removed when the cluster has formed"
-                      description: Begin with what was backed up. Empty when absent.
+                          message: bootstrap.restore is immutable; create another StoreCluster to restore different data. The field can be removed after the cluster has bootstrapped
+                      description: Bootstraps the cluster from a backup. If omitted, the cluster starts empty.
                       nullable: true
                     etcd:
                       type: object
@@ -615,13 +615,13 @@ spec:
                             pattern: "^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?$')"
-                                message: "write it like https://etcd-0.etcd.shop.svc:2379"
+                                message: "must have a valid format, such as https://etcd-0.etcd.shop.svc:2379"
                             maxLength: 300
-                          description: "Client URLs of its members, such as https://etcd-0.etcd.shop.svc:2379. While one does not answer, the next is asked."
+                          description: "Client URLs of the etcd members, such as https://etcd-0.etcd.shop.svc:2379. If one does not respond, the next is tried."
                           x-kubernetes-list-type: set
                           x-kubernetes-validations:
                             - rule: "size(self) > 0"
-                              message: must list at least one client URL of etcd
+                              message: must list at least one etcd client URL
                           maxItems: 64
                         credentialsSecretRef:
                           type: object
@@ -632,35 +632,35 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                           required:
                             - name
-                          description: "The Secret, in the same namespace, with what etcd wants to see: ca.crt, tls.crt and tls.key where it speaks https, and etcd-root-password where authentication is on."
+                          description: "The Secret in the same namespace that contains the etcd credentials: ca.crt, tls.crt and tls.key if etcd uses TLS, and etcd-root-password if authentication is enabled."
                         switchOver:
                           type: boolean
-                          description: False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies the rest, and serves. That takes seconds once Ready is True.
+                          description: While false, the cluster copies the data from etcd and replicates later writes, but does not serve clients. Setting it to true stops writes to etcd, copies the remaining changes, and starts serving. The switchover takes seconds once Ready is True.
                       required:
                         - endpoints
-                      description: Begin as a copy of a running etcd, follow it, and take its place when told to.
+                      description: Migrates from a running etcd cluster. The new cluster copies the data from etcd, replicates later writes, and takes over from etcd when switchOver is set.
                     ignoreVolumesOf:
                       type: array
                       items:
                         type: string
                         maxLength: 4096
-                      description: Store ids (status.keptVolumes.clusterID), such as 8e9e05c52164694d, of clusters whose volumes are kept and not used. Without it, a StoreCluster that is applied again goes on with the volumes that are left of its name.
+                      description: IDs of earlier clusters whose retained volumes must not be reused, such as 8e9e05c52164694d (see status.retainedVolumes.clusterID). By default, a recreated StoreCluster reuses the retained volumes of the cluster with the same name.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       nullable: true
                   x-kubernetes-validations:
                     - rule: "!has(self.restore) || !has(self.etcd)"
-                      message: a cluster begins with one of restore and etcd
-                  description: How the cluster begins; empty when absent. It cannot be changed, and can be removed when the cluster has formed.
+                      message: bootstrap can set only one of 'restore' and 'etcd'
+                  description: The source of the cluster's initial data. If omitted, the cluster starts empty. This field is immutable, but can be removed after the cluster has bootstrapped.
                   nullable: true
                 replicas:
                   type: integer
                   format: int32
-                  description: "Voting members (instances in CloudNativePG). An even number would tolerate no more failures than the odd one below it. One of: 1, 3, 5, 7. Default: 3."
+                  description: "Number of voting members (instances in CloudNativePG). It must be odd, because an even number tolerates no more failures than the next lower odd number. One of: 1, 3, 5, 7. Default: 3."
                   default: 3
                   minimum: 1
                   maximum: 7
@@ -671,10 +671,10 @@ spec:
                     - 7
                 paused:
                   type: boolean
-                  description: Change nothing, whatever the spec says and whatever fails; status is kept up to date.
+                  description: Pauses reconciliation. The operator neither applies spec changes nor repairs failures, but keeps the status up to date.
                 suspend:
                   type: boolean
-                  description: "Stop all members and keep everything else: volumes, Services, certificates. Set to false, they start again with what they had."
+                  description: Stops all members while keeping their volumes, Services and certificates. When set back to false, the members restart with their existing data.
                 storage:
                   type: object
                   properties:
@@ -687,44 +687,44 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "Size of each member's volume, such as 50Gi. Volumes grow where the StorageClass allows it, and never shrink; what could not grow can be taken back. Default: 8Gi."
+                      description: "Size of each member's volume, such as 50Gi. Increase it to resize the volumes, if the StorageClass allows expansion. Volumes never shrink, but you can revert an increase that could not be applied. Default: 8Gi."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('100Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: must be a size between 100Mi and 1Pi; write it like 50Gi
+                          message: must be a size between 100Mi and 1Pi, such as 50Gi
                     storageClassName:
                       type: string
-                      description: "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class when absent. The empty string binds existing PersistentVolumes that have no class. Changing it replaces the members one at a time: a new member joins before an old one leaves."
+                      description: StorageClass of the volumes (storageClass in CloudNativePG), such as fast. If omitted, the default StorageClass is used. An empty string binds existing PersistentVolumes that have no class. Changing this field replaces the members one at a time, and each new member joins before an old one leaves.
                       pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$')"
-                          message: write it like fast
+                          message: must have a valid format, such as fast
                       maxLength: 253
                     volumeAttributesClassName:
                       type: string
-                      description: VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place; removing it leaves them as they are. Requires Kubernetes 1.34, or the feature gate VolumeAttributesClass.
+                      description: VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place, and removing it leaves them unchanged. Requires Kubernetes 1.34 or the VolumeAttributesClass feature gate.
                       pattern: "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$')"
-                          message: write it like high-iops
+                          message: must have a valid format, such as high-iops
                       maxLength: 253
                     retentionPolicy:
                       type: object
                       properties:
                         whenDeleted:
                           type: string
-                          description: "The volumes of all members when the StoreCluster is deleted. One of: Retain, Delete. Default: Retain."
+                          description: "Policy for the volumes of all members when the StoreCluster is deleted. One of: Retain, Delete. Default: Retain."
                           enum:
                             - Retain
                             - Delete
                         whenScaled:
                           type: string
-                          description: "The volume of a member that was removed from the cluster. It can never be used by another member again. One of: Retain, Delete. Default: Delete."
+                          description: "Policy for the volume of a member that has been removed from the cluster. Another member can never reuse that volume. One of: Retain, Delete. Default: Delete."
                           enum:
                             - Retain
                             - Delete
-                      description: What becomes of volumes that are no longer used.
+                      description: Determines whether volumes that are no longer in use are retained or deleted.
                       nullable: true
-                  description: The volume of each member.
+                  description: Persistent storage for each member.
                   nullable: true
                 resources:
                   type: object
@@ -740,7 +740,7 @@ spec:
                         pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                         maxLength: 32
                         x-kubernetes-int-or-string: true
-                      description: "What the scheduler sets aside for each member, such as cpu: 500m and memory: 1Gi."
+                      description: "Resources that the scheduler reserves for the container, such as cpu: 500m and memory: 1Gi."
                       maxProperties: 64
                       nullable: true
                     limits:
@@ -754,31 +754,31 @@ spec:
                         pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                         maxLength: 32
                         x-kubernetes-int-or-string: true
-                      description: "What a member may use at most, such as memory: 4Gi."
+                      description: "Maximum resources that the container can use, such as memory: 4Gi."
                       maxProperties: 64
                       nullable: true
                   x-kubernetes-validations:
                     - rule: "!has(self.requests) || !('cpu' in self.requests) || string(self.requests['cpu']) == '0' || [quantity(string(self.requests['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
-                      message: requests.cpu must be between 1m and 4096; write it like 500m or 2
+                      message: requests.cpu must be between 1m and 4096, such as 500m or 2
                     - rule: "!has(self.limits) || !('cpu' in self.limits) || [quantity(string(self.limits['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
-                      message: limits.cpu must be between 1m and 4096; write it like 500m or 2
+                      message: limits.cpu must be between 1m and 4096, such as 500m or 2
                     - rule: "!has(self.requests) || !('cpu' in self.requests) || !has(self.limits) || !('cpu' in self.limits) || !quantity(string(self.requests['cpu'])).isGreaterThan(quantity(string(self.limits['cpu'])))"
                       message: requests.cpu must not exceed limits.cpu; lower the request or raise the limit
                     - rule: "!has(self.requests) || !('memory' in self.requests) || string(self.requests['memory']) == '0' || [quantity(string(self.requests['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                      message: requests.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                      message: requests.memory must be between 1Mi and 1Pi, such as 512Mi or 2Gi
                     - rule: "!has(self.limits) || !('memory' in self.limits) || [quantity(string(self.limits['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                      message: limits.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                      message: limits.memory must be between 1Mi and 1Pi, such as 512Mi or 2Gi
                     - rule: "!has(self.requests) || !('memory' in self.requests) || !has(self.limits) || !('memory' in self.limits) || !quantity(string(self.requests['memory'])).isGreaterThan(quantity(string(self.limits['memory'])))"
                       message: requests.memory must not exceed limits.memory; lower the request or raise the limit
                     - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || string(self.requests['ephemeral-storage']) == '0' || [quantity(string(self.requests['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                      message: requests.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                      message: requests.ephemeral-storage must be between 1Mi and 1Pi, such as 1Gi
                     - rule: "!has(self.limits) || !('ephemeral-storage' in self.limits) || [quantity(string(self.limits['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                      message: limits.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                      message: limits.ephemeral-storage must be between 1Mi and 1Pi, such as 1Gi
                     - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
                       message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
                     - rule: "!has(self.limits) || !('memory' in self.limits) || !quantity(string(self.limits['memory'])).isLessThan(quantity('256Mi'))"
                       message: limits.memory must be at least 256Mi, the minimum for a member
-                  description: "CPU and memory of each member. Defaults apply to a resource that has neither a request nor a limit: requests of cpu 100m and memory 256Mi, and limits of cpu 1 and memory 512Mi. The memory limit must be at least 256Mi."
+                  description: CPU and memory of each member. The default requests are 100m CPU and 256Mi, and the default limits are 1 CPU and 512Mi. Defaults apply to CPU or memory only if neither its request nor its limit is set. The memory limit must be at least 256Mi.
                   nullable: true
                 server:
                   type: object
@@ -786,13 +786,13 @@ spec:
                     heartbeatIntervalMs:
                       type: integer
                       format: int32
-                      description: Milliseconds between the leader's heartbeats; 100 when absent. About the round trip between members.
+                      description: "Interval between the leader's heartbeats, in milliseconds. It should be close to the round-trip time between members. Default: 100."
                       minimum: 10
                       maximum: 10000
                     electionTimeoutMs:
                       type: integer
                       format: int32
-                      description: Milliseconds without a heartbeat after which a follower stands for election; 1000 when absent.
+                      description: "Time without a heartbeat after which a follower starts an election, in milliseconds. Default: 1000."
                       minimum: 50
                       maximum: 50000
                     quota:
@@ -804,37 +804,37 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: Live bytes above which writes are refused with NOSPACE, such as 4Gi; when absent the store's 2Gi, or half of a volume that is smaller than 4Gi. At most four fifths of the volume.
+                      description: "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed 80% of the volume size. Default: 2Gi, or half the volume size if the volume is smaller than 4Gi."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: must be a size between 1Mi and 1Pi; write it like 4Gi
+                          message: must be a size between 1Mi and 1Pi, such as 4Gi
                     autoCompaction:
                       type: object
                       properties:
                         disabled:
                           type: boolean
-                          description: Keep all history until a client compacts it. Without such a client, the quota fills up.
+                          description: Disables automatic compaction. History is kept until a client compacts it, so the storage quota is eventually exhausted if no client does.
                         retainSeconds:
                           type: integer
                           format: int32
-                          description: The history of so many seconds is kept, such as 3600.
+                          description: Number of seconds of history to keep, such as 3600.
                           minimum: 1
                           maximum: 999999999
                         retainRevisions:
                           type: integer
                           format: int64
-                          description: So many revisions are kept, such as 1000.
+                          description: Number of revisions to keep, such as 1000.
                           minimum: 1
                           maximum: 9000000000000000000
                       x-kubernetes-validations:
                         - rule: "[has(self.disabled) && self.disabled, has(self.retainSeconds), has(self.retainRevisions)].filter(given, given).size() <= 1"
-                          message: server.autoCompaction takes only one of disabled, retainSeconds and retainRevisions
-                      description: Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if that is longer.
+                          message: server.autoCompaction can set only one of 'disabled', 'retainSeconds' and 'retainRevisions'
+                      description: Settings for automatic compaction. By default, history is kept for one hour, or for twice backup.incrementalIntervalSeconds if that is longer.
                       nullable: true
                     snapshotCatchUpEntries:
                       type: integer
                       format: int32
-                      description: "Log entries kept for followers that lag; who needs older ones gets a snapshot. Example: 5000."
+                      description: "Number of log entries retained for lagging followers. A follower that needs older entries receives a snapshot. Example: 5000."
                       minimum: 100
                       maximum: 10000000
                     maxRequestSize:
@@ -846,14 +846,14 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: Largest request that is accepted, such as 4Mi; the store's 1.5Mi when absent.
+                      description: "Maximum size of a client request, such as 4Mi. Default: 1.5Mi."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Ki')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: must be a size between 1Ki and 1Pi; write it like 4Mi
+                          message: must be a size between 1Ki and 1Pi, such as 4Mi
                     maxTxnOps:
                       type: integer
                       format: int32
-                      description: Most operations in one transaction; 128 when absent.
+                      description: "Maximum number of operations in one transaction. Default: 128."
                       minimum: 1
                       maximum: 100000
                     extraArgs:
@@ -863,7 +863,7 @@ spec:
                         pattern: "^--[a-z][a-z0-9-]*(=.*)?$"
                         x-kubernetes-validations:
                           - rule: "self.matches('^--[a-z][a-z0-9-]*(=.*)?$')"
-                            message: write it like --max-concurrent-streams=100
+                            message: must have a valid format, such as --max-concurrent-streams=100
                           - rule: "!self.matches('^--(auth-setup-password(=|$)|require-auth(=|$))')"
                             message: the operator manages this flag; use spec.auth instead
                           - rule: "!self.matches('^--(auto-compaction-)')"
@@ -893,13 +893,13 @@ spec:
                           - rule: "!self.matches('^--(snapshot-catchup-entries(=|$))')"
                             message: the operator manages this flag; use spec.server.snapshotCatchUpEntries instead
                         maxLength: 4096
-                      description: More flags of the store, such as --max-concurrent-streams=100. Flags that the operator sets, or that have a field, are refused. One that the store does not know stops the update at the first member.
+                      description: Additional command-line flags for the store, such as --max-concurrent-streams=100. Flags that the operator sets or that have a dedicated field are rejected. An unknown flag stops the rolling update at the first member.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       nullable: true
                     logLevel:
                       type: string
-                      description: "How much the store logs; Info when absent. One of: Debug, Info, Warn, Error."
+                      description: "Log level of the store. Default: Info. One of: Debug, Info, Warn, Error."
                       enum:
                         - Debug
                         - Info
@@ -907,10 +907,10 @@ spec:
                         - Error
                   x-kubernetes-validations:
                     - rule: "!has(self.electionTimeoutMs) || self.electionTimeoutMs >= 5 * (has(self.heartbeatIntervalMs) ? self.heartbeatIntervalMs : 100)"
-                      message: server.electionTimeoutMs must be at least five heartbeat intervals, or a late heartbeat deposes the leader
+                      message: server.electionTimeoutMs must be at least five times the heartbeat interval; otherwise a delayed heartbeat would trigger a leader election
                     - rule: "!has(self.heartbeatIntervalMs) || has(self.electionTimeoutMs) || self.heartbeatIntervalMs <= 200"
-                      message: server.heartbeatIntervalMs above 200 needs an electionTimeoutMs of at least five times as much
-                  description: How the store itself is tuned. What is absent keeps the store's own default.
+                      message: a server.heartbeatIntervalMs above 200 requires an electionTimeoutMs that is at least five times as large
+                  description: Tuning options for the store. Omitted fields use the store's defaults.
                   nullable: true
                 auth:
                   type: object
@@ -924,22 +924,22 @@ spec:
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
+                              message: must have a valid format, such as payments
                           maxLength: 253
                         key:
                           type: string
-                          description: "Key of its data. Default: password."
+                          description: "Key in the Secret that contains the password. Default: password."
                           pattern: "^[-._a-zA-Z0-9]+$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                              message: write it like password
+                              message: must have a valid format, such as password
                           maxLength: 253
                       required:
                         - name
-                      description: The Secret, in the same namespace, with the password of the user root (superuserSecret in CloudNativePG). When it changes, so does root's password. After a restore root has it again, whatever the backup says.
+                      description: The Secret in the same namespace that contains the password of the root user (superuserSecret in CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's data with authentication enabled, the Secret must contain the root password of that data.
                   required:
                     - rootSecretRef
-                  description: Enables authentication. Members reject clients until it is on. Adding or removing it restarts them one by one. Create more users and roles with etcdctl.
+                  description: Enables authentication. Members reject clients until authentication is active. Adding or removing this field triggers a rolling update. Use etcdctl to create additional users and roles.
                 tls:
                   type: object
                   properties:
@@ -948,7 +948,7 @@ spec:
                       properties:
                         mode:
                           type: string
-                          description: "Mutual requires a certificate from every client. Server encrypts, but requests no client certificate. Plaintext does neither. Permissive serves both Server and Plaintext clients on the same port; use it to turn TLS on or off without downtime. A change causes a rolling update. One of: Mutual, Server, Permissive, Plaintext. Default: Mutual."
+                          description: "The TLS mode for client connections. Mutual requires a certificate from every client. Server encrypts traffic but does not request a client certificate. Plaintext disables TLS. Permissive serves both Server and Plaintext clients on the same port; use it to turn TLS on or off without downtime. Changing the mode triggers a rolling update. One of: Mutual, Server, Permissive, Plaintext. Default: Mutual."
                           default: Mutual
                           enum:
                             - Mutual
@@ -964,13 +964,13 @@ spec:
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Lifetime of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
+                                  description: "Lifetime of a certificate, in hours. It is renewed without a restart after two thirds of its lifetime. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
                                 caValidityHours:
                                   type: integer
                                   format: int32
-                                  description: "Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member. Default: 43800."
+                                  description: "Lifetime of the CA, in hours. The CA is rotated after two thirds of its lifetime, without restarting the members. Default: 43800."
                                   minimum: 1
                                   maximum: 876000
                               x-kubernetes-validations:
@@ -990,11 +990,11 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: "Secret with tls.crt, tls.key and ca.crt: what every member shows, and whom it trusts. The certificate has to be for each member's name, such as *.NAME-peers.NAMESPACE.svc, and good for servers and clients."
+                                  description: "The Secret with tls.crt, tls.key and ca.crt that every member presents and trusts. The certificate must cover each member's DNS name, such as *.NAME-peers.NAMESPACE.svc, and allow both server and client authentication."
                                 operatorSecretRef:
                                   type: object
                                   properties:
@@ -1004,14 +1004,14 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: "Secret with tls.crt, tls.key and ca.crt: what the operator shows to members, on the client side. The members' own when absent."
+                                  description: The Secret with tls.crt, tls.key and ca.crt that the operator presents to members on the client port. If omitted, the members' Secret is used.
                               required:
                                 - memberSecretRef
-                              description: Secrets that somebody else keeps, in the same namespace. The operator reads them and writes none; what is put into them reaches members without a restart.
+                              description: Uses certificates from externally managed Secrets in the same namespace. The operator only reads these Secrets, and members load updated certificates without a restart.
                             certManager:
                               type: object
                               properties:
@@ -1020,51 +1020,51 @@ spec:
                                   properties:
                                     name:
                                       type: string
-                                      description: "Its name. Example: payments."
+                                      description: "Name of the issuer. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                     kind:
                                       type: string
-                                      description: "Issuer, in the same namespace, or ClusterIssuer; or a kind of the group's. Default: Issuer."
+                                      description: "Kind of the issuer: Issuer (in the same namespace), ClusterIssuer, or a kind that the API group defines. Default: Issuer."
                                       pattern: "^[A-Za-z]+$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[A-Za-z]+$')"
-                                          message: write it like ClusterIssuer
+                                          message: must have a valid format, such as ClusterIssuer
                                       maxLength: 63
                                     group:
                                       type: string
-                                      description: "Its API group. Default: cert-manager.io."
+                                      description: "API group of the issuer. Default: cert-manager.io."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like cert-manager.io
+                                          message: must have a valid format, such as cert-manager.io
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The issuer that signs.
+                                  description: The cert-manager issuer that signs the certificates.
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of a certificate; it is renewed after two thirds of it. Default: 2160."
+                                  description: "Lifetime of a certificate, in hours. It is renewed after two thirds of its lifetime. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
+                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its CA.
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
-                              message: an issuer needs exactly one of selfSigned, provided and certManager
-                          description: "Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext. Default: {\"selfSigned\":{}}."
+                              message: an issuer must set exactly one of 'selfSigned', 'provided' and 'certManager'
+                          description: "The issuer of the client-facing certificates. Its kind can be changed only if it is currently selfSigned and the mode is Plaintext. Default: {\"selfSigned\":{}}."
                           nullable: true
                       x-kubernetes-validations:
                         - rule: "self.mode == 'Permissive' || oldSelf.mode == 'Permissive' || (self.mode == 'Plaintext') == (oldSelf.mode == 'Plaintext')"
                           message: "this change of tls.client.mode would disconnect all clients: set it to Permissive first, which serves plaintext and TLS, then switch the clients, then set the final mode"
                         - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager))) || (oldSelf.mode == 'Plaintext' && (!has(oldSelf.issuer) || has(oldSelf.issuer.selfSigned)))"
-                          message: the kind of tls.client.issuer can change only from selfSigned, and only while the mode is Plaintext
+                          message: the kind of tls.client.issuer can be changed only if it is currently selfSigned and tls.client.mode is Plaintext
                       description: "TLS between clients and members. Default: {}."
                       default:
                         mode: Mutual
@@ -1080,13 +1080,13 @@ spec:
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Lifetime of a certificate. It is renewed after two thirds of it, without a restart. Default: 2160."
+                                  description: "Lifetime of a certificate, in hours. It is renewed without a restart after two thirds of its lifetime. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
                                 caValidityHours:
                                   type: integer
                                   format: int32
-                                  description: "Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member. Default: 43800."
+                                  description: "Lifetime of the CA, in hours. The CA is rotated after two thirds of its lifetime, without restarting the members. Default: 43800."
                                   minimum: 1
                                   maximum: 876000
                               x-kubernetes-validations:
@@ -1106,11 +1106,11 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: "Secret with tls.crt, tls.key and ca.crt: what every member shows, and whom it trusts. The certificate has to be for each member's name, such as *.NAME-peers.NAMESPACE.svc, and good for servers and clients."
+                                  description: "The Secret with tls.crt, tls.key and ca.crt that every member presents and trusts. The certificate must cover each member's DNS name, such as *.NAME-peers.NAMESPACE.svc, and allow both server and client authentication."
                                 operatorSecretRef:
                                   type: object
                                   properties:
@@ -1120,14 +1120,14 @@ spec:
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: "Secret with tls.crt, tls.key and ca.crt: what the operator shows to members, on the client side. The members' own when absent."
+                                  description: The Secret with tls.crt, tls.key and ca.crt that the operator presents to members on the client port. If omitted, the members' Secret is used.
                               required:
                                 - memberSecretRef
-                              description: Secrets that somebody else keeps, in the same namespace. The operator reads them and writes none; what is put into them reaches members without a restart.
+                              description: Uses certificates from externally managed Secrets in the same namespace. The operator only reads these Secrets, and members load updated certificates without a restart.
                             certManager:
                               type: object
                               properties:
@@ -1136,50 +1136,50 @@ spec:
                                   properties:
                                     name:
                                       type: string
-                                      description: "Its name. Example: payments."
+                                      description: "Name of the issuer. Example: payments."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like payments
+                                          message: must have a valid format, such as payments
                                       maxLength: 253
                                     kind:
                                       type: string
-                                      description: "Issuer, in the same namespace, or ClusterIssuer; or a kind of the group's. Default: Issuer."
+                                      description: "Kind of the issuer: Issuer (in the same namespace), ClusterIssuer, or a kind that the API group defines. Default: Issuer."
                                       pattern: "^[A-Za-z]+$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[A-Za-z]+$')"
-                                          message: write it like ClusterIssuer
+                                          message: must have a valid format, such as ClusterIssuer
                                       maxLength: 63
                                     group:
                                       type: string
-                                      description: "Its API group. Default: cert-manager.io."
+                                      description: "API group of the issuer. Default: cert-manager.io."
                                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                       x-kubernetes-validations:
                                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                          message: write it like cert-manager.io
+                                          message: must have a valid format, such as cert-manager.io
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The issuer that signs.
+                                  description: The cert-manager issuer that signs the certificates.
                                 validityHours:
                                   type: integer
                                   format: int32
-                                  description: "Life of a certificate; it is renewed after two thirds of it. Default: 2160."
+                                  description: "Lifetime of a certificate, in hours. It is renewed after two thirds of its lifetime. Default: 2160."
                                   minimum: 1
                                   maximum: 876000
                               required:
                                 - issuerRef
-                              description: "cert-manager signs: the operator makes a Certificate for each member, for itself and for applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
+                              description: Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its CA.
                           x-kubernetes-map-type: atomic
                           x-kubernetes-validations:
                             - rule: "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1"
-                              message: an issuer needs exactly one of selfSigned, provided and certManager
-                          description: "Where the certificates come from. Its kind is immutable. Default: {\"selfSigned\":{}}."
+                              message: an issuer must set exactly one of 'selfSigned', 'provided' and 'certManager'
+                          description: "The issuer of the peer certificates. Its kind is immutable. Default: {\"selfSigned\":{}}."
                           nullable: true
                       x-kubernetes-validations:
                         - rule: "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided)) && (has(self.issuer) && has(self.issuer.certManager)) == (has(oldSelf.issuer) && has(oldSelf.issuer.certManager)))"
-                          message: "the kind of tls.peer.issuer is immutable: create another StoreCluster, and migrate the data to it"
-                      description: "TLS between members, which is always mutual. Default: {}."
+                          message: the kind of tls.peer.issuer is immutable; create another StoreCluster and migrate the data to it
+                      description: "TLS between members, which always use mTLS. Default: {}."
                       default: {}
                     extraSANs:
                       type: array
@@ -1188,31 +1188,31 @@ spec:
                         pattern: "^(([*][.])?[a-z0-9]([-a-z0-9_.]*[a-z0-9])?|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$"
                         x-kubernetes-validations:
                           - rule: "self.matches('^(([*][.])?[a-z0-9]([-a-z0-9_.]*[a-z0-9])?|[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)$')"
-                            message: write it like store.example.com
+                            message: must have a valid format, such as store.example.com
                         maxLength: 253
-                      description: Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load balancer. Changing them restarts no member. Ignored for provided certificates.
+                      description: Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load balancer. Changing them does not restart the members. Ignored for provided certificates.
                       x-kubernetes-list-type: set
                       maxItems: 64
                       nullable: true
                     rotateCABefore:
                       type: string
-                      description: "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together with their certificates."
+                      description: "Rotates self-signed CAs that were created before this time, such as 2026-11-27T08:00:00Z, and reissues their certificates."
                       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
-                          message: "write it like 2026-11-27T20:34:00Z"
+                          message: "must have a valid format, such as 2026-11-27T20:34:00Z"
                         - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
                           message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                       maxLength: 33
                     caOverlapSeconds:
                       type: integer
                       format: int32
-                      description: "How long clients that know only the old self-signed client CA keep working after its rotation starts. The overlap ends earlier if you confirm the rotation, or if the old CA is about to expire. Default: 15552000."
+                      description: "Number of seconds for which the old and new CAs overlap, counted from the start of a self-signed client CA rotation. During the overlap, clients that trust only the old CA keep working. The overlap ends earlier if you confirm the rotation, or if the old CA is about to expire. Default: 15552000."
                       minimum: 0
                       maximum: 999999999
                   x-kubernetes-validations:
                     - rule: "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned) || !has(self.peer.issuer) || has(self.peer.issuer.selfSigned)"
-                      message: "tls.rotateCABefore applies only to selfSigned issuers: remove it, and rotate the CA at your issuer"
+                      message: tls.rotateCABefore applies only to selfSigned issuers; remove it, and rotate the CA through your issuer
                   description: "Encryption and certificates. By default, clients and members use mTLS with self-signed CAs. Default: {}."
                   default:
                     client:
@@ -1229,11 +1229,11 @@ spec:
                           properties:
                             bucket:
                               type: string
-                              description: "Name of the bucket. It has to be there. Example: backups."
+                              description: "Name of the bucket, which must already exist. Example: backups."
                               pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                                  message: write it like backups
+                                  message: must have a valid format, such as backups
                               maxLength: 63
                             prefix:
                               type: string
@@ -1241,27 +1241,27 @@ spec:
                               pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                  message: write it like backups/payments
+                                  message: must have a valid format, such as backups/payments
                               maxLength: 512
                             endpoint:
                               type: string
-                              description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                              description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
-                                  message: "write it like https://minio.example:9000"
+                                  message: "must have a valid format, such as https://minio.example:9000"
                               maxLength: 253
                             region:
                               type: string
-                              description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                              description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                               pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
-                                  message: write it like eu-west-1
+                                  message: must have a valid format, such as eu-west-1
                               maxLength: 63
                             pathStyle:
                               type: boolean
-                              description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                              description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                             credentialsSecretRef:
                               type: object
                               properties:
@@ -1271,11 +1271,11 @@ spec:
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                              description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                             caSecretRef:
                               type: object
                               properties:
@@ -1285,55 +1285,55 @@ spec:
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 253
                                 key:
                                   type: string
-                                  description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                  description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                      message: write it like ca.crt
+                                      message: must have a valid format, such as ca.crt
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                              description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                             serverSideEncryption:
                               type: object
                               properties:
                                 algorithm:
                                   type: string
-                                  description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                  description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                   enum:
                                     - AES256
                                     - "aws:kms"
                                 kmsKeyID:
                                   type: string
-                                  description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                  description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                   pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                      message: write it like alias/backups
+                                      message: must have a valid format, such as alias/backups
                                   maxLength: 2048
                               required:
                                 - algorithm
                               x-kubernetes-validations:
                                 - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                                  message: "kmsKeyID goes with algorithm: aws:kms"
-                              description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                                  message: "kmsKeyID requires algorithm: aws:kms"
+                              description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                           required:
                             - bucket
-                          description: A bucket of S3, or of a server that speaks like it.
+                          description: A bucket in Amazon S3 or in an S3-compatible object store.
                         azure:
                           type: object
                           properties:
                             container:
                               type: string
-                              description: "Name of the container. It has to be there. Example: backups."
+                              description: "Name of the container, which must already exist. Example: backups."
                               pattern: "^[a-z0-9](-?[a-z0-9])*$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                                  message: write it like backups
+                                  message: must have a valid format, such as backups
                               maxLength: 63
                             prefix:
                               type: string
@@ -1341,23 +1341,23 @@ spec:
                               pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                                  message: write it like backups/payments
+                                  message: must have a valid format, such as backups/payments
                               maxLength: 512
                             account:
                               type: string
-                              description: "The storage account, unless the credentials name it. Example: payments."
+                              description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                               pattern: "^[a-z0-9]+$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]+$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 24
                             endpoint:
                               type: string
-                              description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                              description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
-                                  message: "write it like https://payments.blob.core.windows.net"
+                                  message: "must have a valid format, such as https://payments.blob.core.windows.net"
                               maxLength: 253
                             credentialsSecretRef:
                               type: object
@@ -1368,33 +1368,33 @@ spec:
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   x-kubernetes-validations:
                                     - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                      message: write it like payments
+                                      message: must have a valid format, such as payments
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                           required:
                             - container
                             - credentialsSecretRef
-                          description: A container of Azure Blob Storage.
+                          description: A container in Azure Blob Storage.
                         volume:
                           type: object
                           properties:
                             claimName:
                               type: string
-                              description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                              description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like backups
+                                  message: must have a valid format, such as backups
                               maxLength: 253
                           required:
                             - claimName
                           description: A volume that every member mounts.
                       x-kubernetes-validations:
                         - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                          message: a backup target is one of s3, azure and volume
-                      description: "Where backups are kept. Clusters may share one: each has a folder of its own there."
+                          message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                      description: The location where backups are stored. Several clusters can share a target, because each uses its own directory.
                     encryptionKeySecretRef:
                       type: object
                       properties:
@@ -1404,91 +1404,91 @@ spec:
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like payments
+                              message: must have a valid format, such as payments
                           maxLength: 253
                         key:
                           type: string
-                          description: "Key of its data. Default: key."
+                          description: "Key in the Secret that contains the encryption key. Default: key."
                           pattern: "^[-._a-zA-Z0-9]+$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                              message: write it like key
+                              message: must have a valid format, such as key
                           maxLength: 253
                       required:
                         - name
-                      description: "The Secret, in the same namespace, with the key that backups are encrypted with: 32 bytes, or these in hexadecimal or base64. Without that key nothing can be restored, so keep it elsewhere, too. With an RSA public key (PEM) behind them only who has the private key can restore, and whoever takes over a member's pod cannot read older backups. Without a Secret unencrypted has to be true."
+                      description: "The Secret in the same namespace that contains the backup encryption key: 32 bytes, either raw or encoded as hexadecimal or base64. Backups cannot be restored without this key, so keep a copy outside the cluster. If an RSA public key (PEM) follows the 32 bytes, restoring requires the private key, and an attacker who compromises a member's pod cannot read older backups. Required unless unencrypted is true."
                     unencrypted:
                       type: boolean
-                      description: "Keep backups in clear where encryptionKeySecretRef is absent: whoever reads the location reads the data, and whoever writes there can forge it."
+                      description: Allows backups to be stored unencrypted if encryptionKeySecretRef is not set. Anyone with read access to the backup target can then read the data, and anyone with write access can tamper with it.
                     fullIntervalSeconds:
                       type: integer
                       format: int32
-                      description: From one full backup to the next, whoever had it taken; 21600 (6 hours) when absent. With a StoreBackupSchedule for each night, 90000 leaves full backups to that.
+                      description: "Interval between full backups, in seconds. On-demand and scheduled backups also reset the interval. To take full backups only from a nightly StoreBackupSchedule, set it to 90000 (25 hours). Default: 21600 (6 hours)."
                       minimum: 1
                       maximum: 999999999
-                    deltaIntervalSeconds:
+                    incrementalIntervalSeconds:
                       type: integer
                       format: int32
-                      description: How far backups may lag behind the writes between full ones; 2 when absent.
+                      description: "Interval between incremental backups, in seconds. It determines how far backups can lag behind writes. Default: 2."
                       minimum: 1
                       maximum: 999999999
                     recoveryPointSeconds:
                       type: integer
                       format: int32
-                      description: "How old the newest verified recoverable moment may be. BackupReady is False beyond it. At least 60, as what changes without a write is stored every 30 s. The chart's alert StoreBackupTooOld tells of it (storeoperator_backup_last_recoverable_timestamp_seconds). Default: 300."
+                      description: "The recovery point objective (RPO), in seconds. If the latest verified recovery point is older than this, BackupReady becomes False and the chart's StoreBackupTooOld alert fires (see storeoperator_backup_last_recoverable_timestamp_seconds). The minimum is 60, because changes that do not create a revision are backed up only every 30 seconds. Default: 300."
                       minimum: 60
                       maximum: 999999999
                     retention:
                       type: object
                       properties:
-                        everyMomentDays:
+                        pitrDays:
                           type: integer
                           format: int32
-                          description: Any moment of so many days before the newest backup can be restored, however many full backups there are; 6 when absent, and 0 when only hourly is given.
+                          description: "The window for point-in-time recovery (PITR), in days before the latest backup. It is independent of the number of full backups. Default: 6, or 0 if only 'hourly' is set."
                           minimum: 0
                           maximum: 100000
                         hourly:
                           type: integer
                           format: int32
-                          description: "Of so many hours that have one the newest full backup, and any moment since the first of these hours; 24 when absent. With a full backup every 6 hours these are 6 days, and more full backups make it fewer: say everyMomentDays."
+                          description: "Number of hourly backups to keep. The last full backup of each hour is kept, and hours without a full backup are not counted. Point-in-time recovery is possible back to the earliest of these hours. With a full backup every 6 hours, a value of 24 covers 6 days. More frequent full backups shorten that window, so use pitrDays for a fixed window. Default: 24."
                           minimum: 0
                           maximum: 100000
                         daily:
                           type: integer
                           format: int32
-                          description: Of so many days the newest full backup, which is a single moment; 7 when absent.
+                          description: "Number of daily backups to keep. The last full backup of each day is kept. Each of these backups is a single recovery point. Default: 7."
                           minimum: 0
                           maximum: 100000
                         weekly:
                           type: integer
                           format: int32
-                          description: Of so many weeks the newest full backup; 5 when absent.
+                          description: "Number of weekly backups to keep. The last full backup of each week is kept. Default: 5."
                           minimum: 0
                           maximum: 100000
                         minimum:
                           type: integer
                           format: int32
-                          description: So many full backups are kept however old they are; 2 when absent.
+                          description: "Minimum number of full backups to keep, regardless of their age. Default: 2."
                           minimum: 1
                           maximum: 100000
-                      description: "What is kept. everyMomentDays: 30 is CloudNativePG's retentionPolicy 30d; with hourly, daily and weekly: 0 beside it nothing older is kept. What is absent keeps the agent's own default."
+                      description: The backup retention policy. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to keep no older backups, also set 'hourly', 'daily' and 'weekly' to 0. Omitted fields use the backup agent's defaults.
                       nullable: true
-                    drill:
+                    verification:
                       type: object
                       properties:
                         mode:
                           type: string
-                          description: "Automatic: the newest backup is restored from time to time into a scratch folder, opened and compared with the member. None: it is not. One of: Automatic, None. Default: Automatic."
+                          description: "If set to Automatic, the agent periodically restores the latest backup into a scratch directory, opens it, and compares it with the member's data. None disables restore verification. One of: Automatic, None. Default: Automatic."
                           enum:
                             - Automatic
                             - None
                         intervalSeconds:
                           type: integer
                           format: int32
-                          description: How often; 604800 (a week) when absent.
+                          description: "Interval between restore verifications, in seconds. Default: 604800 (one week)."
                           minimum: 1
                           maximum: 999999999
-                      description: Restoring the newest backup for practice.
+                      description: Settings for restore verification, which periodically test-restores the latest backup.
                       nullable: true
                     resources:
                       type: object
@@ -1504,7 +1504,7 @@ spec:
                             pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                             maxLength: 32
                             x-kubernetes-int-or-string: true
-                          description: "What the scheduler sets aside for each member, such as cpu: 500m and memory: 1Gi."
+                          description: "Resources that the scheduler reserves for the container, such as cpu: 500m and memory: 1Gi."
                           maxProperties: 64
                           nullable: true
                         limits:
@@ -1518,29 +1518,29 @@ spec:
                             pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                             maxLength: 32
                             x-kubernetes-int-or-string: true
-                          description: "What a member may use at most, such as memory: 4Gi."
+                          description: "Maximum resources that the container can use, such as memory: 4Gi."
                           maxProperties: 64
                           nullable: true
                       x-kubernetes-validations:
                         - rule: "!has(self.requests) || !('cpu' in self.requests) || string(self.requests['cpu']) == '0' || [quantity(string(self.requests['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
-                          message: requests.cpu must be between 1m and 4096; write it like 500m or 2
+                          message: requests.cpu must be between 1m and 4096, such as 500m or 2
                         - rule: "!has(self.limits) || !('cpu' in self.limits) || [quantity(string(self.limits['cpu']))].all(q, !q.isLessThan(quantity('1m')) && !q.isGreaterThan(quantity('4096')))"
-                          message: limits.cpu must be between 1m and 4096; write it like 500m or 2
+                          message: limits.cpu must be between 1m and 4096, such as 500m or 2
                         - rule: "!has(self.requests) || !('cpu' in self.requests) || !has(self.limits) || !('cpu' in self.limits) || !quantity(string(self.requests['cpu'])).isGreaterThan(quantity(string(self.limits['cpu'])))"
                           message: requests.cpu must not exceed limits.cpu; lower the request or raise the limit
                         - rule: "!has(self.requests) || !('memory' in self.requests) || string(self.requests['memory']) == '0' || [quantity(string(self.requests['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: requests.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                          message: requests.memory must be between 1Mi and 1Pi, such as 512Mi or 2Gi
                         - rule: "!has(self.limits) || !('memory' in self.limits) || [quantity(string(self.limits['memory']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: limits.memory must be between 1Mi and 1Pi; write it like 512Mi or 2Gi
+                          message: limits.memory must be between 1Mi and 1Pi, such as 512Mi or 2Gi
                         - rule: "!has(self.requests) || !('memory' in self.requests) || !has(self.limits) || !('memory' in self.limits) || !quantity(string(self.requests['memory'])).isGreaterThan(quantity(string(self.limits['memory'])))"
                           message: requests.memory must not exceed limits.memory; lower the request or raise the limit
                         - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || string(self.requests['ephemeral-storage']) == '0' || [quantity(string(self.requests['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: requests.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                          message: requests.ephemeral-storage must be between 1Mi and 1Pi, such as 1Gi
                         - rule: "!has(self.limits) || !('ephemeral-storage' in self.limits) || [quantity(string(self.limits['ephemeral-storage']))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: limits.ephemeral-storage must be between 1Mi and 1Pi; write it like 1Gi
+                          message: limits.ephemeral-storage must be between 1Mi and 1Pi, such as 1Gi
                         - rule: "!has(self.requests) || !('ephemeral-storage' in self.requests) || !has(self.limits) || !('ephemeral-storage' in self.limits) || !quantity(string(self.requests['ephemeral-storage'])).isGreaterThan(quantity(string(self.limits['ephemeral-storage'])))"
                           message: requests.ephemeral-storage must not exceed limits.ephemeral-storage; lower the request or raise the limit
-                      description: "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and its memory limit (without one, its memory request or 512Mi, whichever is more)."
+                      description: CPU and memory of the backup agent in each member's pod. Defaults apply to CPU or memory only if neither its request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the store container. If the store container has no memory limit, the agent is limited to the store container's memory request or 512Mi, whichever is greater.
                       nullable: true
                     scratchSize:
                       anyOf:
@@ -1551,20 +1551,20 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: Most that the agent takes of the node's disk for unfinished backups and drills, such as 20Gi; eight times server.quota when absent. They need up to four times the size of the store. A backup that needs more fails, and says so.
+                      description: "Maximum disk space on the node that the agent uses for backups in progress and for restore verification, such as 20Gi. These operations need up to four times the size of the store. A backup that needs more space fails with an error. Default: eight times server.quota."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
-                          message: must be a size between 1Mi and 1Pi; write it like 20Gi
+                          message: must be a size between 1Mi and 1Pi, such as 20Gi
                   required:
                     - target
                   x-kubernetes-validations:
-                    - rule: "!has(self.deltaIntervalSeconds) || (has(self.recoveryPointSeconds) ? self.recoveryPointSeconds : 300) >= 2 * self.deltaIntervalSeconds"
-                      message: backup.recoveryPointSeconds must be at least twice deltaIntervalSeconds, or each late delta would break it
-                    - rule: "!has(self.deltaIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds > self.deltaIntervalSeconds"
-                      message: backup.fullIntervalSeconds must be more than deltaIntervalSeconds
+                    - rule: "!has(self.incrementalIntervalSeconds) || (has(self.recoveryPointSeconds) ? self.recoveryPointSeconds : 300) >= 2 * self.incrementalIntervalSeconds"
+                      message: backup.recoveryPointSeconds must be at least twice incrementalIntervalSeconds; otherwise any delayed incremental backup would violate the recovery point objective
+                    - rule: "!has(self.incrementalIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds > self.incrementalIntervalSeconds"
+                      message: backup.fullIntervalSeconds must be greater than incrementalIntervalSeconds
                     - rule: "has(self.encryptionKeySecretRef) || (has(self.unencrypted) && self.unencrypted)"
-                      message: "backups need encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
-                  description: Backups, taken by an agent in each member's pod. None when absent.
+                      message: "backups require encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
+                  description: Enables backups, which are taken by an agent in each member's pod. If omitted, no backups are taken.
                 spread:
                   type: array
                   items:
@@ -1572,22 +1572,22 @@ spec:
                     properties:
                       key:
                         type: string
-                        description: The nodes' label, such as topology.kubernetes.io/zone, kubernetes.io/hostname or example.com/rack.
+                        description: The node label to spread over, such as topology.kubernetes.io/zone, kubernetes.io/hostname or example.com/rack.
                         pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
                         x-kubernetes-validations:
                           - rule: "self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')"
-                            message: write it like topology.kubernetes.io/zone
+                            message: must have a valid format, such as topology.kubernetes.io/zone
                         maxLength: 317
                       mode:
                         type: string
-                        description: "Preferred spreads evenly where it can. Required leaves a member unscheduled rather than make one zone two members richer than another, or put two onto one node. None does not care. One of: Preferred, Required, None. Default: Preferred."
+                        description: "If set to Preferred, members are spread evenly where possible. If set to Required, a member stays unscheduled if it would share a node with another member, or if the member counts of two zones would differ by more than one. If set to None, this label is not used for spreading. One of: Preferred, Required, None. Default: Preferred."
                         enum:
                           - Preferred
                           - Required
                           - None
                     required:
                       - key
-                  description: "What members are spread over, each by a label of nodes. Zones (topology.kubernetes.io/zone) and nodes (kubernetes.io/hostname) are Preferred unless they are named here. Example: key: example.com/rack and mode: Required."
+                  description: "The node labels over which members are spread. Zones (topology.kubernetes.io/zone) and nodes (kubernetes.io/hostname) default to the Preferred mode. Add an entry to change their mode or to spread over another label, such as {key: example.com/rack, mode: Required}."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - key
@@ -1598,18 +1598,18 @@ spec:
                   properties:
                     budget:
                       type: string
-                      description: "Quorum keeps a PodDisruptionBudget that lets no drain take the quorum; None keeps none. One of: Quorum, None. Default: Quorum."
+                      description: "If set to Quorum, the operator maintains a PodDisruptionBudget that prevents node drains from breaking quorum. None creates no PodDisruptionBudget. One of: Quorum, None. Default: Quorum."
                       enum:
                         - Quorum
                         - None
-                  description: What node drains may do.
+                  description: Protection against voluntary disruptions, such as node drains.
                   nullable: true
                 update:
                   type: object
                   properties:
                     order:
                       type: string
-                      description: "SafeFirst restarts followers, the youngest first, and the leader last; ByNumber goes from the oldest member to the youngest. A stuck member always comes first. One of: SafeFirst, ByNumber. Default: SafeFirst."
+                      description: "The order in which members are restarted. SafeFirst restarts the followers from newest to oldest, and the leader last. ByNumber restarts members from oldest to newest. A stuck member is always restarted first. One of: SafeFirst, ByNumber. Default: SafeFirst."
                       enum:
                         - SafeFirst
                         - ByNumber
@@ -1620,13 +1620,13 @@ spec:
                         properties:
                           schedule:
                             type: string
-                            description: "When it opens, as in a CronJob: minute, hour, day of month, month and day of week, such as 0 2 * * 6 for Saturdays at two."
+                            description: "Start of the window as a cron expression (minute, hour, day of month, month and day of week), such as '0 2 * * 6' for Saturdays at 02:00."
                             pattern: "^[-0-9A-Za-z*,/?#@ ]+$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^[-0-9A-Za-z*,/?#@ ]+$')"
-                                message: "write it like 0 2 * * *"
+                                message: "must have a valid format, such as 0 2 * * *"
                               - rule: "self.matches('(?i)^ *(([^ @]+ +){4}[^ @]+|@(hourly|daily|midnight|weekly|monthly|yearly|annually)) *$')"
-                                message: "must have five fields and no seconds, such as 0 2 * * *, or be a macro such as @daily"
+                                message: "must be a cron expression with five fields (no seconds), such as '0 2 * * *', or be a macro such as @daily"
                               - rule: "!self.matches('^ *([^ ]+ +){0}([^ ]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
                                 message: the minute must be 0 to 59
                               - rule: "!self.matches('^ *([^ ]+ +){1}([^ ]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
@@ -1640,70 +1640,70 @@ spec:
                             maxLength: 100
                           timeZone:
                             type: string
-                            description: "Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon. Default: UTC."
+                            description: "IANA time zone of the schedule, such as Europe/Lisbon. Default: UTC."
                             pattern: "^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$')"
-                                message: write it like Europe/Lisbon
+                                message: must have a valid format, such as Europe/Lisbon
                               - rule: "timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0"
                                 message: must be an IANA time zone, such as Europe/Lisbon or UTC
                             maxLength: 64
                           durationSeconds:
                             type: integer
                             format: int32
-                            description: How long it stays open, such as 7200.
+                            description: Duration of the window in seconds, such as 7200.
                             minimum: 60
                             maximum: 604800
                         required:
                           - schedule
                           - durationSeconds
-                      description: When members that serve may be restarted or replaced for a change of the spec; at any time when absent. An update that has begun goes on in the next window. Repairs and a StoreRestore do not wait.
+                      description: Maintenance windows in which healthy members may be restarted or replaced to apply a spec change. If omitted, updates can run at any time. An unfinished update continues in the next window. Repairs and StoreRestores do not wait for a window.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       nullable: true
-                    soakSeconds:
+                    minReadySeconds:
                       type: integer
                       format: int32
-                      description: "How long a restarted member must serve before the next is restarted. Default: 5."
+                      description: "Number of seconds that a restarted member must be ready before the next member is restarted. Default: 5."
                       minimum: 0
                       maximum: 3600
                     memberTimeoutSeconds:
                       type: integer
                       format: int32
-                      description: "How long a restarted member may take to serve before the update counts as failed. Default: 600."
+                      description: "Number of seconds that a restarted member may take to become ready before the update is considered failed. Default: 600."
                       minimum: 30
                       maximum: 86400
                     onFailure:
                       type: string
-                      description: "After memberTimeoutSeconds: Pause leaves the member as it is until the spec changes, Retry restarts it, Rollback brings back the last template from which all members served. One of: Pause, Retry, Rollback. Default: Pause."
+                      description: "The action to take if an updated member is not ready within memberTimeoutSeconds. With Pause, the member is left unchanged until the spec changes. With Retry, the member is restarted. With Rollback, the operator reverts to the last template with which all members were ready. One of: Pause, Retry, Rollback. Default: Pause."
                       enum:
                         - Pause
                         - Retry
                         - Rollback
-                  description: How members are restarted when their template changes.
+                  description: Settings for rolling updates, which restart the members when their pod template changes.
                   nullable: true
                 healing:
                   type: object
                   properties:
                     mode:
                       type: string
-                      description: "Automatic replaces members that are gone; with Manual status names them and a person removes them. One of: Automatic, Manual. Default: Automatic."
+                      description: "If set to Automatic, the operator replaces lost members. If set to Manual, it only reports them in the status, and an administrator must remove them. One of: Automatic, Manual. Default: Automatic."
                       enum:
                         - Automatic
                         - Manual
                     diskLostAfterSeconds:
                       type: integer
                       format: int32
-                      description: "How long a member whose disk is empty or lost is left before it is replaced. Default: 0."
+                      description: "Number of seconds to wait before replacing a member whose disk is empty or lost. Default: 0."
                       minimum: 0
                       maximum: 86400
                     nodeLostAfterSeconds:
                       type: integer
                       format: int32
-                      description: "How long a member whose node does not come back is left before it is replaced, from when Kubernetes calls its pod unready. Default: 120."
+                      description: "Number of seconds to wait before replacing a member whose node is unavailable, counted from when Kubernetes marks its pod as not ready. Default: 120."
                       minimum: 10
                       maximum: 86400
-                  description: When a member that is gone is replaced by a new one.
+                  description: Determines when a lost member is replaced.
                   nullable: true
                 services:
                   type: object
@@ -1713,7 +1713,7 @@ spec:
                       properties:
                         type:
                           type: string
-                          description: "How it is reached. One of: ClusterIP, NodePort, LoadBalancer. Default: ClusterIP."
+                          description: "Type of the client Service. One of: ClusterIP, NodePort, LoadBalancer. Default: ClusterIP."
                           enum:
                             - ClusterIP
                             - NodePort
@@ -1723,7 +1723,7 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                          description: "More annotations, such as example.com/internal: \"true\" for a cloud's load balancer."
+                          description: "Additional annotations for the Service, such as example.com/internal: \"true\" for a cloud load balancer."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
@@ -1736,9 +1736,9 @@ spec:
                             pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                                message: write it like payments
+                                message: must have a valid format, such as payments
                             maxLength: 63
-                          description: "More labels, such as team: payments."
+                          description: "Additional labels for the Service, such as team: payments."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
@@ -1746,7 +1746,7 @@ spec:
                           nullable: true
                         ipFamilyPolicy:
                           type: string
-                          description: "Addresses of one or of both families; the cluster's default when absent. One of: SingleStack, PreferDualStack, RequireDualStack."
+                          description: "Whether the Service is single-stack or dual-stack. If omitted, the Kubernetes default applies. One of: SingleStack, PreferDualStack, RequireDualStack."
                           enum:
                             - SingleStack
                             - PreferDualStack
@@ -1758,39 +1758,39 @@ spec:
                             pattern: "^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/(3[0-2]|[12]?[0-9])|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])[.](25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])/(3[0-2]|[12]?[0-9])|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))$')"
-                                message: write it like 10.0.0.0/8
+                                message: must have a valid format, such as 10.0.0.0/8
                             maxLength: 49
-                          description: "Addresses that the load balancer lets in, such as 10.0.0.0/8; all when absent. Pods and nodes reach the members without it: see network.clients."
+                          description: Source ranges that the load balancer accepts, such as 10.0.0.0/8. If omitted, all sources are accepted. Pods and nodes bypass the load balancer; use network.clients to restrict them.
                           x-kubernetes-list-type: atomic
                           maxItems: 64
                           nullable: true
                         loadBalancerClass:
                           type: string
-                          description: The load balancer implementation, such as example.com/internal; the cloud's default when absent. Kubernetes does not allow it to change while type is LoadBalancer.
+                          description: The load balancer implementation, such as example.com/internal. If omitted, the cloud provider's default is used. Kubernetes does not allow this field to change while type is LoadBalancer.
                           pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')"
-                              message: write it like example.com/internal
+                              message: must have a valid format, such as example.com/internal
                           maxLength: 317
                         externalTrafficPolicy:
                           type: string
-                          description: "Local keeps clients' addresses, and sends them only to members on the node that they came to; Cluster when absent. One of: Cluster, Local."
+                          description: "If set to Local, client source addresses are preserved, and each node routes traffic only to members on that node. Default: Cluster. One of: Cluster, Local."
                           enum:
                             - Cluster
                             - Local
                       x-kubernetes-validations:
                         - rule: "!((has(self.loadBalancerSourceRanges) && self.loadBalancerSourceRanges.size() > 0) || has(self.loadBalancerClass)) || (has(self.type) && self.type == 'LoadBalancer')"
-                          message: "services.client.loadBalancerSourceRanges and loadBalancerClass go with type: LoadBalancer"
+                          message: "services.client.loadBalancerSourceRanges and loadBalancerClass require type: LoadBalancer"
                         - rule: "!has(self.externalTrafficPolicy) || (has(self.type) && self.type != 'ClusterIP')"
-                          message: "services.client.externalTrafficPolicy goes with type: LoadBalancer or NodePort"
-                      description: The Service that clients use; it has the StoreCluster's name.
+                          message: "services.client.externalTrafficPolicy requires type: LoadBalancer or NodePort"
+                      description: The Service that clients connect to. It has the same name as the StoreCluster.
                       nullable: true
                     members:
                       type: object
                       properties:
                         type:
                           type: string
-                          description: "How members are reached. A member starts when its load balancer has an address. One of: LoadBalancer. Default: LoadBalancer."
+                          description: "Type of the per-member Services. A member starts once its load balancer has an address. One of: LoadBalancer. Default: LoadBalancer."
                           enum:
                             - LoadBalancer
                         annotations:
@@ -1798,7 +1798,7 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                          description: "Annotations of these Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\"."
+                          description: "Annotations for the per-member Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\"."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
@@ -1811,34 +1811,34 @@ spec:
                             pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                                message: write it like payments
+                                message: must have a valid format, such as payments
                             maxLength: 63
-                          description: "Labels of these Services, such as exposed: \"true\"."
+                          description: "Labels for the per-member Services, such as exposed: \"true\"."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
                           maxProperties: 64
                           nullable: true
                       x-kubernetes-map-type: atomic
-                      description: "A Service for each member, whose address the member advertises: for clients outside of Kubernetes that follow the member list. None when absent."
+                      description: Creates one Service per member. Each member advertises the address of its own Service. Use it for clients outside Kubernetes that discover endpoints from the member list. If omitted, no per-member Services are created.
                       nullable: true
                     allowUnauthenticated:
                       type: boolean
-                      description: Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them can read and write all data.
-                  description: The Services in front of the members.
+                      description: Allows NodePort and LoadBalancer Services even if tls.client.mode is not Mutual and spec.auth is not set. Anyone who can reach such a Service can read and write all data.
+                  description: The Services that expose the members.
                   nullable: true
                 network:
                   type: object
                   properties:
                     policy:
                       type: string
-                      description: "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those for metrics and backups, and clients the clients' port. None creates no NetworkPolicy. One of: Managed, None. Default: Managed."
+                      description: "If set to Managed, the operator maintains a NetworkPolicy that restricts the peer port to members, the metrics and backup ports to the operator and Prometheus, and the client port to the allowed clients. None creates no NetworkPolicy. One of: Managed, None. Default: Managed."
                       enum:
                         - Managed
                         - None
                     clients:
                       type: string
-                      description: "Who reaches the clients' port: pods of this namespace, or everybody. Auto is everybody where clients have to prove who they are (tls.client in mode Mutual, or auth) or the Service is reached from outside, and this namespace otherwise. One of: Auto, Namespace, Everywhere. Default: Auto."
+                      description: "Determines who can reach the client port: pods in this namespace (Namespace) or any source (Everywhere). Auto selects Everywhere if clients must authenticate (tls.client.mode is Mutual, or spec.auth is set) or if the Service is exposed outside Kubernetes. Otherwise, Auto selects Namespace. One of: Auto, Namespace, Everywhere. Default: Auto."
                       enum:
                         - Auto
                         - Namespace
@@ -1854,24 +1854,24 @@ spec:
                             pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
-                                message: write it like payments
+                                message: must have a valid format, such as payments
                             maxLength: 63
                         required:
                           - name
-                      description: "More namespaces whose pods reach the clients' port, such as name: payments."
+                      description: "Additional namespaces whose pods can reach the client port, such as name: payments."
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
                       maxItems: 64
                       nullable: true
-                  description: Who reaches the members.
+                  description: Restricts network access to the members.
                   nullable: true
                 monitoring:
                   type: object
                   properties:
                     mode:
                       type: string
-                      description: "Annotations puts prometheus.io/scrape, port and path onto pods. PodMonitor makes one for this cluster, which needs the Prometheus operator and the chart's rbac.podMonitors. None does nothing. One of: Annotations, PodMonitor, None. Default: Annotations."
+                      description: "If set to Annotations, the operator adds the prometheus.io/scrape, prometheus.io/port and prometheus.io/path annotations to the pods. If set to PodMonitor, it creates a PodMonitor for this cluster, which requires the Prometheus Operator and the chart value rbac.podMonitors. None does neither. One of: Annotations, PodMonitor, None. Default: Annotations."
                       enum:
                         - Annotations
                         - PodMonitor
@@ -1883,9 +1883,9 @@ spec:
                         pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                         x-kubernetes-validations:
                           - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                            message: write it like payments
+                            message: must have a valid format, such as payments
                         maxLength: 63
-                      description: "Labels of the PodMonitor, by which a Prometheus selects it, such as release: prometheus."
+                      description: "Labels that Prometheus uses to select the PodMonitor, such as release: prometheus."
                       x-kubernetes-validations:
                         - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                           message: every key must be a qualified name, such as team or example.com/team
@@ -1894,13 +1894,13 @@ spec:
                     intervalSeconds:
                       type: integer
                       format: int32
-                      description: How often the PodMonitor has members scraped; 15 when absent.
+                      description: "Scrape interval of the PodMonitor, in seconds. Default: 15."
                       minimum: 1
                       maximum: 3600
                   x-kubernetes-validations:
                     - rule: "!(has(self.labels) || has(self.intervalSeconds)) || (has(self.mode) && self.mode == 'PodMonitor')"
-                      message: "monitoring.labels and intervalSeconds are a PodMonitor's: write mode: PodMonitor, or leave them out"
-                  description: How Prometheus finds the members.
+                      message: "monitoring.labels and intervalSeconds apply only to a PodMonitor; set mode: PodMonitor, or remove them"
+                  description: Determines how Prometheus discovers the members.
                   nullable: true
                 inheritedMetadata:
                   type: object
@@ -1912,14 +1912,14 @@ spec:
                         pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                         x-kubernetes-validations:
                           - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                            message: write it like payments
+                            message: must have a valid format, such as payments
                         maxLength: 63
-                      description: "Labels, such as team: payments. Those of the operator's own cannot be overridden."
+                      description: "Labels to add, such as team: payments. Labels that the operator manages cannot be overridden."
                       x-kubernetes-validations:
                         - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                           message: every key must be a qualified name, such as team or example.com/team
                         - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
-                          message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
+                          message: "the label keys storecluster.io/*, app.kubernetes.io/name, app.kubernetes.io/instance and app.kubernetes.io/managed-by are reserved for the operator; use another key"
                       maxProperties: 64
                       nullable: true
                     annotations:
@@ -1927,15 +1927,15 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 4096
-                      description: "Annotations, such as example.com/owner: payments."
+                      description: "Annotations to add, such as example.com/owner: payments."
                       x-kubernetes-validations:
                         - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                           message: every key must be a qualified name, such as team or example.com/team
                         - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
-                          message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
+                          message: "the label keys storecluster.io/*, app.kubernetes.io/name, app.kubernetes.io/instance and app.kubernetes.io/managed-by are reserved for the operator; use another key"
                       maxProperties: 64
                       nullable: true
-                  description: "Labels and annotations of every object that the operator makes for this cluster, also of pods, which are restarted for it one by one. What an object says itself comes first. For pods alone there is podTemplate.metadata: the members' are the only ones."
+                  description: Labels and annotations to add to every object that the operator creates for this cluster. This includes the pods, so a change triggers a rolling update. Values that are set for a specific object take precedence. To label only the member pods, use podTemplate.metadata.
                   nullable: true
                 podTemplate:
                   type: object
@@ -1950,14 +1950,14 @@ spec:
                             pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
                             x-kubernetes-validations:
                               - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
-                                message: write it like payments
+                                message: must have a valid format, such as payments
                             maxLength: 63
-                          description: "Additional labels of the pods, such as team: payments. The operator's own labels cannot be set."
+                          description: "Additional labels for the pods, such as team: payments. Labels that the operator manages cannot be set."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
                             - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
-                              message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
+                              message: "the label keys storecluster.io/*, app.kubernetes.io/name, app.kubernetes.io/instance and app.kubernetes.io/managed-by are reserved for the operator; use another key"
                           maxProperties: 64
                           nullable: true
                         annotations:
@@ -1965,12 +1965,12 @@ spec:
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                          description: "Additional annotations of the pods, such as example.com/owner: payments."
+                          description: "Additional annotations for the pods, such as example.com/owner: payments."
                           x-kubernetes-validations:
                             - rule: "self.all(key, key.matches('(?i)^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
                               message: every key must be a qualified name, such as team or example.com/team
                             - rule: "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))"
-                              message: "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key"
+                              message: "the label keys storecluster.io/*, app.kubernetes.io/name, app.kubernetes.io/instance and app.kubernetes.io/managed-by are reserved for the operator; use another key"
                           maxProperties: 64
                           nullable: true
                       description: Labels and annotations of the pods.
@@ -3050,17 +3050,17 @@ spec:
                                 type: string
                             x-kubernetes-validations:
                               - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
-                                message: an added container needs an image; store, backup-agent, restore and migrate take theirs from spec.image
+                                message: an additional container must set 'image'; the 'store', 'backup-agent', 'restore' and 'migrate' containers must not set it, because they use spec.image
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
-                                message: the operator sets command and args of this container; pass flags to the store in spec.server.extraArgs
+                                message: the operator sets the command and args of this container; pass flags to the store in spec.server.extraArgs
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
-                                message: the operator depends on restartPolicy and terminationMessagePolicy of this container; remove them
+                                message: the operator manages the restartPolicy and terminationMessagePolicy of this container; remove them
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
-                                message: Services and probes refer to the operator's ports by name; remove name and protocol from such a port
+                                message: Services and probes refer to the operator's ports by name; remove 'name' and 'protocol' from these ports
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
-                                message: /app, /data and /etc/store hold the store's program, data and credentials; choose another mountPath
+                                message: /app, /data and /etc/store contain the store's binaries, data and credentials; choose another mountPath
                               - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
-                                message: "ETCD_* and STORE_* variables could contradict the operator's flags; use spec.server.extraArgs"
+                                message: "ETCD_* and STORE_* environment variables could conflict with the operator's flags; use spec.server.extraArgs"
                             required:
                               - name
                           maxItems: 32
@@ -3806,17 +3806,17 @@ spec:
                                 type: string
                             x-kubernetes-validations:
                               - rule: "(!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate'])) == has(self.image)"
-                                message: an added container needs an image; store, backup-agent, restore and migrate take theirs from spec.image
+                                message: an additional container must set 'image'; the 'store', 'backup-agent', 'restore' and 'migrate' containers must not set it, because they use spec.image
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.command) || has(self.args))"
-                                message: the operator sets command and args of this container; pass flags to the store in spec.server.extraArgs
+                                message: the operator sets the command and args of this container; pass flags to the store in spec.server.extraArgs
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !(has(self.restartPolicy) || has(self.terminationMessagePolicy))"
-                                message: the operator depends on restartPolicy and terminationMessagePolicy of this container; remove them
+                                message: the operator manages the restartPolicy and terminationMessagePolicy of this container; remove them
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.ports) || self.ports.all(p, !(p.containerPort in [2379, 2380, 2381, 2385, 2386]) || !(has(p.name) || has(p.protocol) && p.protocol != 'TCP'))"
-                                message: Services and probes refer to the operator's ports by name; remove name and protocol from such a port
+                                message: Services and probes refer to the operator's ports by name; remove 'name' and 'protocol' from these ports
                               - rule: "!(self.name in ['store', 'backup-agent'] || self.name in ['restore', 'migrate']) || !has(self.volumeMounts) || self.volumeMounts.all(m, !['/app/', '/data/', '/etc/store/'].exists(path, (m.mountPath + '/').startsWith(path)))"
-                                message: /app, /data and /etc/store hold the store's program, data and credentials; choose another mountPath
+                                message: /app, /data and /etc/store contain the store's binaries, data and credentials; choose another mountPath
                               - rule: "self.name != 'store' || !has(self.env) || self.env.all(e, !e.name.startsWith('ETCD_') && !e.name.startsWith('STORE_'))"
-                                message: "ETCD_* and STORE_* variables could contradict the operator's flags; use spec.server.extraArgs"
+                                message: "ETCD_* and STORE_* environment variables could conflict with the operator's flags; use spec.server.extraArgs"
                             required:
                               - name
                           maxItems: 32
@@ -4848,8 +4848,8 @@ spec:
                                     type: string
                                 nullable: true
                             x-kubernetes-validations:
-                              - rule: "!self.name.matches('^(data|switch-over|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|authority|authorization|volume|key))$')"
-                                message: the operator uses a volume with this name for data or credentials; choose another name
+                              - rule: "!self.name.matches('^(data|switch-over|etcd-credentials|tls-(client|peer)|(backup|restore)-(login|credentials|ca|authorization|volume|key))$')"
+                                message: this volume name is reserved for the store's data or credentials; choose another name
                             required:
                               - name
                           maxItems: 128
@@ -4859,25 +4859,25 @@ spec:
                           nullable: true
                       x-kubernetes-validations:
                         - rule: "!has(self.hostname) && !has(self.subdomain)"
-                          message: members find each other by hostname and subdomain, which the StatefulSet sets; remove them
+                          message: hostname and subdomain are set by the StatefulSet, and members use them to find each other; remove them
                         - rule: "!has(self.activeDeadlineSeconds) && (!has(self.restartPolicy) || self.restartPolicy == 'Always')"
-                          message: members run until they are stopped; remove activeDeadlineSeconds and restartPolicy
+                          message: members must run indefinitely; remove activeDeadlineSeconds and restartPolicy
                         - rule: "!has(self.containers) || self.containers.all(c, !(c.name in ['restore', 'migrate']))"
-                          message: restore and migrate are the operator's init containers; move the entry to initContainers or rename it
+                          message: "'restore' and 'migrate' are init containers that the operator manages; move the entry to initContainers or rename it"
                         - rule: "!has(self.initContainers) || self.initContainers.all(c, !(c.name in ['store', 'backup-agent']))"
-                          message: store and backup-agent are the operator's containers; move the entry to containers or rename it
-                      description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see kubectl explain pod.spec. It is merged over the operator's like a strategic merge patch. The containers store and backup-agent and the init containers restore and migrate are the operator's: an entry with such a name changes that container, except for its image, command and args. Other entries are added."
+                          message: "'store' and 'backup-agent' are containers that the operator manages; move the entry to the 'containers' list or rename it"
+                      description: "A Kubernetes PodSpec, such as nodeSelector: {disk: ssd}; see 'kubectl explain pod.spec'. It is merged into the operator's pod spec like a strategic merge patch. The operator manages the 'store' and 'backup-agent' containers and the 'restore' and 'migrate' init containers. An entry with one of these names modifies that container, except for its image, command and args. Other entries are added."
                       nullable: true
-                  description: A pod template, as in a StatefulSet, that is merged over the members' pods.
+                  description: A pod template, as in a StatefulSet, that is merged into the member pods.
                   nullable: true
               x-kubernetes-validations:
                 - rule: "!has(self.version) || !has(self.image) || !self.image.matches(':[^/]+$') || (self.image + '@').contains(':' + self.version + '@')"
-                  message: "version does nothing beside an image with a tag or digest of its own: leave one of them out"
+                  message: spec.version has no effect if spec.image has its own tag or digest; remove one of them
                 - rule: "self.tls.client.mode == 'Mutual' || has(self.auth) || !has(self.services) || (has(self.services.allowUnauthenticated) && self.services.allowUnauthenticated) || !(has(self.services.members) || (has(self.services.client) && has(self.services.client.type) && self.services.client.type != 'ClusterIP'))"
-                  message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add auth, or set services.allowUnauthenticated to true"
+                  message: "a NodePort or LoadBalancer Service would expose all data without authentication: set tls.client.mode to Mutual, add spec.auth, or set services.allowUnauthenticated to true"
                 - rule: "!has(self.server) || !has(self.server.quota) || 5.0 * quantity(string(self.server.quota)).asApproximateFloat() <= 4.0 * quantity(has(self.storage) && has(self.storage.size) ? string(self.storage.size) : '8Gi').asApproximateFloat()"
-                  message: "server.quota must not exceed 80% of storage.size (default 8Gi), because the log shares the volume; lower the quota or raise the size"
-              description: What is wanted. The operator never writes here.
+                  message: "server.quota must not exceed 80% of storage.size (default 8Gi), because the WAL shares the volume; lower the quota or raise the size"
+              description: The desired state of the cluster. The operator never modifies it.
               default:
                 replicas: 3
                 tls:
@@ -4890,64 +4890,64 @@ spec:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: The spec's generation that this status answers to.
+                  description: The generation of the spec that this status describes.
                 phase:
                   type: string
                   description: "A summary for display: Pending, Bootstrapping, Restoring, Following, Running, Scaling, Updating, Degraded, Unavailable, Stalled, Full, RolledBack, Suspending, Suspended, Resuming, Paused, Invalid or Deleting. Automation should read conditions."
                 operator:
                   type: string
-                  description: "Who looks after it: namespace and name of its operator's Lease, such as store-system/store-operator. Of several installations one looks after a namespace, and the others leave it alone."
+                  description: The operator installation that manages this cluster, identified by the namespace and name of its Lease, such as store-system/store-operator. If there are several installations, each namespace is managed by only one of them.
                 successor:
                   type: string
-                  description: "The Lease of another operator, which may not read that of `operator` and asks here whether that one still runs. The one that runs takes this out at once. Without an answer the other one takes over after two minutes."
+                  description: The Lease of another operator installation that wants to take over but cannot read the Lease in status.operator. A running operator clears this field immediately. If the field is not cleared within two minutes, the other installation takes over.
                 epoch:
                   type: integer
                   format: int32
-                  description: "How often the cluster has begun: 1 when absent, and one more with each StoreRestore."
+                  description: The incarnation number of the cluster. It is 1 if absent, and increases by one with each StoreRestore.
                 clusterID:
                   type: string
-                  description: The store's own cluster id (hexadecimal), latched when the cluster formed. Members with another id are refused.
-                formationTime:
+                  description: The store's cluster ID in hexadecimal, recorded at bootstrap. Members that report a different ID are rejected.
+                bootstrapTime:
                   type: string
                   format: date-time
-                  description: When the first member formed the cluster. From then on no member may ever form one again.
+                  description: Time at which the first member bootstrapped the cluster. After that, no member is allowed to bootstrap a new cluster.
                 replicas:
                   type: integer
                   format: int32
-                  description: Members that exist, for the scale subresource.
+                  description: Number of existing members, for the scale subresource.
                 selector:
                   type: string
                   description: Label selector of the members' pods, for the scale subresource.
                 readyReplicas:
                   type: integer
                   format: int32
-                  description: Voting members that serve.
+                  description: Number of voting members that are ready.
                 voters:
                   type: integer
                   format: int32
-                  description: Members that vote, by the store's own list when it was last read.
+                  description: Number of voting members in the most recently read member list.
                 term:
                   type: integer
                   format: int64
-                  description: "Raft's term: it grows with each election."
+                  description: The current Raft term, which increases with each election.
                 leader:
                   type: string
-                  description: Name of the member that leads; absent when none is known.
+                  description: Name of the current leader. Absent if no leader is known.
                 endpoints:
                   type: array
                   items:
                     type: string
-                  description: "Where clients connect, once the cluster has formed: the Service inside Kubernetes, such as https://orders.shop.svc:2379, and a load balancer's address where there is one."
+                  description: "The client endpoints, set once the cluster has bootstrapped. They include the in-cluster Service, such as https://orders.shop.svc:2379, and the load balancer address if there is one."
                   x-kubernetes-list-type: set
                 clientSecretName:
                   type: string
-                  description: "The Secret that applications mount to connect: tls.crt, tls.key and ca.crt. Absent where clients speak in clear, or bring certificates that are not made here."
+                  description: The Secret that applications mount to connect, with tls.crt, tls.key and ca.crt. Absent if clients use plaintext or if the operator does not issue their certificates.
                 version:
                   type: string
-                  description: The lowest version that a member reports.
+                  description: The lowest version that any member reports.
                 restartedAt:
                   type: string
-                  description: The value of the annotation kubectl.kubernetes.io/restartedAt, once all members have restarted for it.
+                  description: The value of the kubectl.kubernetes.io/restartedAt annotation. It is set once the requested restart of all members is complete.
                 members:
                   type: array
                   items:
@@ -4958,32 +4958,32 @@ spec:
                         description: Name of the member and of its StatefulSet. Its pod is NAME-0.
                       role:
                         type: string
-                        description: Learner while it catches up without a vote; absent otherwise.
+                        description: Set to Learner while the member is catching up and cannot vote. Absent for voting members.
                       state:
                         type: string
                         description: Ready, Starting, NotReady, Failed, Missing or Leaving.
                       node:
                         type: string
-                        description: Node that the pod runs on.
+                        description: Name of the node on which the pod runs.
                       claimMissing:
                         type: boolean
-                        description: True while its PVC, data-NAME-0, does not exist.
+                        description: True if the member's PVC, data-NAME-0, does not exist.
                       externalAddress:
                         type: string
-                        description: Where clients outside of Kubernetes reach it, with spec.services.members.
+                        description: Address at which clients outside Kubernetes reach the member. Present only if spec.services.members is set.
                       version:
                         type: string
                         description: Version that the member reports, if it differs from status.version.
                       reason:
                         type: string
-                        description: Why it is not Ready, in one word.
+                        description: Machine-readable reason why the member is not ready.
                       message:
                         type: string
-                        description: Why it is not Ready, in a sentence.
+                        description: Human-readable explanation of why the member is not ready.
                     required:
                       - name
                       - state
-                  description: The members one by one.
+                  description: Status of each member.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -4998,17 +4998,17 @@ spec:
                       time:
                         type: string
                         format: date-time
-                        description: When it was gone.
+                        description: Time at which the member was removed.
                       reason:
                         type: string
-                        description: "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere, ReplacedOnRequest, Restored or Repaired."
+                        description: "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedExternally, ReplacedOnRequest, Restored or Repaired."
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of the removal.
                     required:
                       - name
                       - reason
-                  description: The last five members that were given up, the newest first, and why. Their numbers are never used again.
+                  description: The last five members that were removed and the reasons, newest first. Their numbers are never reused.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -5020,23 +5020,23 @@ spec:
                       properties:
                         secretName:
                           type: string
-                          description: The Secret that contains it.
+                          description: Name of the Secret that contains the certificate.
                         notAfter:
                           type: string
                           format: date-time
-                          description: When it expires.
+                          description: Time at which the certificate expires.
                         renewalTime:
                           type: string
                           format: date-time
-                          description: "When it is due for renewal: after two thirds of its lifetime."
+                          description: Time at which the certificate is due for renewal, which is after two thirds of its lifetime.
                       required:
                         - secretName
                         - notAfter
                         - renewalTime
-                      description: The certificate or CA that has to be renewed next.
+                      description: The next certificate or CA to be renewed.
                     loaded:
                       type: string
-                      description: Fingerprints of the certificates that members have presented. It saves the operator further handshakes.
+                      description: Fingerprints of the certificates that the members have presented. The operator uses them to avoid repeating TLS handshakes.
                     clientCARotation:
                       type: object
                       properties:
@@ -5045,22 +5045,22 @@ spec:
                           description: Announcing (members start to trust the new CA), WaitingForClients (clients can use either CA), Reissuing (members get certificates from the new CA) or Retiring (the old CA is removed).
                         replaces:
                           type: string
-                          description: Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.
+                          description: Key ID of the old CA. To confirm the rotation, set the storecluster.io/confirm-ca-rotation annotation to this value.
                         reason:
                           type: string
-                          description: Why the CA is rotated.
+                          description: Explains why the CA is being rotated.
                         startTime:
                           type: string
                           format: date-time
-                          description: When the rotation started.
+                          description: Time at which the rotation started.
                         overlapEndTime:
                           type: string
                           format: date-time
-                          description: "In WaitingForClients: when the rotation continues without confirmation."
+                          description: Time at which the rotation continues without confirmation. Set in the WaitingForClients phase.
                       required:
                         - phase
                         - replaces
-                      description: The rotation of the client CA, while one is in progress.
+                      description: Status of the client CA rotation, if one is in progress.
                     peerCARotation:
                       type: object
                       properties:
@@ -5069,37 +5069,37 @@ spec:
                           description: Announcing (members start to trust the new CA), WaitingForClients (clients can use either CA), Reissuing (members get certificates from the new CA) or Retiring (the old CA is removed).
                         replaces:
                           type: string
-                          description: Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.
+                          description: Key ID of the old CA. To confirm the rotation, set the storecluster.io/confirm-ca-rotation annotation to this value.
                         reason:
                           type: string
-                          description: Why the CA is rotated.
+                          description: Explains why the CA is being rotated.
                         startTime:
                           type: string
                           format: date-time
-                          description: When the rotation started.
+                          description: Time at which the rotation started.
                         overlapEndTime:
                           type: string
                           format: date-time
-                          description: "In WaitingForClients: when the rotation continues without confirmation."
+                          description: Time at which the rotation continues without confirmation. Set in the WaitingForClients phase.
                       required:
                         - phase
                         - replaces
-                      description: The rotation of the peer CA, while one is in progress.
-                  description: What is encrypted, and the certificates.
+                      description: Status of the peer CA rotation, if one is in progress.
+                  description: Status of TLS and the certificates.
                 backup:
                   type: object
                   properties:
                     location:
                       type: string
-                      description: Where backups are kept.
+                      description: The location where backups are stored.
                     publicKey:
                       type: string
-                      description: "Backups are encrypted for this public key, and only who has its private key can restore them: the first 16 digits that openssl pkey -in FILE -pubout -outform DER | sha256sum prints. Absent where one key does both."
+                      description: "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER | sha256sum'. Absent if a symmetric key is used."
                     recoverableFrom:
                       type: string
                       format: date-time
-                      description: Every moment since can be restored, until recoverableUntil.
-                    olderMoments:
+                      description: Start of the recovery window. Any point in time from then until recoverableUntil can be restored.
+                    olderRecoveryPoints:
                       type: array
                       items:
                         type: object
@@ -5107,109 +5107,109 @@ spec:
                           from:
                             type: string
                             format: date-time
-                            description: The moment, or the first of several.
+                            description: The time of the recovery point, or the start of the range if 'until' is set.
                           until:
                             type: string
                             format: date-time
-                            description: Every moment up to this one can be restored, too; absent for a single one.
+                            description: End of a range in which any point in time can be restored. Absent for a single recovery point.
                         required:
                           - from
-                      description: "What can be restored of before: single moments, oldest first. The last hundred of them."
+                      description: Recovery points that precede recoverableFrom, oldest first. At most the latest 100 are listed.
                       x-kubernetes-list-type: atomic
                     recoverableUntil:
                       type: string
                       format: date-time
-                      description: Everything that was acknowledged before can be restored. By itself it is written when it has moved by half of spec.backup.recoveryPointSeconds; the agents' metrics have it to the second.
+                      description: End of the recovery window. Every write that was acknowledged before this time can be restored. Unless other status fields change, this field is updated only when the time has advanced by half of spec.backup.recoveryPointSeconds. The backup agents' metrics report the time to the second.
                     recoverableRevision:
                       type: integer
                       format: int64
-                      description: The revision that goes with it.
-                    fulls:
+                      description: The revision at recoverableUntil.
+                    fullBackupCount:
                       type: integer
                       format: int32
-                      description: Full backups that are there.
+                      description: Number of full backups in the backup target.
                     lastFull:
                       type: object
                       properties:
                         id:
                           type: string
-                          description: Its name at the location.
+                          description: ID of the backup in the backup target.
                         revision:
                           type: integer
                           format: int64
-                          description: The revision that it holds.
+                          description: The store revision that the backup contains.
                         time:
                           type: string
                           format: date-time
-                          description: The moment that it holds.
+                          description: The point in time that the backup represents.
                         bytes:
                           type: integer
                           format: int64
-                          description: Bytes of its content.
+                          description: Uncompressed size of the backup, in bytes.
                         storedBytes:
                           type: integer
                           format: int64
-                          description: Bytes that are stored of it, compressed.
+                          description: Compressed size of the backup in the backup target, in bytes.
                       required:
                         - id
-                      description: The newest full backup.
-                    lastDrill:
+                      description: The latest full backup.
+                    lastVerification:
                       type: object
                       properties:
                         time:
                           type: string
                           format: date-time
-                          description: When it was.
+                          description: Time of the verification.
                         passed:
                           type: boolean
-                          description: Whether the backup was restored, opened, and found to be what the member had.
+                          description: Whether the backup was restored and opened successfully, and matched the member's data.
                         revision:
                           type: integer
                           format: int64
                           description: The revision that was restored.
-                        seconds:
+                        durationSeconds:
                           type: integer
                           format: int64
-                          description: How long it took.
+                          description: Duration of the verification, in seconds.
                         message:
                           type: string
-                          description: What was wrong, or was not tried; absent when there is nothing to say.
-                      description: The last time that a backup was restored for practice.
-                    lastPassedDrill:
+                          description: Describes the failure, or any check that was skipped. Absent if there is nothing to report.
+                      description: The result of the latest restore verification.
+                    lastSuccessfulVerificationTime:
                       type: string
                       format: date-time
-                      description: When a drill last passed.
-                  description: The backups, as the agents found them.
+                      description: Time of the latest successful restore verification.
+                  description: Status of the backups, as reported by the backup agents.
                 etcd:
                   type: object
                   properties:
                     clusterID:
                       type: string
-                      description: The id (hexadecimal) of the etcd that is copied.
+                      description: Cluster ID of the source etcd cluster, in hexadecimal.
                     revision:
                       type: integer
                       format: int64
-                      description: The revision that etcd is at.
+                      description: The current revision of the source etcd cluster.
                     copiedRevision:
                       type: integer
                       format: int64
-                      description: The revision that the copy is at; absent until there is one.
+                      description: The latest revision that has been copied. Absent until the initial copy exists.
                     lagRevisions:
                       type: integer
                       format: int64
-                      description: Revisions that the copy has yet to take over.
+                      description: Number of revisions that have not been copied yet.
                     lagSeconds:
                       type: integer
                       format: int64
-                      description: The copy has everything that was written longer ago than this.
+                      description: Replication lag in seconds. All writes older than this have been copied.
                     observationTime:
                       type: string
                       format: date-time
-                      description: When these numbers were taken. They alone are written at most every 30 seconds.
-                  description: "With spec.bootstrap.etcd, until the cluster has taken its place: how far the copy is."
+                      description: Time at which these values were observed. Unless other fields change, they are updated at most every 30 seconds.
+                  description: Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.
                 formerClusterID:
                   type: string
-                  description: The store's id of the cluster that the last StoreRestore gave up, under which its backups are.
+                  description: ID of the cluster that the latest StoreRestore replaced. Its backups are stored under this ID.
                 survivors:
                   type: array
                   items:
@@ -5221,43 +5221,43 @@ spec:
                       term:
                         type: integer
                         format: int64
-                        description: Raft's term that it has seen.
+                        description: The latest Raft term that the member has seen.
                       index:
                         type: integer
                         format: int64
-                        description: The last entry of the log that it has applied.
+                        description: Index of the last log entry that the member has applied.
                       revision:
                         type: integer
                         format: int64
-                        description: The newest revision that it holds.
+                        description: The latest revision in the member's store.
                       lastWriteTime:
                         type: string
                         format: date-time
-                        description: When something was last written to its log. What was written later is not on its disk.
+                        description: Time of the last write to the member's WAL. Later writes are not on its disk.
                     required:
                       - name
-                  description: "While there is no quorum: what each member that answers has, the best first."
+                  description: The state of each reachable member while the cluster has no quorum, with the most up-to-date member first.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                keptVolumes:
+                retainedVolumes:
                   type: array
                   items:
                     type: object
                     properties:
                       claimName:
                         type: string
-                        description: Name of the volume claim.
+                        description: Name of the PVC.
                       clusterID:
                         type: string
-                        description: The store's id (hexadecimal) of the cluster whose data it holds; absent when that never formed, or is not known.
+                        description: ID of the cluster whose data the volume contains, in hexadecimal. Absent if that cluster never bootstrapped or is unknown.
                       message:
                         type: string
-                        description: Why it is there.
+                        description: Explains why the volume is retained.
                     required:
                       - claimName
                       - message
-                  description: Volume claims of this name that no member uses. A StoreCluster that is made anew goes on with those of the cluster that served last; spec.bootstrap.ignoreVolumesOf starts beside them.
+                  description: Unused PVCs that remain from this cluster or from an earlier cluster with the same name. A recreated StoreCluster reuses the PVCs of the cluster that ran last. Set spec.bootstrap.ignoreVolumesOf to start with new volumes instead.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - claimName
@@ -5268,17 +5268,17 @@ spec:
                     properties:
                       rule:
                         type: string
-                        description: The planner's rule that declined.
+                        description: Name of the planner rule that is blocked.
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable reason why the rule is blocked.
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of why the rule is blocked.
                     required:
                       - rule
                       - reason
-                  description: What the operator would do but may not yet, and why.
+                  description: Actions that the operator cannot perform yet, and the reasons.
                   x-kubernetes-list-type: atomic
                 conditions:
                   type: array
@@ -5287,53 +5287,53 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: What the condition is about.
+                        description: Type of the condition.
                       status:
                         type: string
-                        description: True, False or Unknown.
+                        description: "Status of the condition: True, False or Unknown."
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable reason for the condition's status.
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of the condition's status.
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: The spec's generation that was looked at.
+                        description: The generation of the spec that the condition is based on.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: When status last changed.
+                        description: Time at which the condition's status last changed.
                     required:
                       - type
                       - status
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Ready, Available, StorageHealthy and CertificatesReady; AuthReady with spec.auth; BackupReady with spec.backup. Reconciling, Stalled, Degraded and UpdatePending are present only while True.
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
                 journal:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: "The operator's own notes, by which it goes on where it stopped. They change without notice: read nothing here."
-              description: What the operator saw last.
+                  description: Internal state that lets the operator resume interrupted operations. Its format can change without notice, so do not rely on it.
+              description: Most recently observed status of the cluster.
               default:
                 observedGeneration: -1
           x-kubernetes-validations:
             - rule: "size(self.metadata.name) <= 40"
-              message: "metadata.name must be at most 40 characters: the names of pods and volumes are made from it"
+              message: metadata.name must be at most 40 characters, because pod and volume names are derived from it
             - rule: "!self.metadata.name.contains('.')"
-              message: "metadata.name must not contain a dot: it is a part of DNS names of one label"
+              message: metadata.name must not contain a dot, because it is used in DNS labels
             - rule: "self.metadata.name.matches('^[a-z]')"
-              message: "metadata.name must begin with a letter: Services are named after it"
+              message: metadata.name must start with a letter, because Service names are derived from it
             - rule: "!self.metadata.name.endsWith('-peers')"
-              message: "metadata.name must not end in -peers: another cluster's headless Service could have that name"
+              message: metadata.name must not end in -peers, because it could conflict with the headless Service of another cluster
             - rule: "!self.metadata.name.matches('-[0-9]+-client$')"
-              message: "metadata.name must not end in a number and -client: the Service of another cluster's member could have that name"
+              message: metadata.name must not end in a number followed by -client, because it could conflict with a member Service of another cluster

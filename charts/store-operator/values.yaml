@@ -1,18 +1,19 @@
-# Operator pods. With leader election one acts and the others stand by.
+# Number of operator replicas. With leader election, one replica is active and the others are on standby.
 replicaCount: 2
 
 image:
   repository: localhost/store-operator
-  # The chart's appVersion when empty.
+  # Operator image tag. Defaults to the chart's appVersion.
   tag: ""
-  # sha256:...; decides over the tag.
+  # Operator image digest (sha256:...). Takes precedence over the tag.
   digest: ""
   pullPolicy: IfNotPresent
-# Of the operator's pods. Members need podTemplate.spec.imagePullSecrets, and that Secret in their own namespace.
+# Image pull Secrets for the operator pods only. For member pods, create the Secret in the StoreCluster's namespace and
+# list it in spec.podTemplate.spec.imagePullSecrets.
 imagePullSecrets: []
 
 defaults:
-  # Image of StoreClusters that name none.
+  # Store image for StoreClusters that do not set spec.image.
   storeImage: localhost/store:dev
 
 nameOverride: ""
@@ -21,69 +22,81 @@ fullnameOverride: ""
 crds:
   # Install and upgrade the CustomResourceDefinitions with the chart.
   enabled: true
-  # Leave them, and with them every StoreCluster, when the chart is uninstalled.
+  # Keep the CRDs when the chart is uninstalled. Deleting the CRDs deletes every StoreCluster.
   keep: true
 
-# Namespaces to watch; all of them when empty. Listed ones get Roles, and no ClusterRole is made.
+# Namespaces to watch. If empty, the operator watches all namespaces. Otherwise, the chart creates a Role in each listed
+# namespace instead of a ClusterRole.
 watchNamespaces: []
 
-# Without it there is one pod, whatever replicaCount says.
+# If leader election is disabled, the chart ignores replicaCount and runs a single replica.
 leaderElection:
   enabled: true
 
-# StoreClusters worked on at once.
+# Number of StoreClusters to reconcile concurrently.
 workers: 4
-# StoreClusters that take up a new defaults.storeImage, or pods of a new operator, at a time.
+# Maximum number of StoreClusters to update concurrently after the operator or defaults.storeImage has changed. Each
+# StoreCluster keeps its current image until its rolling update starts, within its spec.update.windows.
 maxConcurrentRollouts: 3
-# Trace, Debug, Information, Warning or Error.
+# Log level of the operator: Trace, Debug, Information, Warning or Error.
 logLevel: Information
 
 serviceAccount:
   create: true
-  # The release's full name when empty.
+  # Name of the ServiceAccount. Defaults to the full name of the release.
   name: ""
   annotations: {}
 rbac:
   create: true
-  # Let the built-in view, edit and admin roles include StoreClusters.
+  # Add permissions for StoreCluster resources to the built-in view, edit and admin ClusterRoles.
   aggregateClusterRoles: true
-  # Restricts the operator's access to Secrets to these namespaces. StoreClusters work only there, because each needs certificates.
-  # If empty, it has access wherever it may write. Ignored with watchNamespaces.
+  # Namespaces in which the operator can access Secrets. StoreClusters work only in these namespaces, because every
+  # cluster needs certificates. If empty, the operator can access Secrets wherever it has write access. Ignored if
+  # watchNamespaces is set.
   secretNamespaces: []
-  # Let the operator make Certificates of cert-manager, for StoreClusters with spec.tls and issuer.certManager.
+  # Allow the operator to manage cert-manager Certificates. Required for StoreClusters that use issuer.certManager in
+  # spec.tls.
   certManager: false
-  # Let the operator make PodMonitors, for StoreClusters with spec.monitoring.mode: PodMonitor.
+  # Allow the operator to manage PodMonitors. Required for StoreClusters that set spec.monitoring.mode to PodMonitor.
   podMonitors: false
-  # Namespaces in which the operator may write. It reads in all of them, and looks after StoreClusters in these alone. All when empty.
+  # Namespaces in which the operator has write access and can therefore manage StoreClusters. Read access remains
+  # cluster-wide. If empty, the operator has write access in all namespaces.
   writeNamespaces: []
 
-# Protects other namespaces; see operator/docs/SECURITY.md. A trailing * in an issuer or URL matches any suffix.
+# Limits that prevent a StoreCluster from affecting other namespaces; see operator/docs/threat-model.md. A trailing * in
+# an issuer or URL matches any suffix.
 limits:
-  # Cluster-scoped cert-manager issuers, as KIND/NAME, for client-facing certificates. All when empty.
+  # Cluster-scoped cert-manager issuers (KIND/NAME) that are allowed for client-facing certificates. If empty, all
+  # issuers are allowed.
   issuers: []
-  # The same for peer certificates. None when empty.
+  # Cluster-scoped cert-manager issuers that are allowed for peer certificates. If empty, none are allowed.
   peerIssuers: []
-  # Names that may be requested from those issuers. All except those of other namespaces when empty.
+  # DNS suffixes that can be requested from cluster-scoped issuers. If empty, all names are allowed except those that
+  # belong to other namespaces.
   dnsSuffixes: []
-  # Bootstrap snapshots that may be on a private address, such as https://files.internal/*.
+  # Values of spec.bootstrap.restore.snapshot.url that are allowed to resolve to a private address, such as
+  # https://files.internal/*.
   snapshotUrls: []
 
 networkPolicies:
-  # Keep a NetworkPolicy for each StoreCluster.
+  # Create a NetworkPolicy for each StoreCluster.
   enabled: true
-  # Where Prometheus is; pods with the label app.kubernetes.io/name=prometheus, in any namespace, when empty.
+  # Namespaces that are allowed to scrape members. If empty, pods in any namespace are allowed if they have the label
+  # app.kubernetes.io/name=prometheus.
   monitoringNamespaces: []
 
-# ValidatingAdmissionPolicies; see operator/docs/SECURITY.md. They need Kubernetes 1.30, or 1.29 with the feature enabled.
+# Optional ValidatingAdmissionPolicies; see operator/docs/threat-model.md. They require Kubernetes 1.30, or 1.29 with
+# the ValidatingAdmissionPolicy feature gate enabled.
 admissionPolicies:
   # Restricts the images and pod templates of StoreClusters.
   tenants:
     enabled: false
-    # The namespaces in which it applies; all when empty.
+    # Selects the namespaces to which the policy applies. If empty, it applies to all namespaces.
     namespaceSelector: {}
-    # Allowed repositories in addition to that of defaults.storeImage, such as registry.example/approved/*.
+    # Allowed image repositories, such as registry.example/approved/*. The repository of defaults.storeImage is always
+    # allowed.
     images: []
-    # Allowed fields of podTemplate.spec.
+    # Fields that a StoreCluster is allowed to set in spec.podTemplate.spec.
     podFields:
       - affinity
       - imagePullSecrets
@@ -93,10 +106,11 @@ admissionPolicies:
       - terminationGracePeriodSeconds
       - tolerations
       - topologySpreadConstraints
-  # Limits what the operator's ServiceAccount can write. Every member's pod must then meet the restricted profile.
+  # Limits what the operator's ServiceAccount can write. If enabled, all member pods must meet the restricted Pod
+  # Security Standard.
   operator:
     enabled: false
-    # Namespaces in which it can write nothing.
+    # Namespaces in which all writes by the operator are denied.
     deniedNamespaces: [kube-system]
 
 podAnnotations: {}
@@ -122,8 +136,8 @@ resources:
 
 priorityClassName: ""
 nodeSelector: {}
-# An operator on a lost node gives way after half a minute: Kubernetes itself would wait for five, and lost nodes are what
-# the operator is for.
+# Evict an operator pod from a failed node after 30 seconds instead of the default five minutes, because the operator is
+# needed to recover from node failures.
 tolerations:
   - key: node.kubernetes.io/not-ready
     operator: Exists
@@ -133,34 +147,39 @@ tolerations:
     operator: Exists
     effect: NoExecute
     tolerationSeconds: 30
-# When empty, pods of the operator prefer different nodes.
+# Affinity of the operator pods. If empty, the chart uses preferred anti-affinity to spread them across nodes.
 affinity: {}
 extraArgs: []
 extraEnv: []
 
 metrics:
-  # Ask who reads the operator's metrics, as they name all StoreClusters: a bearer token that may get /metrics.
+  # Require a bearer token that is authorized to get /metrics. The operator's metrics reveal the names of all
+  # StoreClusters.
   auth: false
   service:
     enabled: true
     port: 8080
     annotations: {}
-  # These need the CRDs of the Prometheus operator.
-  # Scrapes the operator through the Service.
+  # serviceMonitor, podMonitor and prometheusRule require the Prometheus Operator CRDs.
+  # The ServiceMonitor scrapes the operator through the metrics Service.
   serviceMonitor:
     enabled: false
     interval: 30s
     labels: {}
-  # Scrapes every member of every StoreCluster, as job etcd/NAMESPACE/CLUSTER.
+  # The PodMonitor scrapes all members as job etcd/NAMESPACE/CLUSTER, and their backup agents as job
+  # backup/NAMESPACE/CLUSTER.
   podMonitor:
     enabled: false
     interval: 15s
     labels: {}
-  # Alerts on StoreClusters, the operator and members.
+  # The PrometheusRule contains the alerts for StoreClusters, members, backups and the operator.
   prometheusRule:
     enabled: false
     labels: {}
-  # Grafana dashboards as ConfigMaps, found by the label that Grafana's sidecar looks for.
+    # Base URL that is prepended to each alert's runbook_url, which is a path relative to the repository root. Example:
+    # https://git.example.com/storecluster/blob/main
+    runbookBaseUrl: ""
+  # Installs the Grafana dashboards as ConfigMaps. The Grafana sidecar discovers them by these labels.
   dashboards:
     enabled: false
     labels:

@@ -1,5 +1,6 @@
-# Three members with authentication. They reject clients until it is on. root's password follows the Secret, and the
-# certificate in guarded-client-tls may read and write all keys. Create more users with etcdctl:
+# A three-member cluster with authentication. Members reject clients until authentication is enabled. The operator keeps
+# the root password in sync with the Secret. The certificate in guarded-client-tls has read and write access to all
+# keys. Create additional users with etcdctl:
 #   kubectl storecluster etcdctl guarded -- --user root:change-me user add alice
 apiVersion: v1
 kind: Secret

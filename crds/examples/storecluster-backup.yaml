@@ -1,7 +1,10 @@
-# Three members whose agents keep a bucket filled with what is needed to restore any moment of the last six days. Make
-# the key with `openssl rand -hex 32`, and keep it elsewhere, too: without it nothing can be restored. With a public key
-# behind it, a stolen agent cannot read old backups: see "Keys" in store/Store.Agent/README.md.
-# `kubectl get storecluster example-backup -o wide` shows whether backups are recent enough.
+# A three-member cluster with continuous backups to S3 and a six-day window for point-in-time recovery (PITR).
+#
+# Generate the encryption key with `openssl rand -hex 32` and keep a copy outside the cluster. Backups cannot be
+# restored without it. If you append an RSA public key to the encryption key, a compromised backup agent cannot read
+# older backups; see `kubectl explain storecluster.spec.backup.encryptionKeySecretRef`.
+#
+# To check that backups are up to date, run `kubectl get storecluster example-backup -o wide`.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -32,7 +35,7 @@ spec:
       name: example-backup
     recoveryPointSeconds: 300
 ---
-# One more full backup, now: `kubectl get storebackup example-now -w` shows when it is there.
+# An on-demand full backup. Follow its progress with `kubectl get storebackup example-now -w`.
 apiVersion: storecluster.io/v1beta1
 kind: StoreBackup
 metadata:
@@ -40,7 +43,7 @@ metadata:
 spec:
   clusterRef: { name: example-backup }
 ---
-# And one every night at two where the people are who look at it. What comes next is said by
+# A nightly full backup at 02:00 in the given time zone. To see the next scheduled run, use
 # `kubectl get storebackupschedule example-nightly -o wide`.
 apiVersion: storecluster.io/v1beta1
 kind: StoreBackupSchedule

@@ -1,5 +1,6 @@
-# TLS with certificates from cert-manager. Install the operator's chart with rbac.certManager=true. Applications mount
-# the Secret example-cert-manager-client-tls. The issuer must provide ca.crt, as CA, Vault and Venafi issuers do.
+# A cluster whose certificates are issued by cert-manager. Install the operator's chart with rbac.certManager=true.
+# Applications mount the Secret example-cert-manager-client-tls. The issuer must provide ca.crt, as the CA, Vault and
+# Venafi issuers do.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

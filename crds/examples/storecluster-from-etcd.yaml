@@ -1,10 +1,11 @@
-# Three members that begin with what an etcd holds: the file that `etcdctl snapshot save etcd.db` wrote. Here it lies in a
-# volume. In a bucket it is from: { s3: ... }, and at a URL nothing but url: https://files.example/etcd.db. `kubectl get
-# storecluster example-moved -o yaml` says in the condition Restored how it goes.
+# A three-member cluster that is bootstrapped from an etcd snapshot, created with `etcdctl snapshot save etcd.db`. This
+# example reads the snapshot from a PVC. To read it from a bucket, use `from: { s3: ... }`. To download it, set only
+# `url: https://files.example/etcd.db`.
+# Follow the progress with `kubectl get storecluster example-migrated -w`.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:
-  name: example-moved
+  name: example-migrated
 spec:
   replicas: 3
   storage:

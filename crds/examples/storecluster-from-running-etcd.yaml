@@ -1,6 +1,7 @@
-# Three members that take the place of a running etcd. They follow it and serve nobody until switchOver is true. The
-# Secret has ca.crt, tls.crt and tls.key where etcd speaks https, and etcd-root-password where authentication is on.
-# `kubectl wait storecluster/example-follower --for=condition=Ready` ends when the copy keeps up.
+# A live migration from a running etcd cluster. The three members replicate the data from etcd and do not serve clients
+# until switchOver is true. The Secret must contain ca.crt, tls.crt and tls.key if etcd uses TLS, and etcd-root-password
+# if authentication is enabled.
+# `kubectl wait storecluster/example-follower --for=condition=Ready` returns once replication has caught up.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:
@@ -11,7 +12,8 @@ spec:
     size: 8Gi
   tls:
     client:
-      # Also serves plaintext clients. Choose the mode that etcd's clients use today; the default is Mutual.
+      # Permissive accepts both TLS and plaintext clients. Choose the mode that matches your existing etcd clients. The
+      # default is Mutual.
       mode: Permissive
   bootstrap:
     etcd:

@@ -1,5 +1,6 @@
-# Three members on nodes of their own, with a time zone, other name servers, a container that reads the store's log, and
-# a PodMonitor that a Prometheus selects by its label. The operator's chart needs rbac.podMonitors=true.
+# A three-member cluster with a customized pod template: dedicated nodes, a time zone, DNS options and a sidecar that
+# reads the store's log. The operator also creates a PodMonitor with a label that Prometheus can select, which requires
+# the chart value rbac.podMonitors=true.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

@@ -1,12 +1,12 @@
-# Three members for a team that is woken at night: spread over nodes without exception, encrypted, asking everybody who
-# they are, backed up, updated on Saturdays at two, and their volumes kept when somebody deletes the StoreCluster.
-# `kubectl explain storecluster.spec` says more of each field.
+# A three-member production cluster with one member per node, mTLS, authentication and encrypted backups. Rolling
+# updates start on Saturdays at 02:00, and the volumes are retained if the StoreCluster is deleted.
+# Run `kubectl explain storecluster.spec` for a description of each field.
 #
-# Before you apply it:
-# - replace each change-me; `openssl rand -hex 32` makes the password and, run once more, the key
-# - keep a copy of the key elsewhere: without it no backup can be restored
-# - name your bucket and its endpoint; leave endpoint and pathStyle out for Amazon
-# - have three nodes with 4Gi of free memory each
+# Before you apply this file:
+# - Replace every change-me value. Run `openssl rand -hex 32` once for the password and once for the encryption key.
+# - Keep a copy of the encryption key outside the cluster. Backups cannot be restored without it.
+# - Set your bucket and its endpoint. For Amazon S3, omit endpoint and pathStyle.
+# - Make sure that three nodes each have 4Gi of free memory.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -30,7 +30,7 @@ metadata:
 spec:
   replicas: 3
   storage:
-    size: 20Gi
+    size: 24Gi
   resources:
     requests: { cpu: "1", memory: 4Gi }
     limits: { memory: 4Gi }

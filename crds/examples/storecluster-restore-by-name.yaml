@@ -1,5 +1,5 @@
-# Three members that begin with what the StoreBackup example-now (storecluster-backup.yaml) holds, also when example-backup is gone: where it is and
-# which Secrets it takes is in its status.
+# A new cluster that is restored from the StoreBackup example-now (see storecluster-backup.yaml). This works even if the
+# source cluster has been deleted, because the StoreBackup's status records the backup target and the required Secrets.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

@@ -1,6 +1,7 @@
-# Three members that begin with what example-backup (storecluster-backup.yaml) had at a moment; leave time out for the
-# latest. Needs the Secret of that file. Backups for a public key need a Secret with the private one instead, in
-# encryptionKeySecretRef. `kubectl get storecluster example-restored -o yaml` says in the condition Restored how it goes.
+# A new cluster that is restored to a point in time from the backups of example-backup. It requires the Secret from
+# storecluster-backup.yaml. Omit the time field to restore the latest state. If the backups were encrypted with a public
+# key, encryptionKeySecretRef must refer to a Secret that contains the private key.
+# Follow the progress with `kubectl get storecluster example-restored -w`.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

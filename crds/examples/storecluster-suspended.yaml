@@ -1,5 +1,5 @@
-# A cluster that sleeps: no member runs, and the volumes stay. `kubectl patch storecluster example-suspended --type
-# merge -p '{"spec":{"suspend":false}}'` wakes it.
+# A suspended cluster. All members are stopped, and their volumes are retained. To resume the cluster, run:
+#   kubectl patch storecluster example-suspended --type merge -p '{"spec":{"suspend":false}}'
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

@@ -1,5 +1,5 @@
-# TLS with certificates that you manage. Members load new contents without a restart, and the condition
-# CertificatesReady reports problems. Each Secret contains tls.crt, tls.key and ca.crt:
+# A cluster that uses certificates that you manage. Members reload updated Secrets without a restart, and the
+# CertificatesReady condition reports any problems. Each Secret must contain tls.crt, tls.key and ca.crt:
 #   kubectl create secret generic example-members --from-file=tls.crt --from-file=tls.key --from-file=ca.crt
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
@@ -13,12 +13,14 @@ spec:
     client:
       issuer:
         provided:
-          # For *.example-secrets-peers.default.svc (the operator dials it), and for whatever else clients dial, such as example-secrets.default.svc.
+          # The server certificate must be valid for *.example-secrets-peers.default.svc, which the operator connects
+          # to, and for every name that clients use, such as example-secrets.default.svc.
           memberSecretRef: { name: example-members }
-          # Good for clients. The members' own when it is left out.
+          # The operator's certificate must allow client authentication. Defaults to the members' Secret.
           operatorSecretRef: { name: example-operator }
     peer:
       issuer:
         provided:
-          # For *.example-secrets-peers.default.svc, good for servers and clients.
+          # The peer certificate must be valid for *.example-secrets-peers.default.svc and allow both server and client
+          # authentication.
           memberSecretRef: { name: example-peers }

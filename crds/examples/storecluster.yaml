@@ -1,4 +1,4 @@
-# Three members with the image that the operator was installed with. `kubectl get storecluster example -w` shows it form.
+# A three-member cluster with the default image. Follow its bootstrap with `kubectl get storecluster example -w`.
 apiVersion: storecluster.io/v1beta1
 kind: StoreCluster
 metadata:

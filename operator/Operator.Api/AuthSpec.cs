@@ -3,14 +3,17 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>Its presence enables authentication, and its removal disables it again.</summary>
+/// <summary>
+/// Configures authentication. Adding this object enables authentication, and removing it disables authentication.
+/// </summary>
 public sealed record AuthSpec
 {
     [JsonPropertyName("rootSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the password of the user root (superuserSecret in"
-            + " CloudNativePG). When it changes, so does root's password. After a restore root has it again, whatever"
-            + " the backup says."
+        "The Secret in the same namespace that contains the password of the root user (superuserSecret in"
+            + " CloudNativePG). Changing the Secret changes the root password. After an in-place restore of the"
+            + " cluster's own backup, the root password is reset to this value. To restore or migrate another cluster's"
+            + " data with authentication enabled, the Secret must contain the root password of that data."
     )]
     public required SecretKeyReference RootSecret { get; init; }
 }
@@ -21,24 +24,29 @@ public sealed record SecretKeyReference
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [Doc("Key of its data.")]
+    [Doc("Key in the Secret that contains the password.")]
     [Default("password")]
     [Pattern(Patterns.DataKey, "password", MaxLength = 253)]
     public string Key { get; init; } = "password";
 }
 
-/// <summary>Is there while authentication is the operator's doing: it is written before the first effect, and taken
-/// away after the last.</summary>
+/// <summary>
+/// Records that the operator manages authentication. The operator writes this record before its first change to
+/// authentication, and removes the record after its last change.
+/// </summary>
 public sealed record AuthStatus
 {
     [JsonPropertyName("rootSecretVersion")]
-    [Doc("The Secret, its key and its resource version of which root has the password; absent until root has it.")]
+    [Doc(
+        "The name, key and resource version of the Secret from which the root password was set. Absent until the"
+            + " password has been set."
+    )]
     public string? RootSecretVersion { get; init; }
 
     [JsonPropertyName("agentLogin")]
     [Doc(
-        "The role of the backup agents' user, and the uid of the Secret whose password it has; absent until it"
-            + " has both."
+        "The role granted to the backup agents' user, and the UID of the Secret from which its password was set. Absent"
+            + " until both have been applied."
     )]
     public string? AgentLogin { get; init; }
 }

@@ -4,81 +4,93 @@ using Operator.Api.Schema;
 namespace Operator.Api;
 
 [Cel(
-    "!has(self.deltaIntervalSeconds) || (has(self.recoveryPointSeconds) ? self.recoveryPointSeconds : 300) >="
-        + " 2 * self.deltaIntervalSeconds",
-    "backup.recoveryPointSeconds must be at least twice deltaIntervalSeconds, or each late delta would break it"
+    "!has(self.incrementalIntervalSeconds) || (has(self.recoveryPointSeconds) ? self.recoveryPointSeconds : 300) >="
+        + " 2 * self.incrementalIntervalSeconds",
+    "backup.recoveryPointSeconds must be at least twice incrementalIntervalSeconds; otherwise any delayed incremental"
+        + " backup would violate the recovery point objective"
 )]
 [Cel(
-    "!has(self.deltaIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds >"
-        + " self.deltaIntervalSeconds",
-    "backup.fullIntervalSeconds must be more than deltaIntervalSeconds"
+    "!has(self.incrementalIntervalSeconds) || !has(self.fullIntervalSeconds) || self.fullIntervalSeconds >"
+        + " self.incrementalIntervalSeconds",
+    "backup.fullIntervalSeconds must be greater than incrementalIntervalSeconds"
 )]
 [Cel(
     "has(self.encryptionKeySecretRef) || (has(self.unencrypted) && self.unencrypted)",
-    "backups need encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
+    "backups require encryptionKeySecretRef; to store them without encryption, set unencrypted: true"
 )]
 public sealed record BackupSpec
 {
     public const int DefaultRecoveryPointSeconds = 300;
 
-    [Doc("Where backups are kept. Clusters may share one: each has a folder of its own there.")]
+    [Doc(
+        "The location where backups are stored. Several clusters can share a target, because each uses its own"
+            + " directory."
+    )]
     public required BackupTargetSpec Target { get; init; }
 
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the key that backups are encrypted with: 32 bytes, or these"
-            + " in hexadecimal or base64. Without that key nothing can be restored, so keep it elsewhere, too. With"
-            + " an RSA public key (PEM) behind them only who has the private key can restore, and whoever takes over"
-            + " a member's pod cannot read older backups. Without a Secret unencrypted has to be true."
+        "The Secret in the same namespace that contains the backup encryption key: 32 bytes, either raw or encoded as"
+            + " hexadecimal or base64. Backups cannot be restored without this key, so keep a copy outside the cluster."
+            + " If an RSA public key (PEM) follows the 32 bytes, restoring requires the private key, and an attacker"
+            + " who compromises a member's pod cannot read older backups. Required unless unencrypted is true."
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
     [Doc(
-        "Keep backups in clear where encryptionKeySecretRef is absent: whoever reads the location reads the"
-            + " data, and whoever writes there can forge it."
+        "Allows backups to be stored unencrypted if encryptionKeySecretRef is not set. Anyone with read access to the"
+            + " backup target can then read the data, and anyone with write access can tamper with it."
     )]
     public bool Unencrypted { get; init; }
 
     [Doc(
-        "From one full backup to the next, whoever had it taken; 21600 (6 hours) when absent. With a"
-            + " StoreBackupSchedule for each night, 90000 leaves full backups to that."
+        "Interval between full backups, in seconds. On-demand and scheduled backups also reset the interval. To take"
+            + " full backups only from a nightly StoreBackupSchedule, set it to 90000 (25 hours). Default: 21600 (6"
+            + " hours)."
     )]
     [Range(1, Limits.MaxSeconds)]
     public int? FullIntervalSeconds { get; init; }
 
-    [Doc("How far backups may lag behind the writes between full ones; 2 when absent.")]
+    [Doc(
+        "Interval between incremental backups, in seconds. It determines how far backups can lag behind writes."
+            + " Default: 2."
+    )]
     [Range(1, Limits.MaxSeconds)]
-    public int? DeltaIntervalSeconds { get; init; }
+    public int? IncrementalIntervalSeconds { get; init; }
 
     [Doc(
-        "How old the newest verified recoverable moment may be. BackupReady is False beyond it. At least 60,"
-            + " as what changes without a write is stored every 30 s. The chart's alert StoreBackupTooOld tells of it"
-            + " (storeoperator_backup_last_recoverable_timestamp_seconds)."
+        "The recovery point objective (RPO), in seconds. If the latest verified recovery point is older than this,"
+            + " BackupReady becomes False and the chart's StoreBackupTooOld alert fires (see"
+            + " storeoperator_backup_last_recoverable_timestamp_seconds). The minimum is 60, because changes that do"
+            + " not create a revision are backed up only every 30 seconds."
     )]
     [Default(DefaultRecoveryPointSeconds)]
     [Range(60, Limits.MaxSeconds)]
     public int RecoveryPointSeconds { get; init; } = DefaultRecoveryPointSeconds;
 
     [Doc(
-        "What is kept. everyMomentDays: 30 is CloudNativePG's retentionPolicy 30d; with hourly, daily and weekly: 0"
-            + " beside it nothing older is kept. What is absent keeps the agent's own default."
+        "The backup retention policy. Setting pitrDays to 30 corresponds to retentionPolicy 30d in CloudNativePG; to"
+            + " keep no older backups, also set 'hourly', 'daily' and 'weekly' to 0. Omitted fields use the backup"
+            + " agent's defaults."
     )]
     public BackupRetentionSpec? Retention { get; init; }
 
-    [Doc("Restoring the newest backup for practice.")]
-    public BackupDrillSpec? Drill { get; init; }
+    [Doc("Settings for restore verification, which periodically test-restores the latest backup.")]
+    public BackupVerificationSpec? Verification { get; init; }
 
     [Doc(
-        "CPU and memory of the agent in each member's pod. Defaults apply to a resource that has neither a request"
-            + " nor a limit: a tenth of the member's CPU request, a quarter of its CPU limit, a request of 64Mi, and"
-            + " its memory limit (without one, its memory request or 512Mi, whichever is more)."
+        "CPU and memory of the backup agent in each member's pod. Defaults apply to CPU or memory only if neither its"
+            + " request nor its limit is set. By default, the agent gets a tenth of the store container's CPU request"
+            + " and a quarter of its CPU limit. The agent requests 64Mi of memory and has the same memory limit as the"
+            + " store container. If the store container has no memory limit, the agent is limited to the store"
+            + " container's memory request or 512Mi, whichever is greater."
     )]
     public ResourcesSpec? Resources { get; init; }
 
     [Doc(
-        "Most that the agent takes of the node's disk for unfinished backups and drills, such as 20Gi; eight"
-            + " times server.quota when absent. They need up to four times the size of the store. A backup that"
-            + " needs more fails, and says so."
+        "Maximum disk space on the node that the agent uses for backups in progress and for restore verification, such"
+            + " as 20Gi. These operations need up to four times the size of the store. A backup that needs more space"
+            + " fails with an error. Default: eight times server.quota."
     )]
     [Size("1Mi", "20Gi")]
     public Quantity? ScratchSize { get; init; }
@@ -87,59 +99,66 @@ public sealed record BackupSpec
 public sealed record BackupRetentionSpec
 {
     [Doc(
-        "Any moment of so many days before the newest backup can be restored, however many full backups there"
-            + " are; 6 when absent, and 0 when only hourly is given."
+        "The window for point-in-time recovery (PITR), in days before the latest backup. It is independent of the"
+            + " number of full backups. Default: 6, or 0 if only 'hourly' is set."
     )]
     [Range(0, 100000)]
-    public int? EveryMomentDays { get; init; }
+    public int? PitrDays { get; init; }
 
     [Doc(
-        "Of so many hours that have one the newest full backup, and any moment since the first of these hours;"
-            + " 24 when absent. With a full backup every 6 hours these are 6 days, and more full backups make it"
-            + " fewer: say everyMomentDays."
+        "Number of hourly backups to keep. The last full backup of each hour is kept, and hours without a full backup"
+            + " are not counted. Point-in-time recovery is possible back to the earliest of these hours. With a full"
+            + " backup every 6 hours, a value of 24 covers 6 days. More frequent full backups shorten that window, so"
+            + " use pitrDays for a fixed window. Default: 24."
     )]
     [Range(0, 100000)]
     public int? Hourly { get; init; }
 
-    [Doc("Of so many days the newest full backup, which is a single moment; 7 when absent.")]
+    [Doc(
+        "Number of daily backups to keep. The last full backup of each day is kept. Each of these backups is a single"
+            + " recovery point. Default: 7."
+    )]
     [Range(0, 100000)]
     public int? Daily { get; init; }
 
-    [Doc("Of so many weeks the newest full backup; 5 when absent.")]
+    [Doc("Number of weekly backups to keep. The last full backup of each week is kept. Default: 5.")]
     [Range(0, 100000)]
     public int? Weekly { get; init; }
 
-    [Doc("So many full backups are kept however old they are; 2 when absent.")]
+    [Doc("Minimum number of full backups to keep, regardless of their age. Default: 2.")]
     [Range(1, 100000)]
     public int? Minimum { get; init; }
 }
 
-public sealed record BackupDrillSpec
+public sealed record BackupVerificationSpec
 {
     public const string Automatic = "Automatic",
         None = "None";
 
     [Doc(
-        "Automatic: the newest backup is restored from time to time into a scratch folder, opened and compared"
-            + " with the member. None: it is not."
+        "If set to Automatic, the agent periodically restores the latest backup into a scratch directory, opens it, and"
+            + " compares it with the member's data. None disables restore verification."
     )]
     [Default(Automatic)]
     [OneOf(Automatic, None)]
     public string Mode { get; init; } = Automatic;
 
-    [Doc("How often; 604800 (a week) when absent.")]
+    [Doc("Interval between restore verifications, in seconds. Default: 604800 (one week).")]
     [Range(1, Limits.MaxSeconds)]
     public int? IntervalSeconds { get; init; }
 }
 
-/// <summary>A <see cref="SecretKeyReference"/> but for the default, which a schema has by type.</summary>
+/// <summary>
+/// Selects the backup encryption key in a Secret. This type differs from <see cref="SecretKeyReference"/> only in the
+/// default name of the Secret key. A separate type is needed because the schema declares defaults per type.
+/// </summary>
 public sealed record BackupKeyReference
 {
     [Doc("Name of a Secret in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [Doc("Key of its data.")]
+    [Doc("Key in the Secret that contains the encryption key.")]
     [Default("key")]
     [Pattern(Patterns.DataKey, "key", MaxLength = 253)]
     public string Key { get; init; } = "key";

@@ -3,89 +3,93 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>What the agents found at the location when they looked last. The conditions judge it.</summary>
+/// <summary>
+/// The contents of the backup target, as last reported by the backup agents. Backup health is reported separately, in
+/// the status conditions.
+/// </summary>
 public sealed record BackupStatus
 {
-    [Doc("Where backups are kept.")]
+    [Doc("The location where backups are stored.")]
     public string? Location { get; init; }
 
     [Doc(
-        "Backups are encrypted for this public key, and only who has its private key can restore them: the"
-            + " first 16 digits that openssl pkey -in FILE -pubout -outform DER | sha256sum prints. Absent where one"
-            + " key does both."
+        "Fingerprint of the public key with which backups are encrypted. Restoring them requires the matching private"
+            + " key. The value is the first 16 digits of the output of 'openssl pkey -in FILE -pubout -outform DER |"
+            + " sha256sum'. Absent if a symmetric key is used."
     )]
     public string? PublicKey { get; init; }
 
-    [Doc("Every moment since can be restored, until recoverableUntil.")]
+    [Doc("Start of the recovery window. Any point in time from then until recoverableUntil can be restored.")]
     public DateTime? RecoverableFrom { get; init; }
 
-    [JsonPropertyName("olderMoments")]
-    [Doc("What can be restored of before: single moments, oldest first. The last hundred of them.")]
-    public IReadOnlyList<OlderMomentsStatus>? Older { get; init; }
+    [JsonPropertyName("olderRecoveryPoints")]
+    [Doc("Recovery points that precede recoverableFrom, oldest first. At most the latest 100 are listed.")]
+    public IReadOnlyList<RecoveryPointStatus>? OlderRecoveryPoints { get; init; }
 
     [Doc(
-        "Everything that was acknowledged before can be restored. By itself it is written when it has moved by"
-            + " half of spec.backup.recoveryPointSeconds; the agents' metrics have it to the second."
+        "End of the recovery window. Every write that was acknowledged before this time can be restored. Unless other"
+            + " status fields change, this field is updated only when the time has advanced by half of"
+            + " spec.backup.recoveryPointSeconds. The backup agents' metrics report the time to the second."
     )]
     public DateTime? RecoverableUntil { get; init; }
 
-    [Doc("The revision that goes with it.")]
+    [Doc("The revision at recoverableUntil.")]
     public long? RecoverableRevision { get; init; }
 
-    [Doc("Full backups that are there.")]
-    public int? Fulls { get; init; }
+    [Doc("Number of full backups in the backup target.")]
+    public int? FullBackupCount { get; init; }
 
-    [Doc("The newest full backup.")]
+    [Doc("The latest full backup.")]
     public FullBackupStatus? LastFull { get; init; }
 
-    [Doc("The last time that a backup was restored for practice.")]
-    public DrillStatus? LastDrill { get; init; }
+    [Doc("The result of the latest restore verification.")]
+    public VerificationStatus? LastVerification { get; init; }
 
-    [Doc("When a drill last passed.")]
-    public DateTime? LastPassedDrill { get; init; }
+    [Doc("Time of the latest successful restore verification.")]
+    public DateTime? LastSuccessfulVerificationTime { get; init; }
 }
 
-public sealed record OlderMomentsStatus
+public sealed record RecoveryPointStatus
 {
-    [Doc("The moment, or the first of several.")]
+    [Doc("The time of the recovery point, or the start of the range if 'until' is set.")]
     public required DateTime From { get; init; }
 
-    [Doc("Every moment up to this one can be restored, too; absent for a single one.")]
+    [Doc("End of a range in which any point in time can be restored. Absent for a single recovery point.")]
     public DateTime? Until { get; init; }
 }
 
 public sealed record FullBackupStatus
 {
-    [Doc("Its name at the location.")]
+    [Doc("ID of the backup in the backup target.")]
     public required string Id { get; init; }
 
-    [Doc("The revision that it holds.")]
+    [Doc("The store revision that the backup contains.")]
     public long Revision { get; init; }
 
-    [Doc("The moment that it holds.")]
+    [Doc("The point in time that the backup represents.")]
     public DateTime Time { get; init; }
 
-    [Doc("Bytes of its content.")]
+    [Doc("Uncompressed size of the backup, in bytes.")]
     public long Bytes { get; init; }
 
-    [Doc("Bytes that are stored of it, compressed.")]
+    [Doc("Compressed size of the backup in the backup target, in bytes.")]
     public long StoredBytes { get; init; }
 }
 
-public sealed record DrillStatus
+public sealed record VerificationStatus
 {
-    [Doc("When it was.")]
+    [Doc("Time of the verification.")]
     public DateTime Time { get; init; }
 
-    [Doc("Whether the backup was restored, opened, and found to be what the member had.")]
+    [Doc("Whether the backup was restored and opened successfully, and matched the member's data.")]
     public bool Passed { get; init; }
 
     [Doc("The revision that was restored.")]
     public long Revision { get; init; }
 
-    [Doc("How long it took.")]
-    public long Seconds { get; init; }
+    [Doc("Duration of the verification, in seconds.")]
+    public long DurationSeconds { get; init; }
 
-    [Doc("What was wrong, or was not tried; absent when there is nothing to say.")]
+    [Doc("Describes the failure, or any check that was skipped. Absent if there is nothing to report.")]
     public string? Message { get; init; }
 }

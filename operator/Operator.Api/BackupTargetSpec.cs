@@ -3,29 +3,32 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>Where backups are kept, for whoever writes them and whoever restores from them.</summary>
+/// <summary>The location where backups are stored. Both backups and restores use this type.</summary>
 [Cel(
     "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1",
-    "a backup target is one of s3, azure and volume"
+    "a backup target must set exactly one of 's3', 'azure' and 'volume'"
 )]
 public sealed record BackupTargetSpec
 {
-    [Doc("A bucket of S3, or of a server that speaks like it.")]
+    [Doc("A bucket in Amazon S3 or in an S3-compatible object store.")]
     public S3TargetSpec? S3 { get; init; }
 
-    [Doc("A container of Azure Blob Storage.")]
+    [Doc("A container in Azure Blob Storage.")]
     public AzureTargetSpec? Azure { get; init; }
 
     [Doc("A volume that every member mounts.")]
     public VolumeTargetSpec? Volume { get; init; }
 
-    /// <summary>Drops slashes at both ends, and treats the empty string from a Helm template as absent.</summary>
+    /// <summary>
+    /// Trims leading and trailing slashes. Returns <c>null</c> for an empty string, which Helm templates produce for
+    /// unset values.
+    /// </summary>
     public static string? Normalize(string? text) => text?.Trim('/') is { Length: > 0 } trimmed ? trimmed : null;
 }
 
 public sealed record S3TargetSpec
 {
-    [Doc("Name of the bucket. It has to be there.")]
+    [Doc("Name of the bucket, which must already exist.")]
     [Pattern("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", "backups", MaxLength = 63)]
     public required string Bucket { get; init; }
 
@@ -37,7 +40,7 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [Doc("URL of the server, such as http://minio.example:9000; Amazon's own when absent.")]
+    [Doc("URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint.")]
     [Pattern($"^({Patterns.Origin}/?)?$", "https://minio.example:9000", MaxLength = 253)]
     public string? Endpoint
     {
@@ -45,7 +48,7 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [Doc("Region of the bucket; us-east-1 when absent.")]
+    [Doc("Region of the bucket. Default: us-east-1.")]
     [Pattern("^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$", "eu-west-1", MaxLength = 63)]
     public string? Region
     {
@@ -53,47 +56,50 @@ public sealed record S3TargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [Doc("The bucket in the path and not in the host's name, as most servers other than Amazon's want it.")]
+    [Doc("Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.")]
     public bool PathStyle { get; init; }
 
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token."
-            + " When it changes, so do the credentials, without a restart. What Amazon's tools would take when"
-            + " absent."
+        "The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token."
+            + " Changes to the Secret take effect without a restart. If omitted, the default credential provider chain"
+            + " of the AWS SDK is used."
     )]
     public LocalReference? CredentialsSecret { get; init; }
 
     [JsonPropertyName("caSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The"
-            + " usual ones when absent."
+        "The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the"
+            + " system trust store is used."
     )]
-    public AuthorityReference? Authority { get; init; }
+    public CASecretReference? CASecret { get; init; }
 
-    [Doc("What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.")]
+    [Doc(
+        "The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default"
+            + " applies."
+    )]
     public ServerSideEncryptionSpec? ServerSideEncryption { get; init; }
 }
 
-[Cel("!has(self.kmsKeyID) || self.algorithm == 'aws:kms'", "kmsKeyID goes with algorithm: aws:kms")]
+[Cel("!has(self.kmsKeyID) || self.algorithm == 'aws:kms'", "kmsKeyID requires algorithm: aws:kms")]
 public sealed record ServerSideEncryptionSpec
 {
     public const string Aes = "AES256",
         Kms = "aws:kms";
 
-    [Doc("In S3's words: AES256 with the server's own key, aws:kms with one of its key management.")]
+    [Doc("The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key.")]
     [OneOf(Aes, Kms)]
     public required string Algorithm { get; init; }
 
     [JsonPropertyName("kmsKeyID")]
-    [Doc("Id or ARN of the key, such as alias/backups; the account's own when absent.")]
+    [Doc("ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.")]
     [Pattern("^[A-Za-z0-9][A-Za-z0-9:/_-]*$", "alias/backups", MaxLength = 2048)]
     public string? KmsKeyId { get; init; }
 }
 
 public sealed record AzureTargetSpec
 {
-    [Doc("Name of the container. It has to be there.")]
+    [Doc("Name of the container, which must already exist.")]
     [Pattern("^[a-z0-9](-?[a-z0-9])*$", "backups", MaxLength = 63)]
     public required string Container { get; init; }
 
@@ -105,13 +111,13 @@ public sealed record AzureTargetSpec
         init => field = BackupTargetSpec.Normalize(value);
     }
 
-    [Doc("The storage account, unless the credentials name it.")]
+    [Doc("Name of the storage account. Optional if the credentials include it.")]
     [Pattern("^[a-z0-9]+$", "payments", MaxLength = 24)]
     public string? Account { get; init; }
 
     [Doc(
-        "URL of the account's blob service, for emulators and other clouds;"
-            + " https://ACCOUNT.blob.core.windows.net when absent."
+        "URL of the account's Blob service, for emulators and other clouds. Default:"
+            + " https://ACCOUNT.blob.core.windows.net."
     )]
     [Pattern($"^({Patterns.Origin}(/[A-Za-z0-9]+)?/?)?$", "https://payments.blob.core.windows.net", MaxLength = 253)]
     public string? Endpoint
@@ -122,15 +128,18 @@ public sealed record AzureTargetSpec
 
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps"
-            + " account-name. When it changes, so do the credentials, without a restart."
+        "The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally"
+            + " account-name. Changes to the Secret take effect without a restart."
     )]
     public required LocalReference CredentialsSecret { get; init; }
 }
 
 public sealed record VolumeTargetSpec
 {
-    [Doc("A volume claim in the same namespace, ReadWriteMany where members are on several nodes.")]
+    [Doc(
+        "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several"
+            + " nodes."
+    )]
     [Pattern(Patterns.ObjectName, "backups", MaxLength = 253)]
     public required string ClaimName { get; init; }
 }

@@ -3,11 +3,11 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>How a cluster begins. What it begins with is there once it has, so it cannot be changed.</summary>
-[Cel("!has(self.restore) || !has(self.etcd)", "a cluster begins with one of restore and etcd")]
+/// <summary>Specifies the initial data of a cluster. It applies only during bootstrap, so it is immutable.</summary>
+[Cel("!has(self.restore) || !has(self.etcd)", "bootstrap can set only one of 'restore' and 'etcd'")]
 public sealed record BootstrapSpec
 {
-    [Doc("Begin with what was backed up. Empty when absent.")]
+    [Doc("Bootstraps the cluster from a backup. If omitted, the cluster starts empty.")]
     [Cel(
         "has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef)"
             + " && has(self.backupSetID) == has(oldSelf.backupSetID)"
@@ -16,7 +16,8 @@ public sealed record BootstrapSpec
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
             + " && has(self.snapshot) == has(oldSelf.snapshot) && has(self.from) == has(oldSelf.from)"
-            // Secrets, addresses and signatures may change while the backups stay the same.
+            // The user may change Secrets, endpoints and signature settings, because these fields do not affect which
+            // backup is restored.
             + " && (!has(self.from) || !has(self.from.s3) || (has(oldSelf.from.s3) && self.from.s3.bucket =="
             + " oldSelf.from.s3.bucket"
             + " && has(self.from.s3.prefix) == has(oldSelf.from.s3.prefix) && (!has(self.from.s3.prefix) ||"
@@ -29,84 +30,92 @@ public sealed record BootstrapSpec
             + " (!has(self.from.azure.account) || self.from.azure.account == oldSelf.from.azure.account)))"
             + " && (!has(self.from) || !has(self.from.volume) || (has(oldSelf.from.volume) && self.from.volume"
             + " == oldSelf.from.volume))",
-        "bootstrap.restore cannot be changed: it says how the cluster begins, so make another StoreCluster. It"
-            + " can be removed when the cluster has formed"
+        "bootstrap.restore is immutable; create another StoreCluster to restore different data. The field can be"
+            + " removed after the cluster has bootstrapped"
     )]
     public RestoreSpec? Restore { get; init; }
 
-    [Doc("Begin as a copy of a running etcd, follow it, and take its place when told to.")]
+    [Doc(
+        "Migrates from a running etcd cluster. The new cluster copies the data from etcd, replicates later writes, and"
+            + " takes over from etcd when switchOver is set."
+    )]
     public EtcdSourceSpec? Etcd { get; init; }
 
     [Doc(
-        "Store ids (status.keptVolumes.clusterID), such as 8e9e05c52164694d, of clusters whose volumes are"
-            + " kept and not used. Without it, a StoreCluster that is applied again goes on with the volumes that"
-            + " are left of its name."
+        "IDs of earlier clusters whose retained volumes must not be reused, such as 8e9e05c52164694d (see"
+            + " status.retainedVolumes.clusterID). By default, a recreated StoreCluster reuses the retained volumes of"
+            + " the cluster with the same name."
     )]
     public IReadOnlyList<string>? IgnoreVolumesOf { get; init; }
 }
 
 [Cel(
     "(has(self.backupRef) ? 1 : 0) + (has(self.from) ? 1 : 0) + (has(self.snapshot) ? 1 : 0) == 1",
-    "a restore is from one of backupRef, from and snapshot"
+    "a restore must set exactly one of 'backupRef', 'from' and 'snapshot'"
 )]
 [Cel(
     "!has(self.snapshot) || !(has(self.backupSetID) || has(self.time) || has(self.revision) ||"
         + " has(self.encryptionKeySecretRef))",
-    "a snapshot is a single unencrypted state; omit backupSetID, time, revision and encryptionKeySecretRef"
+    "a snapshot is unencrypted and contains a single point in time; omit 'backupSetID', 'time', 'revision' and"
+        + " 'encryptionKeySecretRef'"
 )]
 [Cel(
     "!has(self.backupRef) || !has(self.backupSetID)",
-    "a restore from a StoreBackup has its backupSetID from there; leave it out, or write from instead of backupRef"
+    "backupSetID cannot be combined with backupRef, because the StoreBackup provides it; remove backupSetID, or use"
+        + " 'from' instead of backupRef"
 )]
 [Cel(
     "!has(self.time) || !has(self.revision)",
-    "bootstrap.restore has time and revision; give one of them, or neither for the latest"
+    "bootstrap.restore sets both 'time' and 'revision'; set only one, or neither to restore the latest state"
 )]
 public sealed record RestoreSpec
 {
     [Doc(
-        "The simplest way to copy a cluster: any StoreBackup of it, in the same namespace. It says where the backups"
-            + " are and what they are encrypted with, also when its StoreCluster is gone. What it holds is restored"
-            + " unless time or revision ask for another state of that cluster. What is not there or not ready yet is"
-            + " waited for."
+        "The StoreBackup to restore, in the same namespace. This is the simplest way to clone a cluster: the"
+            + " StoreBackup provides the backup location and the encryption key, even if its StoreCluster has been"
+            + " deleted. To restore a different recovery point of the same cluster, also set 'time' or 'revision'. If"
+            + " the StoreBackup does not exist or has not completed, the operator waits for it."
     )]
     public LocalReference? BackupRef { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the StoreBackup that <see cref="BackupRef"/> refers to.</summary>
     [JsonIgnore]
     public string? Backup => BackupRef?.Name;
 
-    [Doc("Where the backups are, when no StoreBackup is named.")]
+    [Doc("The location of the backups. Use it instead of backupRef if there is no StoreBackup.")]
     public BackupTargetSpec? From { get; init; }
 
-    [Doc("A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.")]
+    [Doc("Restores a file written by 'etcdctl snapshot save', from either etcd or StoreCluster, instead of a backup.")]
     public SnapshotSpec? Snapshot { get; init; }
 
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the key that reads them. A StoreBackup knows which it was"
-            + " encrypted with. Backups for a public key need another one here, with the private key; delete that"
-            + " Secret afterwards. For backups that are not encrypted it is absent."
+        "The Secret in the same namespace that contains the key to decrypt the backups. With backupRef, it defaults to"
+            + " the Secret that the StoreBackup was encrypted with. Backups that are encrypted with a public key"
+            + " require a separate Secret with the private key; delete that Secret after the restore. Omit this field"
+            + " for unencrypted backups."
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
     [JsonPropertyName("backupSetID")]
     [Doc(
-        "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups,"
-            + " or its status.clusterID if no copy of it shares the location."
+        "The backup set to restore if the location contains backups of several clusters. Use the status.backupSetID of"
+            + " any StoreBackup of the source cluster. If no clone of that cluster shares the location, you can also"
+            + " use its status.clusterID."
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
 
     [Doc(
-        "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written"
-            + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
+        "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not"
+            + " restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest"
+            + " state if backupRef is not set."
     )]
-    [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
     [Timestamp]
     public string? Time { get; init; }
 
-    [Doc("The state of this revision, such as 120000.")]
+    [Doc("The revision to restore, such as 120000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? Revision { get; init; }
 }

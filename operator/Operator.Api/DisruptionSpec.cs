@@ -7,7 +7,10 @@ public sealed record DisruptionSpec
     public const string Quorum = "Quorum",
         None = "None";
 
-    [Doc("Quorum keeps a PodDisruptionBudget that lets no drain take the quorum; None keeps none.")]
+    [Doc(
+        "If set to Quorum, the operator maintains a PodDisruptionBudget that prevents node drains from breaking quorum."
+            + " None creates no PodDisruptionBudget."
+    )]
     [Default(Quorum)]
     [OneOf(Quorum, None)]
     public string Budget { get; init; } = Quorum;

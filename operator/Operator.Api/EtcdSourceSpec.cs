@@ -3,28 +3,29 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>A running etcd whose place the cluster takes.</summary>
+/// <summary>A running etcd cluster to migrate from.</summary>
 public sealed record EtcdSourceSpec
 {
     [Doc(
-        "Client URLs of its members, such as https://etcd-0.etcd.shop.svc:2379. While one does not answer, the"
-            + " next is asked."
+        "Client URLs of the etcd members, such as https://etcd-0.etcd.shop.svc:2379. If one does not respond, the next"
+            + " is tried."
     )]
     [ListSet]
     [Pattern($"^{Patterns.Origin}/?$", "https://etcd-0.etcd.shop.svc:2379", MaxLength = 300)]
-    [Cel("size(self) > 0", "must list at least one client URL of etcd")]
+    [Cel("size(self) > 0", "must list at least one etcd client URL")]
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with what etcd wants to see: ca.crt, tls.crt and tls.key where it"
-            + " speaks https, and etcd-root-password where authentication is on."
+        "The Secret in the same namespace that contains the etcd credentials: ca.crt, tls.crt and tls.key if etcd uses"
+            + " TLS, and etcd-root-password if authentication is enabled."
     )]
     public LocalReference? CredentialsSecret { get; init; }
 
     [Doc(
-        "False copies etcd, follows its writes, and serves nobody. True has etcd take no more writes, copies"
-            + " the rest, and serves. That takes seconds once Ready is True."
+        "While false, the cluster copies the data from etcd and replicates later writes, but does not serve clients."
+            + " Setting it to true stops writes to etcd, copies the remaining changes, and starts serving. The"
+            + " switchover takes seconds once Ready is True."
     )]
     public bool SwitchOver { get; init; }
 }

@@ -3,26 +3,32 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>How far the copy of spec.bootstrap.etcd is. The condition Ready judges it.</summary>
+/// <summary>
+/// The progress of the migration from the etcd cluster in spec.bootstrap.etcd. The Ready condition reports whether the
+/// migration is healthy.
+/// </summary>
 public sealed record EtcdStatus
 {
     [JsonPropertyName("clusterID")]
-    [Doc("The id (hexadecimal) of the etcd that is copied.")]
+    [Doc("Cluster ID of the source etcd cluster, in hexadecimal.")]
     public string? ClusterId { get; init; }
 
-    [Doc("The revision that etcd is at.")]
+    [Doc("The current revision of the source etcd cluster.")]
     public long? Revision { get; init; }
 
-    [Doc("The revision that the copy is at; absent until there is one.")]
+    [Doc("The latest revision that has been copied. Absent until the initial copy exists.")]
     public long? CopiedRevision { get; init; }
 
-    [Doc("Revisions that the copy has yet to take over.")]
+    [Doc("Number of revisions that have not been copied yet.")]
     public long? LagRevisions { get; init; }
 
-    [Doc("The copy has everything that was written longer ago than this.")]
+    [Doc("Replication lag in seconds. All writes older than this have been copied.")]
     public long? LagSeconds { get; init; }
 
     [JsonPropertyName("observationTime")]
-    [Doc("When these numbers were taken. They alone are written at most every 30 seconds.")]
+    [Doc(
+        "Time at which these values were observed. Unless other fields change, they are updated at most every 30"
+            + " seconds."
+    )]
     public DateTime? ObservedAt { get; init; }
 }

@@ -7,35 +7,41 @@ using k8s.Models;
 
 namespace Operator.Api;
 
-/// <summary>Reads untrusted objects in bounded time.</summary>
+/// <summary>Provides serializer options that deserialize untrusted objects in bounded time.</summary>
 public static class GuardedJson
 {
-    public static readonly JsonSerializerOptions Options = MakeOptions();
+    public static readonly JsonSerializerOptions Options = CreateOptions();
 
-    /// <summary>The serialized properties of a type. A name is the property's in camel case, unless
-    /// <see cref="JsonPropertyNameAttribute"/> gives another.</summary>
+    /// <summary>
+    /// Returns the serialized properties of a type. The JSON name is the property name in camel case, unless
+    /// <see cref="JsonPropertyNameAttribute"/> overrides it.
+    /// </summary>
     public static IEnumerable<(string Name, PropertyInfo Property)> FieldsOf(Type type) =>
         Options
             .GetTypeInfo(type)
             .Properties.Where(field => field is { Get: not null, IsExtensionData: false })
             .Select(field => (field.Name, (PropertyInfo)field.AttributeProvider!));
 
-    /// <summary>KubernetesClient's own, with quantities that are looked at before they are computed, and without nulls
-    /// where there has to be something.</summary>
-    static JsonSerializerOptions MakeOptions()
+    /// <summary>
+    /// Creates a copy of KubernetesClient's options that validates quantities before parsing them and rejects null for
+    /// non-nullable properties.
+    /// </summary>
+    static JsonSerializerOptions CreateOptions()
     {
-        JsonSerializerOptions? theirs = null;
-        KubernetesJson.AddJsonOptions(options => theirs = options);
-        var ours = new JsonSerializerOptions(theirs!) { RespectNullableAnnotations = true };
-        ours.Converters.Insert(0, new BoundedQuantity());
-        ours.TypeInfoResolver = (ours.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(
+        JsonSerializerOptions? defaults = null;
+        KubernetesJson.AddJsonOptions(options => defaults = options);
+        var guarded = new JsonSerializerOptions(defaults!) { RespectNullableAnnotations = true };
+        guarded.Converters.Insert(0, new BoundedQuantity());
+        guarded.TypeInfoResolver = (guarded.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(
             TreatNullAsAbsent
         );
-        return ours;
+        return guarded;
     }
 
-    /// <summary>Optional objects are nullable in the CRDs (see <see cref="CrdBuilder"/>). Null keeps the property's
-    /// default.</summary>
+    /// <summary>
+    /// Configures a type so that a JSON null leaves a property at its default value. This is needed because optional
+    /// objects are nullable in the CRDs (see <see cref="CrdBuilder"/>).
+    /// </summary>
     static void TreatNullAsAbsent(JsonTypeInfo type)
     {
         foreach (var property in type.Properties.Where(one => !one.PropertyType.IsValueType))
@@ -51,8 +57,10 @@ public static class GuardedJson
         }
     }
 
-    /// <summary>A pod's quantity: "1e4000000" costs seconds, and "1GB" is an exception of a kind that nobody
-    /// expects.</summary>
+    /// <summary>
+    /// Validates a quantity in a pod spec before parsing it. Otherwise "1e4000000" would take seconds to parse, and
+    /// "1GB" would throw an exception type that callers do not expect.
+    /// </summary>
     sealed class BoundedQuantity : JsonConverter<ResourceQuantity>
     {
         public override ResourceQuantity Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options)

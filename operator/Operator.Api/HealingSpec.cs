@@ -7,19 +7,22 @@ public sealed record HealingSpec
     public const string Automatic = "Automatic",
         Manual = "Manual";
 
-    [Doc("Automatic replaces members that are gone; with Manual status names them and a person removes them.")]
+    [Doc(
+        "If set to Automatic, the operator replaces lost members. If set to Manual, it only reports them in the status,"
+            + " and an administrator must remove them."
+    )]
     [Default(Automatic)]
     [OneOf(Automatic, Manual)]
     public string Mode { get; init; } = Automatic;
 
-    [Doc("How long a member whose disk is empty or lost is left before it is replaced.")]
+    [Doc("Number of seconds to wait before replacing a member whose disk is empty or lost.")]
     [Default(0)]
     [Range(0, 86400)]
     public int DiskLostAfterSeconds { get; init; }
 
     [Doc(
-        "How long a member whose node does not come back is left before it is replaced, from when Kubernetes"
-            + " calls its pod unready."
+        "Number of seconds to wait before replacing a member whose node is unavailable, counted from when Kubernetes"
+            + " marks its pod as not ready."
     )]
     [Default(120)]
     [Range(10, 86400)]

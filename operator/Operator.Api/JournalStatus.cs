@@ -3,70 +3,87 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>What is written before the effect that it stands for, and read by nobody but the operator.</summary>
-/// <remarks>The CRD does not list these fields, so they and their types spell out every JSON name: renaming a property
-/// must not lose an operation that is in progress.</remarks>
+/// <summary>
+/// The operator's write-ahead record of operations. Each entry is written before the change that it describes. Only the
+/// operator reads the journal.
+/// </summary>
+/// <remarks>
+/// The CRD does not list the journal's fields. These fields and their types declare every JSON name explicitly, because
+/// renaming a property would otherwise lose the record of an operation that is in progress.
+/// </remarks>
 public sealed record JournalStatus
 {
     [JsonPropertyName("clusterToken")]
-    [Doc("Random name of this incarnation of the cluster, minted once, before its first object is made.")]
+    [Doc(
+        "Random identifier of this incarnation of the cluster. It is generated once, before the first child object is"
+            + " created."
+    )]
     public string? ClusterToken { get; init; }
 
     [JsonPropertyName("bootstrap")]
-    [Doc("Names what the cluster begins with, latched with its token; absent when it begins empty.")]
+    [Doc(
+        "Identifies the source of the cluster's initial data. It is recorded together with the token, and is absent if"
+            + " the cluster starts empty."
+    )]
     public string? Bootstrap { get; init; }
 
     [JsonPropertyName("restore")]
     [Doc(
-        "What spec.bootstrap.restore.backup named when the cluster began, or what a StoreRestore took it back"
-            + " to, latched with its token."
+        "The restore source, resolved from spec.bootstrap.restore at bootstrap or taken from a StoreRestore. It is"
+            + " recorded together with the token."
     )]
     public RestoreSpec? Restore { get; init; }
 
     [JsonPropertyName("restoration")]
-    [Doc("The StoreRestore that the present epoch began with; absent in the first one.")]
+    [Doc("The StoreRestore that started the current epoch. Absent in the first epoch.")]
     public RestorationStatus? Restoration { get; init; }
 
     [JsonPropertyName("repair")]
-    [Doc("The last time that the cluster was formed anew from one member.")]
+    [Doc("The latest recovery from quorum loss, in which the cluster was rebuilt from a single member.")]
     public RepairStatus? Repair { get; init; }
 
     [JsonPropertyName("memberHighWater")]
-    [Doc("The highest member number ever given away. Numbers are never used twice.")]
+    [Doc("The highest member number that has been assigned. Numbers are never reused.")]
     public int? MemberHighWater { get; init; }
 
     [JsonPropertyName("operation")]
     [Doc(
-        "The change of membership under way. It is written here before its first effect, so that a new"
-            + " operator pod goes on where the last one stopped."
+        "The membership change in progress. It is recorded before its first step, so that a new operator pod can resume"
+            + " it."
     )]
     public OperationStatus? Operation { get; init; }
 
     [JsonPropertyName("update")]
     [Doc(
-        "From what all members served last: what spec.update.onFailure: Rollback goes back to, and what a"
-            + " StatefulSet that was lost is made from again while a change has yet to serve."
+        "The last configuration with which all members were ready. It is the target of spec.update.onFailure: Rollback,"
+            + " and is used to recreate a deleted StatefulSet until a newer configuration has become ready."
     )]
     public UpdateStatus? Update { get; init; }
 
     [JsonPropertyName("defaultImage")]
-    [Doc("The operator's default image that the cluster has taken up, when it formed or when its turn came.")]
+    [Doc(
+        "The operator's default image that this cluster uses. It is adopted at bootstrap, or when the cluster gets a"
+            + " rollout slot."
+    )]
     public string? DefaultImage { get; init; }
 
     [JsonPropertyName("acceptedRevision")]
-    [Doc("The ControllerRevision with the last valid spec, which stays in force while the current one is invalid.")]
+    [Doc("The ControllerRevision with the last valid spec, which stays in effect while the current spec is invalid.")]
     public string? AcceptedRevision { get; init; }
 
     [JsonPropertyName("auth")]
-    [Doc("There while the operator keeps authentication on, or has yet to turn it off.")]
+    [Doc("Present while the operator manages authentication, and until it has finished disabling authentication.")]
     public AuthStatus? Auth { get; init; }
 
     [JsonPropertyName("monitored")]
-    [Doc("There may be a PodMonitor.")]
+    [Doc("True if a PodMonitor may exist for this cluster.")]
     public bool? Monitored { get; init; }
 
-    /// <summary>The journal with a change; null when nothing is in it any more, so that it does not show.</summary>
-    public static JournalStatus? Of(JournalStatus? journal, Func<JournalStatus, JournalStatus> change)
+    /// <summary>
+    /// Applies <paramref name="change"/> to the journal. Returns <c>null</c> if the result is empty, so that the field
+    /// is omitted from the status.
+    /// </summary>
+    public static JournalStatus? Modify(JournalStatus? journal, Func<JournalStatus, JournalStatus> change)
     {
         var changed = change(journal ?? new JournalStatus());
         return changed == new JournalStatus() ? null : changed;

@@ -11,23 +11,24 @@ public sealed record NetworkSpec
         None = "None";
 
     [Doc(
-        "Managed keeps a NetworkPolicy: members alone reach the peers' port, the operator and Prometheus those"
-            + " for metrics and backups, and clients the clients' port. None creates no NetworkPolicy."
+        "If set to Managed, the operator maintains a NetworkPolicy that restricts the peer port to members, the metrics"
+            + " and backup ports to the operator and Prometheus, and the client port to the allowed clients. None"
+            + " creates no NetworkPolicy."
     )]
     [Default(Managed)]
     [OneOf(Managed, None)]
     public string Policy { get; init; } = Managed;
 
     [Doc(
-        "Who reaches the clients' port: pods of this namespace, or everybody. Auto is everybody where clients"
-            + " have to prove who they are (tls.client in mode Mutual, or auth) or the Service is reached from"
-            + " outside, and this namespace otherwise."
+        "Determines who can reach the client port: pods in this namespace (Namespace) or any source (Everywhere). Auto"
+            + " selects Everywhere if clients must authenticate (tls.client.mode is Mutual, or spec.auth is set) or if"
+            + " the Service is exposed outside Kubernetes. Otherwise, Auto selects Namespace."
     )]
     [Default(Auto)]
     [OneOf(Auto, Namespace, Everywhere)]
     public string Clients { get; init; } = Auto;
 
-    [Doc("More namespaces whose pods reach the clients' port, such as name: payments.")]
+    [Doc("Additional namespaces whose pods can reach the client port, such as name: payments.")]
     [ListMap("name")]
     public IReadOnlyList<NamespaceReference>? ClientNamespaces { get; init; }
 }

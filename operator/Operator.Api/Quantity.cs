@@ -7,23 +7,27 @@ using k8s.Models;
 
 namespace Operator.Api;
 
-/// <summary>A Kubernetes quantity as its author wrote it: <c>500m</c>, <c>1Gi</c>, or the plain number
-/// <c>2</c>.</summary>
-/// <remarks>KubernetesClient's ResourceQuantity refuses JSON numbers and rewrites the text ("1024Mi" becomes "1Gi"),
-/// either of which would make the operator read a spec other than the one that the user wrote.</remarks>
+/// <summary>
+/// A Kubernetes quantity that preserves its original text, such as <c>500m</c>, <c>1Gi</c> or the plain number
+/// <c>2</c>.
+/// </summary>
+/// <remarks>
+/// KubernetesClient's ResourceQuantity rejects JSON numbers and normalizes the text ("1024Mi" becomes "1Gi"). Both
+/// behaviors would make the operator's view of the spec differ from what the user wrote.
+/// </remarks>
 [JsonConverter(typeof(QuantityConverter))]
 public readonly partial record struct Quantity(string Text)
 {
-    /// <summary>What the API server accepts for a quantity that cannot be negative.</summary>
+    /// <summary>The syntax that the API server accepts for a non-negative quantity.</summary>
     public const string Pattern = @"^\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$";
 
-    /// <summary>Longer ones say nothing more, and cost time to compute.</summary>
+    /// <summary>The maximum length of the text. Longer values add no precision and are expensive to parse.</summary>
     public const int MaxLength = 32;
 
-    /// <summary>Kubernetes caps larger quantities at 2^63-1.</summary>
+    /// <summary>The upper bound for a quantity. Kubernetes caps quantities at 2^63-1.</summary>
     const double MaxValue = 9.3e18;
 
-    /// <summary>Whether Kubernetes reads it as a quantity, and as one that it does not cut off.</summary>
+    /// <summary>Whether the text is a valid Kubernetes quantity that does not exceed the maximum value.</summary>
     public bool IsValid =>
         Text.Length <= MaxLength
         && Syntax().Match(Text) is { Success: true, Groups: [var all, var number, _, var suffix, ..] }
@@ -32,7 +36,7 @@ public readonly partial record struct Quantity(string Text)
 
     public ResourceQuantity ToResourceQuantity() => new(Text);
 
-    /// <summary>An entry of a Kubernetes resource list; null if it is absent.</summary>
+    /// <summary>Returns an entry of a Kubernetes resource list, or <c>null</c> if the entry is absent.</summary>
     public static decimal? Amount(IDictionary<string, ResourceQuantity>? list, string name) =>
         list?.TryGetValue(name, out var amount) == true ? amount.ToDecimal() : null;
 
@@ -54,12 +58,14 @@ public readonly partial record struct Quantity(string Text)
 
 sealed class QuantityConverter : JsonConverter<Quantity>
 {
-    /// <summary>Rejects what would overflow or take seconds to compute, such as 1e4000000.</summary>
+    /// <summary>
+    /// Reads a quantity, and rejects values that would overflow or take seconds to parse, such as 1e4000000.
+    /// </summary>
     public override Quantity Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var value = JsonElement.ParseValue(ref reader);
         var quantity = new Quantity(value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText());
-        return quantity.IsValid ? quantity : throw new JsonException("not a quantity");
+        return quantity.IsValid ? quantity : throw new JsonException("invalid quantity");
     }
 
     public override void Write(Utf8JsonWriter writer, Quantity value, JsonSerializerOptions options) =>

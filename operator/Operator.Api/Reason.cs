@@ -5,8 +5,11 @@ using System.Text.Json.Serialization;
 namespace Operator.Api;
 
 /// <summary>The machine-readable cause in conditions, member status, status.blocked and events.</summary>
-/// <remarks>A reason is a static field with a <see cref="ReasonInfoAttribute"/>. Those that several features share are
-/// declared here; a feature declares its own in its folder. The default value means that there is no cause.</remarks>
+/// <remarks>
+/// Each reason is a static field with a <see cref="ReasonInfoAttribute"/>. Reasons that several features share are
+/// declared here. A reason that only one feature uses is declared in that feature's directory. The default value means
+/// that there is no cause.
+/// </remarks>
 [JsonConverter(typeof(ReasonConverter))]
 public readonly record struct Reason
 {
@@ -61,7 +64,7 @@ public readonly record struct Reason
         Suspended = Named();
 
     [ReasonInfo(ReasonClass.Recovering)]
-    public static readonly Reason DataKept = Named(),
+    public static readonly Reason DataProtected = Named(),
         DiskDamaged = Named(),
         DiskLost = Named(),
         Exited = Named(),
@@ -79,7 +82,7 @@ public readonly record struct Reason
         Failed = Named(),
         RestoreFailed = Named();
 
-    // Waiting does not help.
+    // This reason has no grace period, because only the user can confirm the operation.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups, GraceSeconds = 0)]
     public static readonly Reason AwaitingConfirmation = Named();
 
@@ -90,16 +93,16 @@ public readonly record struct Reason
         PodRejected = Named(),
         QuotaExceeded = Named();
 
-    // spec.update.memberTimeoutSeconds has already passed.
+    // These reasons have no grace period, because spec.update.memberTimeoutSeconds has already elapsed.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 0)]
     public static readonly Reason RolledBack = Named(),
         UpdateFailed = Named();
 
-    // CSI drivers report errors that succeed on retry.
+    // This reason has a longer grace period, because errors from CSI drivers are often transient.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 60)]
     public static readonly Reason MountFailed = Named();
 
-    // An autoscaler may be adding a node.
+    // The grace period gives an autoscaler time to add a node.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Pods, GraceSeconds = 120)]
     public static readonly Reason Unschedulable = Named();
 
@@ -119,7 +122,7 @@ public readonly record struct Reason
         ReconcileFailed = Named(),
         ResourceConflict = Named();
 
-    // Waiting does not help.
+    // This reason has no grace period, because only the user can fix the spec.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Spec, GraceSeconds = 0)]
     public static readonly Reason InvalidSpec = Named();
 
@@ -129,7 +132,7 @@ public readonly record struct Reason
         NoSpace = Named(),
         VolumeDeleting = Named();
 
-    // CSI drivers report errors that succeed on retry.
+    // This reason has a longer grace period, because errors from CSI drivers are often transient.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage, GraceSeconds = 60)]
     public static readonly Reason ProvisioningFailed = Named();
 
@@ -137,7 +140,7 @@ public readonly record struct Reason
 
     Reason(string? name) => this.name = name == "None" ? null : name;
 
-    /// <summary>In a field initializer, the reason gets the name of the field.</summary>
+    /// <summary>Creates a reason. When called from a field initializer, it uses the name of the field.</summary>
     public static Reason Named([CallerMemberName] string? name = null) => new(name);
 
     public bool IsAnyOf(params ReadOnlySpan<Reason> reasons) => reasons.Contains(this);

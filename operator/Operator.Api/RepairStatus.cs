@@ -3,50 +3,52 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>A cluster that lost its quorum for good, and is formed anew from one member's disk.</summary>
+/// <summary>
+/// Records a recovery from permanent quorum loss, in which the cluster is rebuilt from one member's disk.
+/// </summary>
 public sealed record RepairStatus
 {
     [JsonPropertyName("name")]
-    [Doc("Name of the StoreRestore that asked for it.")]
+    [Doc("Name of the StoreRestore that requested the repair.")]
     public required string Name { get; init; }
 
     [JsonPropertyName("uid")]
-    [Doc("Its uid: the same one never begins twice.")]
+    [Doc("UID of the StoreRestore. It is recorded to prevent the repair from running twice.")]
     public required string Uid { get; init; }
 
     [JsonPropertyName("member")]
-    [Doc("The member that goes on alone.")]
+    [Doc("The surviving member from which the cluster is rebuilt.")]
     public required string Member { get; init; }
 
     [JsonPropertyName("lost")]
-    [Doc("The others. Their volumes are kept.")]
+    [Doc("The other members. Their volumes are retained.")]
     public IReadOnlyList<string>? Lost { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When it began. It is written here before its first effect.")]
+    [Doc("Time at which the repair started. It is recorded before the first change is made.")]
     public DateTime? StartedAt { get; init; }
 
     [JsonPropertyName("completionTime")]
-    [Doc("When the member served alone.")]
+    [Doc("Time at which the surviving member started serving on its own.")]
     public DateTime? CompletedAt { get; init; }
 }
 
-/// <summary>What a member has while there is no quorum.</summary>
+/// <summary>The state of a surviving member while the cluster has no quorum.</summary>
 public sealed record SurvivorStatus
 {
     [Doc("Name of the member.")]
     public required string Name { get; init; }
 
-    [Doc("Raft's term that it has seen.")]
+    [Doc("The latest Raft term that the member has seen.")]
     public long Term { get; init; }
 
-    [Doc("The last entry of the log that it has applied.")]
+    [Doc("Index of the last log entry that the member has applied.")]
     public long Index { get; init; }
 
-    [Doc("The newest revision that it holds.")]
+    [Doc("The latest revision in the member's store.")]
     public long Revision { get; init; }
 
     [JsonPropertyName("lastWriteTime")]
-    [Doc("When something was last written to its log. What was written later is not on its disk.")]
+    [Doc("Time of the last write to the member's WAL. Later writes are not on its disk.")]
     public DateTime? LastWrite { get; init; }
 }

@@ -3,8 +3,10 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>How a StoreCluster came to its present epoch: by which StoreRestore, and what the former epoch left
-/// behind.</summary>
+/// <summary>
+/// Records the most recent in-place restore of a StoreCluster, and what remains of the cluster that it replaced. Each
+/// in-place restore starts a new epoch of the StoreCluster.
+/// </summary>
 public sealed record RestorationStatus
 {
     [JsonPropertyName("name")]
@@ -12,32 +14,32 @@ public sealed record RestorationStatus
     public required string Name { get; init; }
 
     [JsonPropertyName("uid")]
-    [Doc("Its uid: the same one never begins twice.")]
+    [Doc("UID of the StoreRestore. It is recorded to prevent the restore from running twice.")]
     public required string Uid { get; init; }
 
     [JsonPropertyName("formerClusterID")]
-    [Doc("The store's id of the cluster that was given up, under which its backups are.")]
+    [Doc("ID of the cluster that the restore replaced. Its backups are stored under this ID.")]
     public string? FormerClusterId { get; init; }
 
     [JsonPropertyName("aboveRevision")]
-    [Doc("The highest revision that the former epoch was seen to give out. The present one began far above.")]
+    [Doc("The highest revision observed in the previous epoch. The current epoch starts at a much higher revision.")]
     public long AboveRevision { get; init; }
 
     [JsonPropertyName("retiredThrough")]
     [Doc(
-        "Members with numbers up to this one were of former epochs. They are stopped before the first member"
-            + " of the new one starts."
+        "Members with numbers up to and including this one belong to previous epochs. They are stopped before the first"
+            + " member of the new epoch starts."
     )]
     public int RetiredThrough { get; init; }
 
     [JsonPropertyName("retired")]
     [Doc(
-        "Those whose volumes are kept until the new epoch has formed, and then treated as"
-            + " spec.storage.retentionPolicy.whenScaled says."
+        "Retired members whose volumes are retained until the new epoch has bootstrapped. After that,"
+            + " spec.storage.retentionPolicy.whenScaled applies to them."
     )]
     public IReadOnlyList<string>? Retired { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When it began. It is written here before its first effect.")]
+    [Doc("Time at which the restore started. It is recorded before the first change is made.")]
     public DateTime? StartedAt { get; init; }
 }

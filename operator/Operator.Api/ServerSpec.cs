@@ -2,61 +2,71 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>Typed, so that it can be validated; the few flags without a field go into a list that lets none through
-/// that could take a cluster apart.</summary>
+/// <summary>
+/// The store's settings, as typed fields that can be validated. The few flags that have no field can be set in
+/// <see cref="ExtraArgs"/>, which rejects any flag that could break the cluster.
+/// </summary>
 [Cel(
     "!has(self.electionTimeoutMs) || self.electionTimeoutMs >= 5 * (has(self.heartbeatIntervalMs) ?"
         + " self.heartbeatIntervalMs : 100)",
-    "server.electionTimeoutMs must be at least five heartbeat intervals, or a late heartbeat deposes the leader"
+    "server.electionTimeoutMs must be at least five times the heartbeat interval; otherwise a delayed heartbeat would"
+        + " trigger a leader election"
 )]
 [Cel(
     "!has(self.heartbeatIntervalMs) || has(self.electionTimeoutMs) || self.heartbeatIntervalMs <= 200",
-    "server.heartbeatIntervalMs above 200 needs an electionTimeoutMs of at least five times as much"
+    "a server.heartbeatIntervalMs above 200 requires an electionTimeoutMs that is at least five times as large"
 )]
 public sealed record ServerSpec
 {
-    [Doc("Milliseconds between the leader's heartbeats; 100 when absent. About the round trip between members.")]
+    [Doc(
+        "Interval between the leader's heartbeats, in milliseconds. It should be close to the round-trip time between"
+            + " members. Default: 100."
+    )]
     [Range(10, 10000)]
     public int? HeartbeatIntervalMs { get; init; }
 
-    [Doc("Milliseconds without a heartbeat after which a follower stands for election; 1000 when absent.")]
+    [Doc("Time without a heartbeat after which a follower starts an election, in milliseconds. Default: 1000.")]
     [Range(50, 50000)]
     public int? ElectionTimeoutMs { get; init; }
 
     [Doc(
-        "Live bytes above which writes are refused with NOSPACE, such as 4Gi; when absent the store's 2Gi, or"
-            + " half of a volume that is smaller than 4Gi. At most four fifths of the volume."
+        "Size of the live data above which writes are rejected with NOSPACE, such as 4Gi. It must not exceed 80% of the"
+            + " volume size. Default: 2Gi, or half the volume size if the volume is smaller than 4Gi."
     )]
     [Size("1Mi", "4Gi")]
     public Quantity? Quota { get; init; }
 
     [Doc(
-        "Automatic compaction. By default, one hour of history is kept, or twice backup.deltaIntervalSeconds if"
-            + " that is longer."
+        "Settings for automatic compaction. By default, history is kept for one hour, or for twice"
+            + " backup.incrementalIntervalSeconds if that is longer."
     )]
     public AutoCompactionSpec? AutoCompaction { get; init; }
 
-    [Doc("Log entries kept for followers that lag; who needs older ones gets a snapshot. Example: 5000.")]
+    [Doc(
+        "Number of log entries retained for lagging followers. A follower that needs older entries receives a snapshot."
+            + " Example: 5000."
+    )]
     [Range(100, 10000000)]
     public int? SnapshotCatchUpEntries { get; init; }
 
-    [Doc("Largest request that is accepted, such as 4Mi; the store's 1.5Mi when absent.")]
+    [Doc("Maximum size of a client request, such as 4Mi. Default: 1.5Mi.")]
     [Size("1Ki", "4Mi")]
     public Quantity? MaxRequestSize { get; init; }
 
-    [Doc("Most operations in one transaction; 128 when absent.")]
+    [Doc("Maximum number of operations in one transaction. Default: 128.")]
     [Range(1, 100000)]
     public int? MaxTxnOps { get; init; }
 
     [Doc(
-        "More flags of the store, such as --max-concurrent-streams=100. Flags that the operator sets, or that"
-            + " have a field, are refused. One that the store does not know stops the update at the first member."
+        "Additional command-line flags for the store, such as --max-concurrent-streams=100. Flags that the operator"
+            + " sets or that have a dedicated field are rejected. An unknown flag stops the rolling update at the first"
+            + " member."
     )]
     [Pattern("^--[a-z][a-z0-9-]*(=.*)?$", "--max-concurrent-streams=100")]
     [ReservedFlags(EachItem = true)]
     public IReadOnlyList<string>? ExtraArgs { get; init; }
 
-    [Doc("How much the store logs; Info when absent.")]
+    [Doc("Log level of the store. Default: Info.")]
     [OneOf("Debug", "Info", "Warn", "Error")]
     public string? LogLevel { get; init; }
 }
@@ -64,18 +74,21 @@ public sealed record ServerSpec
 [Cel(
     "[has(self.disabled) && self.disabled, has(self.retainSeconds), has(self.retainRevisions)]"
         + ".filter(given, given).size() <= 1",
-    "server.autoCompaction takes only one of disabled, retainSeconds and retainRevisions"
+    "server.autoCompaction can set only one of 'disabled', 'retainSeconds' and 'retainRevisions'"
 )]
 public sealed record AutoCompactionSpec
 {
-    [Doc("Keep all history until a client compacts it. Without such a client, the quota fills up.")]
+    [Doc(
+        "Disables automatic compaction. History is kept until a client compacts it, so the storage quota is eventually"
+            + " exhausted if no client does."
+    )]
     public bool Disabled { get; init; }
 
-    [Doc("The history of so many seconds is kept, such as 3600.")]
+    [Doc("Number of seconds of history to keep, such as 3600.")]
     [Range(1, Limits.MaxSeconds)]
     public int? RetainSeconds { get; init; }
 
-    [Doc("So many revisions are kept, such as 1000.")]
+    [Doc("Number of revisions to keep, such as 1000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? RetainRevisions { get; init; }
 }

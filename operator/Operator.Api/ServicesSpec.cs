@@ -4,18 +4,19 @@ namespace Operator.Api;
 
 public sealed record ServicesSpec
 {
-    [Doc("The Service that clients use; it has the StoreCluster's name.")]
+    [Doc("The Service that clients connect to. It has the same name as the StoreCluster.")]
     public ClientServiceSpec Client { get; init; } = new();
 
     [Doc(
-        "A Service for each member, whose address the member advertises: for clients outside of Kubernetes"
-            + " that follow the member list. None when absent."
+        "Creates one Service per member. Each member advertises the address of its own Service. Use it for clients"
+            + " outside Kubernetes that discover endpoints from the member list. If omitted, no per-member Services are"
+            + " created."
     )]
     public MemberServicesSpec? Members { get; init; }
 
     [Doc(
-        "Allow NodePort and LoadBalancer Services without tls.client.mode Mutual or auth. Anyone who reaches them"
-            + " can read and write all data."
+        "Allows NodePort and LoadBalancer Services even if tls.client.mode is not Mutual and spec.auth is not set."
+            + " Anyone who can reach such a Service can read and write all data."
     )]
     public bool AllowUnauthenticated { get; init; }
 }
@@ -25,26 +26,26 @@ public sealed record MemberServicesSpec
 {
     public const string LoadBalancer = "LoadBalancer";
 
-    [Doc("How members are reached. A member starts when its load balancer has an address.")]
+    [Doc("Type of the per-member Services. A member starts once its load balancer has an address.")]
     [Default(LoadBalancer)]
     [OneOf(LoadBalancer)]
     public string Type { get; init; } = LoadBalancer;
 
-    [Doc("Annotations of these Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\".")]
+    [Doc("Annotations for the per-member Services, such as external-dns.alpha.kubernetes.io/ttl: \"60\".")]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 
-    [Doc("Labels of these Services, such as exposed: \"true\".")]
+    [Doc("Labels for the per-member Services, such as exposed: \"true\".")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }
 
 [Cel(
     "!((has(self.loadBalancerSourceRanges) && self.loadBalancerSourceRanges.size() > 0) || has(self.loadBalancerClass))"
         + " || (has(self.type) && self.type == 'LoadBalancer')",
-    "services.client.loadBalancerSourceRanges and loadBalancerClass go with type: LoadBalancer"
+    "services.client.loadBalancerSourceRanges and loadBalancerClass require type: LoadBalancer"
 )]
 [Cel(
     "!has(self.externalTrafficPolicy) || (has(self.type) && self.type != 'ClusterIP')",
-    "services.client.externalTrafficPolicy goes with type: LoadBalancer or NodePort"
+    "services.client.externalTrafficPolicy requires type: LoadBalancer or NodePort"
 )]
 public sealed record ClientServiceSpec
 {
@@ -52,38 +53,38 @@ public sealed record ClientServiceSpec
         NodePort = "NodePort",
         LoadBalancer = "LoadBalancer";
 
-    [Doc("How it is reached.")]
+    [Doc("Type of the client Service.")]
     [Default(ClusterIp)]
     [OneOf(ClusterIp, NodePort, LoadBalancer)]
     public string Type { get; init; } = ClusterIp;
 
-    [Doc("More annotations, such as example.com/internal: \"true\" for a cloud's load balancer.")]
+    [Doc("Additional annotations for the Service, such as example.com/internal: \"true\" for a cloud load balancer.")]
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 
-    [Doc("More labels, such as team: payments.")]
+    [Doc("Additional labels for the Service, such as team: payments.")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [Doc("Addresses of one or of both families; the cluster's default when absent.")]
+    [Doc("Whether the Service is single-stack or dual-stack. If omitted, the Kubernetes default applies.")]
     [OneOf("SingleStack", "PreferDualStack", "RequireDualStack")]
     public string? IpFamilyPolicy { get; init; }
 
     [Doc(
-        "Addresses that the load balancer lets in, such as 10.0.0.0/8; all when absent. Pods and nodes reach"
-            + " the members without it: see network.clients."
+        "Source ranges that the load balancer accepts, such as 10.0.0.0/8. If omitted, all sources are accepted. Pods"
+            + " and nodes bypass the load balancer; use network.clients to restrict them."
     )]
     [Pattern(Patterns.Cidr, "10.0.0.0/8", MaxLength = 49)]
     public IReadOnlyList<string>? LoadBalancerSourceRanges { get; init; }
 
     [Doc(
-        "The load balancer implementation, such as example.com/internal; the cloud's default when absent. Kubernetes"
-            + " does not allow it to change while type is LoadBalancer."
+        "The load balancer implementation, such as example.com/internal. If omitted, the cloud provider's default is"
+            + " used. Kubernetes does not allow this field to change while type is LoadBalancer."
     )]
     [Pattern(LabelText.Name, "example.com/internal", MaxLength = 317)]
     public string? LoadBalancerClass { get; init; }
 
     [Doc(
-        "Local keeps clients' addresses, and sends them only to members on the node that they came to; Cluster"
-            + " when absent."
+        "If set to Local, client source addresses are preserved, and each node routes traffic only to members on that"
+            + " node. Default: Cluster."
     )]
     [OneOf("Cluster", "Local")]
     public string? ExternalTrafficPolicy { get; init; }
@@ -91,7 +92,7 @@ public sealed record ClientServiceSpec
 
 [Cel(
     "!(has(self.labels) || has(self.intervalSeconds)) || (has(self.mode) && self.mode == 'PodMonitor')",
-    "monitoring.labels and intervalSeconds are a PodMonitor's: write mode: PodMonitor, or leave them out"
+    "monitoring.labels and intervalSeconds apply only to a PodMonitor; set mode: PodMonitor, or remove them"
 )]
 public sealed record MonitoringSpec
 {
@@ -100,17 +101,18 @@ public sealed record MonitoringSpec
         None = "None";
 
     [Doc(
-        "Annotations puts prometheus.io/scrape, port and path onto pods. PodMonitor makes one for this"
-            + " cluster, which needs the Prometheus operator and the chart's rbac.podMonitors. None does nothing."
+        "If set to Annotations, the operator adds the prometheus.io/scrape, prometheus.io/port and prometheus.io/path"
+            + " annotations to the pods. If set to PodMonitor, it creates a PodMonitor for this cluster, which requires"
+            + " the Prometheus Operator and the chart value rbac.podMonitors. None does neither."
     )]
     [Default(Annotations)]
     [OneOf(Annotations, PodMonitor, None)]
     public string Mode { get; init; } = Annotations;
 
-    [Doc("Labels of the PodMonitor, by which a Prometheus selects it, such as release: prometheus.")]
+    [Doc("Labels that Prometheus uses to select the PodMonitor, such as release: prometheus.")]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    [Doc("How often the PodMonitor has members scraped; 15 when absent.")]
+    [Doc("Scrape interval of the PodMonitor, in seconds. Default: 15.")]
     [Range(1, 3600)]
     public int? IntervalSeconds { get; init; }
 }

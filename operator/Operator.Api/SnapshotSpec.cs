@@ -3,17 +3,17 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-[Cel("has(self.url) != has(self.from)", "a snapshot is at one of url and from")]
-[Cel("has(self.from) == has(self.path)", "from and path go together")]
+[Cel("has(self.url) != has(self.from)", "a snapshot must set exactly one of 'url' and 'from'")]
+[Cel("has(self.from) == has(self.path)", "'from' and 'path' must be set together")]
 [Cel(
     "has(self.url) || !(has(self.credentialsSecretRef) || has(self.caSecretRef))",
-    "credentialsSecretRef and caSecretRef go with url; from has its own"
+    "credentialsSecretRef and caSecretRef apply only to 'url'; if you use 'from', set them in the backup target"
 )]
 public sealed record SnapshotSpec
 {
     [Doc(
-        "Where the file is, such as https://files.example/etcd.db. Its server needs a public address, unless"
-            + " the operator allows the URL (--allowed-snapshot-urls)."
+        "URL of the snapshot file, such as https://files.example/etcd.db. The server must have a public address, unless"
+            + " the operator's --allowed-snapshot-urls flag allows the URL."
     )]
     [Pattern(
         "^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$",
@@ -24,33 +24,33 @@ public sealed record SnapshotSpec
 
     [JsonPropertyName("credentialsSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with authorization: what the server of url wants in the header of"
-            + " that name, such as Bearer and a token."
+        "The Secret in the same namespace with the credentials for 'url'. The value of its 'authorization' key, such as"
+            + " 'Bearer TOKEN', is sent as the Authorization header."
     )]
     public LocalReference? CredentialsSecret { get; init; }
 
     [JsonPropertyName("caSecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the authority that the certificate of url's server is of. The"
-            + " usual ones when absent."
+        "The Secret in the same namespace that contains the CA certificate used to verify the server at 'url'. If"
+            + " omitted, the system trust store is used."
     )]
-    public AuthorityReference? Authority { get; init; }
+    public CASecretReference? CASecret { get; init; }
 
-    [Doc("The volume, bucket or container that the file lies in, where it has no URL.")]
+    [Doc("The volume, bucket or container that contains the snapshot file. Use it instead of 'url'.")]
     public BackupTargetSpec? From { get; init; }
 
-    [Doc("The file's path there, below its prefix, such as old/etcd.db.")]
+    [Doc("Path of the snapshot file, relative to the prefix of the location in 'from', such as old/etcd.db.")]
     [Pattern(Patterns.ObjectPath, "old/etcd.db", MaxLength = 512)]
     public string? Path { get; init; }
 }
 
-public sealed record AuthorityReference
+public sealed record CASecretReference
 {
     [Doc("Name of a Secret in the same namespace.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [Doc("Key of its data, which holds certificates as PEM.")]
+    [Doc("Key in the Secret that contains the PEM-encoded CA certificates.")]
     [Default("ca.crt")]
     [Pattern(Patterns.DataKey, "ca.crt", MaxLength = 253)]
     public string Key { get; init; } = "ca.crt";

@@ -7,25 +7,24 @@ public sealed record StorageSpec
     public const string DefaultSize = "8Gi";
 
     [Doc(
-        "Size of each member's volume, such as 50Gi. Volumes grow where the StorageClass allows it, and never"
-            + " shrink; what could not grow can be taken back."
+        "Size of each member's volume, such as 50Gi. Increase it to resize the volumes, if the StorageClass allows"
+            + " expansion. Volumes never shrink, but you can revert an increase that could not be applied."
     )]
     [Default(DefaultSize)]
     [Size("100Mi", "50Gi")]
     public Quantity Size { get; init; } = new(DefaultSize);
 
     [Doc(
-        "StorageClass of the volumes (storageClass in CloudNativePG), such as fast; the default class when absent. The"
-            + " empty string binds existing PersistentVolumes that have no class. Changing it replaces the members one"
-            + " at a time: a new member joins before an old one leaves."
+        "StorageClass of the volumes (storageClass in CloudNativePG), such as fast. If omitted, the default"
+            + " StorageClass is used. An empty string binds existing PersistentVolumes that have no class. Changing"
+            + " this field replaces the members one at a time, and each new member joins before an old one leaves."
     )]
     [Pattern(Patterns.ObjectNameOrEmpty, "fast", MaxLength = 253)]
     public string? StorageClassName { get; init; }
 
     [Doc(
-        "VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place;"
-            + " removing it leaves them as they are. Requires Kubernetes 1.34, or the feature gate"
-            + " VolumeAttributesClass."
+        "VolumeAttributesClass of the volumes, such as high-iops. Changing it modifies the existing PVCs in place, and"
+            + " removing it leaves them unchanged. Requires Kubernetes 1.34 or the VolumeAttributesClass feature gate."
     )]
     [Pattern(Patterns.ObjectNameOrEmpty, "high-iops", MaxLength = 253)]
     public string? VolumeAttributesClassName
@@ -34,7 +33,7 @@ public sealed record StorageSpec
         init => field = value is "" ? null : value;
     }
 
-    [Doc("What becomes of volumes that are no longer used.")]
+    [Doc("Determines whether volumes that are no longer in use are retained or deleted.")]
     public RetentionPolicySpec RetentionPolicy { get; init; } = new();
 }
 
@@ -43,12 +42,15 @@ public sealed record RetentionPolicySpec
     public const string Retain = "Retain";
     public const string Delete = "Delete";
 
-    [Doc("The volumes of all members when the StoreCluster is deleted.")]
+    [Doc("Policy for the volumes of all members when the StoreCluster is deleted.")]
     [Default(Retain)]
     [OneOf(Retain, Delete)]
     public string WhenDeleted { get; init; } = Retain;
 
-    [Doc("The volume of a member that was removed from the cluster. It can never be used by another member again.")]
+    [Doc(
+        "Policy for the volume of a member that has been removed from the cluster. Another member can never reuse that"
+            + " volume."
+    )]
     [Default(Delete)]
     [OneOf(Retain, Delete)]
     public string WhenScaled { get; init; } = Delete;

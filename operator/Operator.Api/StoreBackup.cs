@@ -5,20 +5,22 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>One full backup, taken now. It is kept and removed at the location as those that the agents take by
-/// themselves are: deleting a StoreBackup removes nothing there.</summary>
+/// <summary>
+/// An on-demand full backup. It is subject to the same retention policy as the agents' automatic backups. Deleting a
+/// StoreBackup does not remove any data from the backup target.
+/// </summary>
 [Resource("storecluster.io", "v1beta1", "StoreBackup", "storebackups", ShortNames = ["stb"])]
-[Doc("StoreBackup has one full backup of a StoreCluster taken, now and once.")]
-[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "The StoreCluster")]
+[Doc("StoreBackup requests a single on-demand full backup of a StoreCluster.")]
+[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
 [PrinterColumn("Phase", "string", ".status.phase", Description = "Pending, Running, Succeeded or Failed")]
-[PrinterColumn("Revision", "integer", ".status.revision", Description = "The revision that it holds")]
-[PrinterColumn("Bytes", "integer", ".status.storedBytes", Description = "What is stored of it")]
+[PrinterColumn("Revision", "integer", ".status.revision", Description = "Revision that the backup contains")]
+[PrinterColumn("Bytes", "integer", ".status.storedBytes", Description = "Stored size of the backup")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
 [PrinterColumn(
     "Message",
     "string",
     ".status.message",
-    Description = "What is waited for, or what went wrong",
+    Description = "Details about the progress or failure",
     Priority = 1
 )]
 public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
@@ -29,11 +31,11 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("What is wanted. It cannot be changed.")]
-    [Cel("self == oldSelf", "a StoreBackup cannot be changed: make another one")]
+    [Doc("Specification of the backup. It is immutable.")]
+    [Cel("self == oldSelf", "a StoreBackup is immutable; create a new one")]
     public required StoreBackupSpec Spec { get; init; }
 
-    [Doc("What became of it.")]
+    [Doc("Most recently observed status of the backup.")]
     public StoreBackupStatus? Status { get; init; }
 
     object? IHasStatus.Status => Status;
@@ -41,14 +43,17 @@ public sealed record StoreBackup : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
 public sealed record StoreBackupSpec
 {
-    [Doc("The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.")]
+    [Doc("The StoreCluster to back up. It must be in the same namespace and have spec.backup set.")]
     public required ClusterReference ClusterRef { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the StoreCluster that <see cref="ClusterRef"/> refers to.</summary>
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
-    [Doc("After so many seconds it has failed, also when it could not begin. What an agent has begun it still ends.")]
+    [Doc(
+        "Number of seconds after which the StoreBackup is marked as failed, even if it has not started. An agent still"
+            + " finishes a backup that is already running."
+    )]
     [Default(3600)]
     [Range(60, 604800)]
     public int TimeoutSeconds { get; init; } = 3600;
@@ -62,7 +67,7 @@ public sealed record StoreBackupStatus
         Failed = "Failed";
 
     [JsonIgnore]
-    public bool Ended => Phase is Succeeded or Failed;
+    public bool IsFinished => Phase is Succeeded or Failed;
 
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
@@ -70,65 +75,74 @@ public sealed record StoreBackupStatus
     [Doc("Pending, Running, Succeeded or Failed. The last two are final.")]
     public string? Phase { get; init; }
 
-    [Doc("What is waited for, or what went wrong.")]
+    [Doc("Details about what the backup is waiting for, or why it failed.")]
     public string? Message { get; init; }
 
-    [Doc("The StoreCluster that it is of, as it was when it began.")]
+    [Doc("Name of the StoreCluster, as recorded when the backup started.")]
     public string? Cluster { get; init; }
 
     [JsonPropertyName("clusterID")]
-    [Doc("The status.clusterID of that StoreCluster.")]
+    [Doc("The status.clusterID of the StoreCluster.")]
     public string? ClusterId { get; init; }
 
     [JsonPropertyName("backupSetID")]
-    [Doc("Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.")]
+    [Doc(
+        "Identifies the cluster's backups in the backup target. Use it as backupSetID in a restore. Set when the backup"
+            + " succeeds."
+    )]
     public string? BackupSetId { get; init; }
 
-    [Doc("Where backups of that cluster went when it began, and what they are encrypted with.")]
+    [Doc("The cluster's backup target and encryption key at the time the backup started.")]
     public BackupSource? Source { get; init; }
 
-    [Doc("The newest full backup when it began; the next one is this.")]
-    public string? After { get; init; }
+    [Doc(
+        "ID of the latest full backup at the time this backup started. This StoreBackup succeeds when a newer full"
+            + " backup exists."
+    )]
+    public string? PreviousFullBackup { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When it began, or since when it is waited for. It is written here before the first request.")]
+    [Doc("Time at which the backup started, or started waiting. It is recorded before the first request to an agent.")]
     public DateTime? StartedAt { get; init; }
 
     [JsonPropertyName("completionTime")]
-    [Doc("When it was seen to have succeeded or failed.")]
+    [Doc("Time at which the operator observed that the backup had succeeded or failed.")]
     public DateTime? CompletedAt { get; init; }
 
-    [Doc("Where it is.")]
+    [Doc("The location where the backup is stored.")]
     public string? Location { get; init; }
 
-    [Doc("Its name there.")]
+    [Doc("ID of the backup in the backup target.")]
     public string? Id { get; init; }
 
-    [Doc("The revision that it holds.")]
+    [Doc("The store revision that the backup contains.")]
     public long? Revision { get; init; }
 
-    [Doc("The moment that it holds.")]
+    [Doc("The point in time that the backup represents.")]
     public DateTime? Time { get; init; }
 
-    [Doc("Bytes of its content.")]
+    [Doc("Uncompressed size of the backup, in bytes.")]
     public long? Bytes { get; init; }
 
-    [Doc("Bytes that are stored of it, compressed.")]
+    [Doc("Compressed size of the backup in the backup target, in bytes.")]
     public long? StoredBytes { get; init; }
 
-    [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
+    [Doc(
+        "Conditions of the backup. Reconciling is set while the backup is in progress, and Complete or Failed is set"
+            + " when it finishes. Stalled is set if the backup has failed or needs user action."
+    )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }
 
-/// <summary>All that is needed to find a backup again when the StoreCluster that it is of is gone.</summary>
+/// <summary>The information needed to find a backup after its StoreCluster has been deleted.</summary>
 public sealed record BackupSource
 {
-    [Doc("Where backups are kept.")]
+    [Doc("The location where the backups are stored.")]
     public required BackupTargetSpec Target { get; init; }
 
     [JsonPropertyName("encryptionKeySecretRef")]
-    [Doc("The Secret, in the same namespace, with the key that they are encrypted with; absent when they are not.")]
+    [Doc("The Secret in the same namespace that contains the encryption key. Absent if the backups are unencrypted.")]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
     public static BackupSource Of(BackupSpec backup) =>

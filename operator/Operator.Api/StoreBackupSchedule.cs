@@ -5,34 +5,29 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>Makes a StoreBackup at each time that its schedule names, and deletes those that are old.</summary>
+/// <summary>Creates a StoreBackup at each scheduled time, and deletes old StoreBackups.</summary>
 [Resource("storecluster.io", "v1beta1", "StoreBackupSchedule", "storebackupschedules", ShortNames = ["stbs"])]
 [Doc(
-    "StoreBackupSchedule has full backups of a StoreCluster taken at the times of a cron expression, each as a"
-        + " StoreBackup."
+    "StoreBackupSchedule takes full backups of a StoreCluster on a cron schedule, by creating a StoreBackup for each"
+        + " run."
 )]
-[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "The StoreCluster")]
+[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
 [PrinterColumn("Schedule", "string", ".spec.schedule", Description = "The cron expression")]
-[PrinterColumn("Zone", "string", ".spec.timeZone", Description = "Where its hours are told")]
+[PrinterColumn("Zone", "string", ".spec.timeZone", Description = "Time zone of the schedule")]
 [PrinterColumn(
     "Scheduled",
     "string",
     ".status.conditions[?(@.type=='Scheduled')].status",
-    Description = "Whether there will be more"
+    Description = "Whether further backups are scheduled"
 )]
-[PrinterColumn(
-    "Last",
-    "date",
-    ".status.lastScheduleTime",
-    Description = "The last time that a StoreBackup was made for"
-)]
-[PrinterColumn("Succeeded", "date", ".status.lastSuccessfulTime", Description = "When the last one succeeded")]
+[PrinterColumn("Last", "date", ".status.lastScheduleTime", Description = "Scheduled time of the latest StoreBackup")]
+[PrinterColumn("Succeeded", "date", ".status.lastSuccessfulTime", Description = "Time of the latest successful backup")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
 [PrinterColumn(
     "Message",
     "string",
     ".status.conditions[?(@.type=='Scheduled')].message",
-    Description = "What comes next, or what is wrong",
+    Description = "Details about the next run or the failure",
     Priority = 1
 )]
 [Cel(
@@ -49,10 +44,10 @@ public sealed record StoreBackupSchedule : IKubernetesObject<V1ObjectMeta>, IHas
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("What is wanted.")]
+    [Doc("Specification of the schedule.")]
     public required StoreBackupScheduleSpec Spec { get; init; }
 
-    [Doc("What became of it.")]
+    [Doc("Most recently observed status of the schedule.")]
     public StoreBackupScheduleStatus? Status { get; init; }
 
     object? IHasStatus.Status => Status;
@@ -62,58 +57,63 @@ public sealed record StoreBackupScheduleSpec
 {
     public const string Forbid = "Forbid";
 
-    [Doc("The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.")]
+    [Doc("The StoreCluster to back up. It must be in the same namespace and have spec.backup set.")]
     public required ClusterReference ClusterRef { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the StoreCluster that <see cref="ClusterRef"/> refers to.</summary>
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
     [Doc(
-        "Minute, hour, day of month, month and day of week, such as 0 2 * * *, or a word such as @daily. Where"
-            + " both days are limited, one of them has to fit, as in a CronJob."
+        "A cron expression (minute, hour, day of month, month and day of week) such as 0 2 * * *, or a macro such as"
+            + " @daily. As in a CronJob, if both day fields are restricted, a day matches if either field matches."
     )]
     [Pattern(Patterns.Cron, "0 2 * * *", MaxLength = 100)]
     [Cron]
     public required string Schedule { get; init; }
 
     [Doc(
-        "Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon. An hour that daylight"
-            + " saving skips is made up for at its end, and one that comes twice counts once."
+        "IANA time zone of the schedule, such as Europe/Lisbon. If daylight saving time skips a scheduled time, the"
+            + " backup runs at the end of the skipped hour. If a scheduled time occurs twice, the backup runs only"
+            + " once."
     )]
     [Default("UTC")]
     [Pattern(Patterns.TimeZone, "Europe/Lisbon", MaxLength = 64)]
     [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
-    [Doc("No StoreBackup is made while it is set, nor afterwards for the times in between. Those under way go on.")]
+    [Doc(
+        "Suspends the schedule. Runs that fall in the suspended period are skipped and are not started later. Backups"
+            + " that are already running continue."
+    )]
     public bool Suspend { get; init; }
 
-    [Doc("The first StoreBackup is made at once, and not only at the schedule's first time.")]
+    [Doc("Creates the first StoreBackup immediately instead of waiting for the first scheduled time.")]
     public bool Immediate { get; init; }
 
     [Doc(
-        "Forbid: a time is skipped while the StoreBackup before it is still under way. There is no other"
-            + " policy, for an agent takes one backup at a time."
+        "With the Forbid policy, a run is skipped if the previous StoreBackup is still in progress. It is the only"
+            + " policy, because an agent takes one backup at a time."
     )]
     [Default(Forbid)]
     [OneOf(Forbid)]
     public string ConcurrencyPolicy { get; init; } = Forbid;
 
     [Doc(
-        "A time that was missed by more than so many seconds, as when no operator ran, is skipped. Of several"
-            + " missed ones only the last is made up for, however late it is when this is absent. Example: 7200."
+        "Deadline in seconds for starting a run that missed its scheduled time, for example because the operator was"
+            + " down. If several runs were missed, only the latest is started. If omitted, there is no deadline."
+            + " Example: 7200."
     )]
     [Range(10, 31536000)]
     public int? StartingDeadlineSeconds { get; init; }
 
     [Doc(
-        "How many StoreBackups that ended are kept. At the location nothing is removed with them: that is"
-            + " spec.backup.retention of the StoreCluster."
+        "Number of finished StoreBackup objects to keep. Deleting them does not remove data from the backup target,"
+            + " which is governed by spec.backup.retention of the StoreCluster."
     )]
     public BackupHistorySpec HistoryLimit { get; init; } = new();
 
-    [Doc("After so many seconds a StoreBackup has failed.")]
+    [Doc("Number of seconds after which each StoreBackup is marked as failed.")]
     [Default(3600)]
     [Range(60, 604800)]
     public int TimeoutSeconds { get; init; } = 3600;
@@ -121,12 +121,12 @@ public sealed record StoreBackupScheduleSpec
 
 public sealed record BackupHistorySpec
 {
-    [Doc("Of those that succeeded, the last so many.")]
+    [Doc("Number of successful StoreBackups to keep.")]
     [Default(5)]
     [Range(0, 1000)]
     public int Succeeded { get; init; } = 5;
 
-    [Doc("Of those that failed, the last so many.")]
+    [Doc("Number of failed StoreBackups to keep.")]
     [Default(5)]
     [Range(0, 1000)]
     public int Failed { get; init; } = 5;
@@ -134,33 +134,34 @@ public sealed record BackupHistorySpec
 
 public sealed record StoreBackupScheduleStatus
 {
-    [Doc("The spec's generation that this status answers to.")]
+    [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
-    [Doc("The schedule and zone that times are counted by; absent while it is suspended.")]
-    public string? InForce { get; init; }
+    [Doc("The cron expression and time zone that are in effect. Absent while the schedule is suspended.")]
+    public string? ActiveSchedule { get; init; }
 
     [Doc(
-        "Times up to this one are settled: a StoreBackup was made, or the time was skipped, or the schedule"
-            + " was not in force."
+        "The time up to which the schedule has been processed. For each scheduled run until then, a StoreBackup was"
+            + " created, the run was skipped, or the schedule was not in effect."
     )]
-    public DateTime? SettledUntil { get; init; }
+    public DateTime? ProcessedUntil { get; init; }
 
-    [Doc("The last time that a StoreBackup was made for.")]
+    [Doc("The most recent scheduled time for which a StoreBackup was created.")]
     public DateTime? LastScheduleTime { get; init; }
 
-    [Doc("The next time that one is to be made for.")]
+    [Doc("The next scheduled time.")]
     public DateTime? NextScheduleTime { get; init; }
 
-    [Doc("When the last one that succeeded was seen to have.")]
+    [Doc("Time at which the latest successful StoreBackup completed.")]
     public DateTime? LastSuccessfulTime { get; init; }
 
-    [Doc("Names of those that are under way.")]
+    [Doc("Names of the StoreBackups that are in progress.")]
     public IReadOnlyList<string>? Active { get; init; }
 
     [Doc(
-        "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what"
-            + " is wrong. Reconciling and then Stalled are present while user action is needed."
+        "Conditions of the schedule. Scheduled is True while further backups are scheduled, and its message describes"
+            + " the next run, a skipped run, or an error. If user action is needed, Reconciling is set first and"
+            + " Stalled is set later."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }

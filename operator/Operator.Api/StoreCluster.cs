@@ -5,45 +5,69 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>A replicated store: what the user wants, and what the operator sees. The CRD in crds/ is generated from
-/// this class.</summary>
-/// <remarks>The short name is store: sc is StorageClass, and stc the StorageCluster of others.</remarks>
+/// <summary>
+/// The desired and observed state of a replicated store. The CRD in crds/ is generated from this class.
+/// </summary>
+/// <remarks>
+/// The short name is <c>store</c>, because StorageClass uses <c>sc</c> and the StorageCluster resources of other
+/// projects use <c>stc</c>.
+/// </remarks>
 [Resource("storecluster.io", "v1beta1", "StoreCluster", "storeclusters", ShortNames = ["store"])]
-[Doc("StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator forms, heals and scales.")]
+[Doc(
+    "StoreCluster is an etcd-compatible, Raft-replicated key-value store that the operator bootstraps, repairs and"
+        + " scales."
+)]
 [Scale(".spec.replicas", ".status.replicas", ".status.selector")]
-[PrinterColumn("Ready", "string", ".status.conditions[?(@.type==\"Ready\")].status", Description = "Matches its spec")]
-[PrinterColumn("Status", "string", ".status.phase", Description = "What the cluster is doing")]
-[PrinterColumn("Members", "integer", ".status.readyReplicas", Description = "Members that serve")]
-[PrinterColumn("Desired", "integer", ".spec.replicas", Description = "Members that are wanted")]
-[PrinterColumn("Leader", "string", ".status.leader", Description = "The member that leads")]
-[PrinterColumn("Version", "string", ".status.version", Description = "The lowest version that runs")]
-[PrinterColumn("Reason", "string", ".status.conditions[0].reason", Description = "Of Stalled, Reconciling or Ready")]
+[PrinterColumn(
+    "Ready",
+    "string",
+    ".status.conditions[?(@.type==\"Ready\")].status",
+    Description = "Whether the cluster matches its spec"
+)]
+[PrinterColumn("Status", "string", ".status.phase", Description = "Current phase of the cluster")]
+[PrinterColumn("Members", "integer", ".status.readyReplicas", Description = "Number of ready members")]
+[PrinterColumn("Desired", "integer", ".spec.replicas", Description = "Desired number of members")]
+[PrinterColumn("Leader", "string", ".status.leader", Description = "Name of the current leader")]
+[PrinterColumn("Version", "string", ".status.version", Description = "Lowest version among the running members")]
+[PrinterColumn(
+    "Reason",
+    "string",
+    ".status.conditions[0].reason",
+    Description = "Reason of the Stalled, Reconciling or Ready condition"
+)]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
-[PrinterColumn("Blocked", "string", ".status.blocked[0].reason", Description = "Why nothing moves", Priority = 1)]
+[PrinterColumn(
+    "Blocked",
+    "string",
+    ".status.blocked[0].reason",
+    Description = "Reason why the operator cannot proceed",
+    Priority = 1
+)]
 [PrinterColumn(
     "Backup",
     "string",
     ".status.conditions[?(@.type==\"BackupReady\")].status",
-    Description = "Backups are recent enough",
+    Description = "Whether backups meet the recovery point objective",
     Priority = 1
 )]
 [PrinterColumn("Message", "string", ".status.conditions[0].message", Description = "Details", Priority = 1)]
 [Cel(
     "size(self.metadata.name) <= 40",
-    "metadata.name must be at most 40 characters: the names of pods and volumes are made from it"
+    "metadata.name must be at most 40 characters, because pod and volume names are derived from it"
 )]
+[Cel("!self.metadata.name.contains('.')", "metadata.name must not contain a dot, because it is used in DNS labels")]
 [Cel(
-    "!self.metadata.name.contains('.')",
-    "metadata.name must not contain a dot: it is a part of DNS names of one label"
+    "self.metadata.name.matches('^[a-z]')",
+    "metadata.name must start with a letter, because Service names are derived from it"
 )]
-[Cel("self.metadata.name.matches('^[a-z]')", "metadata.name must begin with a letter: Services are named after it")]
 [Cel(
     "!self.metadata.name.endsWith('-peers')",
-    "metadata.name must not end in -peers: another cluster's headless Service could have that name"
+    "metadata.name must not end in -peers, because it could conflict with the headless Service of another cluster"
 )]
 [Cel(
     "!self.metadata.name.matches('-[0-9]+-client$')",
-    "metadata.name must not end in a number and -client: the Service of another cluster's member could have that name"
+    "metadata.name must not end in a number followed by -client, because it could conflict with a member Service of"
+        + " another cluster"
 )]
 public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>, IHasStatus
 {
@@ -56,20 +80,25 @@ public sealed record StoreCluster : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("What is wanted. The operator never writes here.")]
+    [Doc("The desired state of the cluster. The operator never modifies it.")]
     public StoreClusterSpec Spec { get; init; } = new();
 
-    [Doc("What the operator saw last.")]
+    [Doc("Most recently observed status of the cluster.")]
     public StoreClusterStatus? Status { get; init; }
 
     object? IHasStatus.Status => Status;
 
-    /// <summary>What is wrong with a part of the spec that could not be read, and is missing here; null when all
-    /// was.</summary>
+    /// <summary>
+    /// The error that caused part of the spec to be omitted during decoding, or <c>null</c> if the whole spec was
+    /// decoded.
+    /// </summary>
     [JsonIgnore]
-    public string? Flaw { get; init; }
+    public string? SpecDecodeError { get; init; }
 
-    /// <summary>Bytes of the smallest volume that a member has; null when there is none, or nobody looked.</summary>
+    /// <summary>
+    /// The size in bytes of the smallest member volume, or <c>null</c> if there are no volumes or they have not been
+    /// observed.
+    /// </summary>
     [JsonIgnore]
     public decimal? SmallestVolume { get; init; }
 }

@@ -6,7 +6,7 @@ namespace Operator.Api;
 
 public sealed record StoreClusterStatus
 {
-    [Doc("The spec's generation that this status answers to.")]
+    [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
 
     [Doc(
@@ -17,118 +17,130 @@ public sealed record StoreClusterStatus
     public string? Phase { get; init; }
 
     [Doc(
-        "Who looks after it: namespace and name of its operator's Lease, such as store-system/store-operator."
-            + " Of several installations one looks after a namespace, and the others leave it alone."
+        "The operator installation that manages this cluster, identified by the namespace and name of its Lease, such"
+            + " as store-system/store-operator. If there are several installations, each namespace is managed by only"
+            + " one of them."
     )]
     public string? Operator { get; init; }
 
     [Doc(
-        "The Lease of another operator, which may not read that of `operator` and asks here whether that one"
-            + " still runs. The one that runs takes this out at once. Without an answer the other one takes over"
-            + " after two minutes."
+        "The Lease of another operator installation that wants to take over but cannot read the Lease in"
+            + " status.operator. A running operator clears this field immediately. If the field is not cleared within"
+            + " two minutes, the other installation takes over."
     )]
     public string? Successor { get; init; }
 
-    [Doc("How often the cluster has begun: 1 when absent, and one more with each StoreRestore.")]
+    [Doc("The incarnation number of the cluster. It is 1 if absent, and increases by one with each StoreRestore.")]
     public int? Epoch { get; init; }
 
     [JsonPropertyName("clusterID")]
     [Doc(
-        "The store's own cluster id (hexadecimal), latched when the cluster formed. Members with another id"
-            + " are refused."
+        "The store's cluster ID in hexadecimal, recorded at bootstrap. Members that report a different ID are rejected."
     )]
     public string? ClusterId { get; init; }
 
-    [JsonPropertyName("formationTime")]
-    [Doc("When the first member formed the cluster. From then on no member may ever form one again.")]
-    public DateTime? FormedAt { get; init; }
+    [JsonPropertyName("bootstrapTime")]
+    [Doc(
+        "Time at which the first member bootstrapped the cluster. After that, no member is allowed to bootstrap a new"
+            + " cluster."
+    )]
+    public DateTime? BootstrappedAt { get; init; }
 
-    [Doc("Members that exist, for the scale subresource.")]
+    [Doc("Number of existing members, for the scale subresource.")]
     public int? Replicas { get; init; }
 
     [Doc("Label selector of the members' pods, for the scale subresource.")]
     public string? Selector { get; init; }
 
-    [Doc("Voting members that serve.")]
+    [Doc("Number of voting members that are ready.")]
     public int? ReadyReplicas { get; init; }
 
-    [Doc("Members that vote, by the store's own list when it was last read.")]
+    [Doc("Number of voting members in the most recently read member list.")]
     public int? Voters { get; init; }
 
-    [Doc("Raft's term: it grows with each election.")]
+    [Doc("The current Raft term, which increases with each election.")]
     public long? Term { get; init; }
 
-    [Doc("Name of the member that leads; absent when none is known.")]
+    [Doc("Name of the current leader. Absent if no leader is known.")]
     public string? Leader { get; init; }
 
     [Doc(
-        "Where clients connect, once the cluster has formed: the Service inside Kubernetes, such as"
-            + " https://orders.shop.svc:2379, and a load balancer's address where there is one."
+        "The client endpoints, set once the cluster has bootstrapped. They include the in-cluster Service, such as"
+            + " https://orders.shop.svc:2379, and the load balancer address if there is one."
     )]
     [ListSet]
     public IReadOnlyList<string>? Endpoints { get; init; }
 
     [Doc(
-        "The Secret that applications mount to connect: tls.crt, tls.key and ca.crt. Absent where clients"
-            + " speak in clear, or bring certificates that are not made here."
+        "The Secret that applications mount to connect, with tls.crt, tls.key and ca.crt. Absent if clients use"
+            + " plaintext or if the operator does not issue their certificates."
     )]
     public string? ClientSecretName { get; init; }
 
-    [Doc("The lowest version that a member reports.")]
+    [Doc("The lowest version that any member reports.")]
     public string? Version { get; init; }
 
-    [Doc("The value of the annotation kubectl.kubernetes.io/restartedAt, once all members have restarted for it.")]
+    [Doc(
+        "The value of the kubectl.kubernetes.io/restartedAt annotation. It is set once the requested restart of all"
+            + " members is complete."
+    )]
     public string? RestartedAt { get; init; }
 
-    [Doc("The members one by one.")]
+    [Doc("Status of each member.")]
     [ListMap("name")]
     public IReadOnlyList<MemberStatus>? Members { get; init; }
 
-    [Doc("The last five members that were given up, the newest first, and why. Their numbers are never used again.")]
+    [Doc("The last five members that were removed and the reasons, newest first. Their numbers are never reused.")]
     [ListMap("name")]
     public IReadOnlyList<RemovedMemberStatus>? RemovedMembers { get; init; }
 
-    [Doc("What is encrypted, and the certificates.")]
+    [Doc("Status of TLS and the certificates.")]
     public TlsStatus? Tls { get; init; }
 
-    [Doc("The backups, as the agents found them.")]
+    [Doc("Status of the backups, as reported by the backup agents.")]
     public BackupStatus? Backup { get; init; }
 
-    [Doc("With spec.bootstrap.etcd, until the cluster has taken its place: how far the copy is.")]
+    [Doc("Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.")]
     public EtcdStatus? Etcd { get; init; }
 
     [JsonPropertyName("formerClusterID")]
-    [Doc("The store's id of the cluster that the last StoreRestore gave up, under which its backups are.")]
+    [Doc("ID of the cluster that the latest StoreRestore replaced. Its backups are stored under this ID.")]
     public string? FormerClusterId => Restoration?.FormerClusterId;
 
-    [Doc("While there is no quorum: what each member that answers has, the best first.")]
+    [Doc("The state of each reachable member while the cluster has no quorum, with the most up-to-date member first.")]
     [ListMap("name")]
     public IReadOnlyList<SurvivorStatus>? Survivors { get; init; }
 
     [Doc(
-        "Volume claims of this name that no member uses. A StoreCluster that is made anew goes on with those"
-            + " of the cluster that served last; spec.bootstrap.ignoreVolumesOf starts beside them."
+        "Unused PVCs that remain from this cluster or from an earlier cluster with the same name. A recreated"
+            + " StoreCluster reuses the PVCs of the cluster that ran last. Set spec.bootstrap.ignoreVolumesOf to start"
+            + " with new volumes instead."
     )]
     [ListMap("claimName")]
-    public IReadOnlyList<KeptVolumeStatus>? KeptVolumes { get; init; }
+    public IReadOnlyList<RetainedVolumeStatus>? RetainedVolumes { get; init; }
 
-    [Doc("What the operator would do but may not yet, and why.")]
+    [Doc("Actions that the operator cannot perform yet, and the reasons.")]
     public IReadOnlyList<BlockedStatus>? Blocked { get; init; }
 
     [Doc(
-        "Ready, Available, StorageHealthy and CertificatesReady; AuthReady with spec.auth; BackupReady with"
-            + " spec.backup. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+        "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth"
+            + " is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are"
+            + " present only while True."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 
     [Doc(
-        "The operator's own notes, by which it goes on where it stopped. They change without notice: read nothing here."
+        "Internal state that lets the operator resume interrupted operations. Its format can change without notice, so"
+            + " do not rely on it."
     )]
     [Opaque]
     public JournalStatus? Journal { get; init; }
 
-    /// <summary>A tenant may have written thousands of members, and each would cost a pass its time.</summary>
+    /// <summary>
+    /// Returns the status with a truncated member list. A tenant could otherwise slow down the reconcile by writing
+    /// thousands of members into the status.
+    /// </summary>
     public StoreClusterStatus Bounded() =>
         Members is { Count: > Limits.MaxMembers } ? this with { Members = [.. Members.Take(Limits.MaxMembers)] } : this;
 
@@ -137,7 +149,7 @@ public sealed record StoreClusterStatus
     public string? ClusterToken
     {
         get => Journal?.ClusterToken;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { ClusterToken = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { ClusterToken = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Bootstrap"/>
@@ -145,7 +157,7 @@ public sealed record StoreClusterStatus
     public string? Bootstrap
     {
         get => Journal?.Bootstrap;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Bootstrap = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Bootstrap = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Restore"/>
@@ -153,7 +165,7 @@ public sealed record StoreClusterStatus
     public RestoreSpec? Restore
     {
         get => Journal?.Restore;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Restore = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Restore = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Restoration"/>
@@ -161,7 +173,7 @@ public sealed record StoreClusterStatus
     public RestorationStatus? Restoration
     {
         get => Journal?.Restoration;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Restoration = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Restoration = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Repair"/>
@@ -169,7 +181,7 @@ public sealed record StoreClusterStatus
     public RepairStatus? Repair
     {
         get => Journal?.Repair;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Repair = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Repair = value });
     }
 
     /// <inheritdoc cref="JournalStatus.MemberHighWater"/>
@@ -177,7 +189,7 @@ public sealed record StoreClusterStatus
     public int? MemberHighWater
     {
         get => Journal?.MemberHighWater;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { MemberHighWater = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { MemberHighWater = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Operation"/>
@@ -185,7 +197,7 @@ public sealed record StoreClusterStatus
     public OperationStatus? Operation
     {
         get => Journal?.Operation;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Operation = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Operation = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Update"/>
@@ -193,7 +205,7 @@ public sealed record StoreClusterStatus
     public UpdateStatus? Update
     {
         get => Journal?.Update;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Update = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Update = value });
     }
 
     /// <inheritdoc cref="JournalStatus.DefaultImage"/>
@@ -201,7 +213,7 @@ public sealed record StoreClusterStatus
     public string? DefaultImage
     {
         get => Journal?.DefaultImage;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { DefaultImage = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { DefaultImage = value });
     }
 
     /// <inheritdoc cref="JournalStatus.AcceptedRevision"/>
@@ -209,7 +221,7 @@ public sealed record StoreClusterStatus
     public string? AcceptedRevision
     {
         get => Journal?.AcceptedRevision;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { AcceptedRevision = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { AcceptedRevision = value });
     }
 
     /// <inheritdoc cref="JournalStatus.Auth"/>
@@ -217,7 +229,7 @@ public sealed record StoreClusterStatus
     public AuthStatus? Auth
     {
         get => Journal?.Auth;
-        init => Journal = JournalStatus.Of(Journal, journal => journal with { Auth = value });
+        init => Journal = JournalStatus.Modify(Journal, journal => journal with { Auth = value });
     }
 }
 
@@ -226,48 +238,48 @@ public sealed record MemberStatus
     [Doc("Name of the member and of its StatefulSet. Its pod is NAME-0.")]
     public required string Name { get; init; }
 
-    [Doc("Learner while it catches up without a vote; absent otherwise.")]
+    [Doc("Set to Learner while the member is catching up and cannot vote. Absent for voting members.")]
     public string? Role { get; init; }
 
     [Doc("Ready, Starting, NotReady, Failed, Missing or Leaving.")]
     public required string State { get; init; }
 
-    [Doc("Node that the pod runs on.")]
+    [Doc("Name of the node on which the pod runs.")]
     public string? Node { get; init; }
 
-    [Doc("True while its PVC, data-NAME-0, does not exist.")]
+    [Doc("True if the member's PVC, data-NAME-0, does not exist.")]
     public bool? ClaimMissing { get; init; }
 
-    [Doc("Where clients outside of Kubernetes reach it, with spec.services.members.")]
+    [Doc("Address at which clients outside Kubernetes reach the member. Present only if spec.services.members is set.")]
     public string? ExternalAddress { get; init; }
 
     [Doc("Version that the member reports, if it differs from status.version.")]
     public string? Version { get; init; }
 
-    [Doc("Why it is not Ready, in one word.")]
+    [Doc("Machine-readable reason why the member is not ready.")]
     public Reason? Reason { get; init; }
 
-    [Doc("Why it is not Ready, in a sentence.")]
+    [Doc("Human-readable explanation of why the member is not ready.")]
     public string? Message { get; init; }
 }
 
 public sealed record RemovedMemberStatus
 {
-    const int Kept = 5;
+    const int MaxEntries = 5;
 
     [Doc("Name of the member.")]
     public required string Name { get; init; }
 
-    [Doc("When it was gone.")]
+    [Doc("Time at which the member was removed.")]
     public DateTime? Time { get; init; }
 
     [Doc(
-        "Why, in one word: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged, RemovedElsewhere,"
-            + " ReplacedOnRequest, Restored or Repaired."
+        "Machine-readable reason for the removal: NodeLost, DiskLost, DiskDamaged, ScaledDown, StorageClassChanged,"
+            + " RemovedExternally, ReplacedOnRequest, Restored or Repaired."
     )]
     public required Reason Reason { get; init; }
 
-    [Doc("Why, in a sentence.")]
+    [Doc("Human-readable explanation of the removal.")]
     public string? Message { get; init; }
 
     public static IReadOnlyList<RemovedMemberStatus> Add(
@@ -294,84 +306,84 @@ public sealed record RemovedMemberStatus
                 })
                 .Concat(before ?? [])
                 .DistinctBy(member => member.Name)
-                .Take(Kept),
+                .Take(MaxEntries),
         ];
 }
 
-public sealed record KeptVolumeStatus
+public sealed record RetainedVolumeStatus
 {
-    [Doc("Name of the volume claim.")]
+    [Doc("Name of the PVC.")]
     public required string ClaimName { get; init; }
 
     [JsonPropertyName("clusterID")]
     [Doc(
-        "The store's id (hexadecimal) of the cluster whose data it holds; absent when that never formed, or is"
-            + " not known."
+        "ID of the cluster whose data the volume contains, in hexadecimal. Absent if that cluster never bootstrapped or"
+            + " is unknown."
     )]
     public string? ClusterId { get; init; }
 
-    [Doc("Why it is there.")]
+    [Doc("Explains why the volume is retained.")]
     public required string Message { get; init; }
 }
 
 public sealed record OperationStatus
 {
     [JsonPropertyName("id")]
-    [Doc("Identifies the operation; the same one never starts twice.")]
+    [Doc("Identifies the operation, so that it is never started twice.")]
     public required string Id { get; init; }
 
     [JsonPropertyName("kind")]
-    [Doc("FormCluster, AddMember or RemoveMember.")]
+    [Doc("BootstrapCluster, AddMember or RemoveMember.")]
     public required string Kind { get; init; }
 
     [JsonPropertyName("member")]
-    [Doc("The member it is about.")]
+    [Doc("The member that the operation applies to.")]
     public required string Member { get; init; }
 
     [JsonPropertyName("reason")]
-    [Doc("Why a member is removed, in one word.")]
+    [Doc("Machine-readable reason for removing the member.")]
     public Reason? Reason { get; init; }
 
     [JsonPropertyName("message")]
-    [Doc("Why a member is removed, in a sentence.")]
+    [Doc("Human-readable explanation of why the member is being removed.")]
     public string? Message { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When it began.")]
+    [Doc("Time at which the operation started.")]
     public DateTime? StartedAt { get; init; }
 }
 
 public sealed record UpdateStatus
 {
     [JsonPropertyName("stable")]
-    [Doc("Names the last template from which all members served.")]
+    [Doc("Identifies the last pod template with which all members were ready.")]
     public string? Stable { get; init; }
 
     [JsonPropertyName("stableImage")]
-    [Doc("Its image.")]
+    [Doc("The image of the stable template.")]
     public string? StableImage { get; init; }
 
     [JsonPropertyName("stableRevision")]
-    [Doc("The ControllerRevision with its spec.")]
+    [Doc("The ControllerRevision that contains the spec of the stable template.")]
     public string? StableRevision { get; init; }
 
     [JsonPropertyName("failed")]
-    [Doc("Names the template that was rolled back. It is not tried again; a changed spec is.")]
+    [Doc("Identifies the template that was rolled back. It is not retried until the spec changes.")]
     public string? Failed { get; init; }
 
     [JsonPropertyName("message")]
-    [Doc("Why it was rolled back.")]
+    [Doc("Explains why the template was rolled back.")]
     public string? Message { get; init; }
 }
 
 public sealed record BlockedStatus
 {
-    [Doc("The planner's rule that declined.")]
+    [Doc("Name of the planner rule that is blocked.")]
     public required string Rule { get; init; }
 
-    [Doc("Why, in one word.")]
+    [Doc("Machine-readable reason why the rule is blocked.")]
     public required Reason Reason { get; init; }
 
-    [Doc("Why, in a sentence.")]
+    [Doc("Human-readable explanation of why the rule is blocked.")]
     public string? Message { get; init; }
 }

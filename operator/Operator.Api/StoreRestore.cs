@@ -5,27 +5,30 @@ using Operator.Api.Schema;
 
 namespace Operator.Api;
 
-/// <summary>Takes a StoreCluster that is there back to a state of its backups, once. A new one begins with a backup by
-/// spec.bootstrap.restore.</summary>
+/// <summary>
+/// Performs a one-time, in-place restore of an existing StoreCluster. To create a new cluster from a backup, use
+/// spec.bootstrap.restore instead.
+/// </summary>
 [Resource("storecluster.io", "v1beta1", "StoreRestore", "storerestores", ShortNames = ["str"])]
 [Doc(
-    "StoreRestore takes an existing StoreCluster back to what was backed up, in place and once, after it was confirmed."
+    "StoreRestore performs a one-time, in-place restore of an existing StoreCluster. It starts only after it is"
+        + " confirmed."
 )]
-[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "The StoreCluster")]
+[PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
 [PrinterColumn(
     "Phase",
     "string",
     ".status.phase",
     Description = "Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed"
 )]
-[PrinterColumn("Time", "string", ".spec.time", Description = "The wanted moment")]
-[PrinterColumn("Epoch", "integer", ".status.epochAfter", Description = "The cluster's epoch that it begins")]
+[PrinterColumn("Time", "string", ".spec.time", Description = "Point in time to restore")]
+[PrinterColumn("Epoch", "integer", ".status.epochAfter", Description = "Epoch of the cluster after the restore")]
 [PrinterColumn("Age", "date", ".metadata.creationTimestamp")]
 [PrinterColumn(
     "Message",
     "string",
     ".status.message",
-    Description = "What is waited for, what to confirm, or what went wrong",
+    Description = "Details about the progress, confirmation or failure",
     Priority = 1
 )]
 public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
@@ -38,7 +41,7 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     public V1ObjectMeta Metadata { get; set; } = new();
 
-    [Doc("What is wanted. Nothing of it can be changed but confirm.")]
+    [Doc("Specification of the restore. All fields except 'confirm' are immutable.")]
     [Cel(
         "self.clusterRef == oldSelf.clusterRef"
             + " && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) ||"
@@ -55,110 +58,111 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
             + " && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision =="
             + " oldSelf.revision)"
             + " && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)",
-        "a StoreRestore cannot be changed but for confirm: make another one"
+        "all fields of a StoreRestore except 'confirm' are immutable; create a new one"
     )]
     public required StoreRestoreSpec Spec { get; init; }
 
-    [Doc("What became of it.")]
+    [Doc("Most recently observed status of the restore.")]
     public StoreRestoreStatus? Status { get; init; }
 
     object? IHasStatus.Status => Status;
 }
 
-[Cel(
-    "!has(self.backupRef) || !has(self.from)",
-    "a restore is from a StoreBackup or from a location, and not from both"
-)]
+[Cel("!has(self.backupRef) || !has(self.from)", "a restore can set only one of 'backupRef' and 'from'")]
 [Cel(
     "!has(self.backupRef) || !has(self.backupSetID)",
-    "a restore from a StoreBackup has its backupSetID from there; leave it out"
+    "backupSetID cannot be combined with backupRef, because the StoreBackup provides it; remove backupSetID"
 )]
 [Cel(
     "!has(self.time) || !has(self.revision)",
-    "there are time and revision; give one of them, or neither for the latest"
+    "both 'time' and 'revision' are set; set only one, or neither to restore the latest state"
 )]
 [Cel(
     "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) ||"
         + " has(self.revision))",
-    "a restore from a member's disk takes all that is on it: leave backupRef, from, backupSetID, time and revision out"
+    "a restore from a member uses all data on its disk; remove 'backupRef', 'from', 'backupSetID', 'time' and"
+        + " 'revision'"
 )]
 public sealed record StoreRestoreSpec
 {
-    /// <summary>The surviving member that has most.</summary>
+    /// <summary>The value of <see cref="Member"/> that selects the most up-to-date surviving member.</summary>
     public const string Best = "Best";
 
     public const string Required = "Required",
         IfPossible = "IfPossible",
         None = "None";
 
-    [Doc("The StoreCluster, in the same namespace.")]
+    [Doc("The StoreCluster to restore. It must be in the same namespace.")]
     public required ClusterReference ClusterRef { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the StoreCluster that <see cref="ClusterRef"/> refers to.</summary>
     [JsonIgnore]
     public string Cluster => ClusterRef.Name;
 
     [Doc(
-        "A StoreBackup in the same namespace. What it holds is restored, unless time or revision ask for"
-            + " another state of that cluster. When neither this nor from is given: the backups that the"
-            + " StoreCluster itself has taken."
+        "The StoreBackup to restore, in the same namespace. To restore a different recovery point of the same cluster,"
+            + " also set 'time' or 'revision'. If neither 'backupRef' nor 'from' is set, the StoreCluster's own backups"
+            + " are used."
     )]
     public LocalReference? BackupRef { get; init; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the StoreBackup that <see cref="BackupRef"/> refers to.</summary>
     [JsonIgnore]
     public string? Backup => BackupRef?.Name;
 
-    [Doc("Where the backups are, when they are not the StoreCluster's own.")]
+    [Doc("The location of the backups, if it differs from the StoreCluster's own backup target.")]
     public BackupTargetSpec? From { get; init; }
 
     [JsonPropertyName("encryptionKeySecretRef")]
     [Doc(
-        "The Secret, in the same namespace, with the key that reads the backups. When absent and there is no"
-            + " from: the one that they are encrypted with. Backups for a public key need another one here, with the"
-            + " private key; delete that Secret afterwards."
+        "The Secret in the same namespace that contains the key to decrypt the backups. Unless 'from' is set, it"
+            + " defaults to the Secret that they were encrypted with. Backups that are encrypted with a public key"
+            + " require a separate Secret with the private key; delete that Secret after the restore."
     )]
     public BackupKeyReference? EncryptionKeySecret { get; init; }
 
     [JsonPropertyName("backupSetID")]
     [Doc(
-        "Selects one cluster's backups: status.backupSetID of a StoreBackup, or a cluster ID. By default the"
-            + " StoreCluster's current backups; use its status.formerClusterID for a time before an earlier restore."
+        "The backup set to restore, given as the status.backupSetID of a StoreBackup or as a cluster ID. By default,"
+            + " the StoreCluster's current backups are used. To recover to a point in time before an earlier restore,"
+            + " use the StoreCluster's status.formerClusterID."
     )]
     [Pattern(Patterns.ClusterId, "8e9e05c52164694d", MaxLength = 16)]
     public string? BackupSetId { get; init; }
 
     [Doc(
-        "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written"
-            + " later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
+        "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not"
+            + " restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest"
+            + " state if backupRef is not set."
     )]
-    [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
     [Timestamp]
     public string? Time { get; init; }
 
-    [Doc("The state of this revision, such as 120000.")]
+    [Doc("The revision to restore, such as 120000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? Revision { get; init; }
 
     [Doc(
-        "For a cluster that has lost its quorum for good: form it anew from the disk of this member, such as"
-            + " orders-1, or of the Best. status.survivors of the StoreCluster says what each has. It needs no"
-            + " backup and no other member."
+        "Recovers from permanent quorum loss by rebuilding the cluster from the disk of this member, such as orders-1."
+            + " The value Best selects the most up-to-date member in status.survivors of the StoreCluster. No backup"
+            + " and no other member is required."
     )]
     [Pattern("^(Best|[a-z]([-a-z0-9]*[a-z0-9])?)$", "orders-1", MaxLength = 63)]
     public string? Member { get; init; }
 
     [Doc(
-        "One more full backup first, so that what is there now can be gone back to. Required: without it"
-            + " nothing is restored. IfPossible: when it fails, the restore goes on. None: it is not taken."
+        "Whether to take a full backup of the current state first, so that the restore can be undone. With Required,"
+            + " the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup"
+            + " fails. None skips the backup."
     )]
     [Default(Required)]
     [OneOf(Required, IfPossible, None)]
     public string SafetyBackup { get; init; } = Required;
 
     [Doc(
-        "The value of status.confirmation, CLUSTER@epoch=N. Nothing changes until it is set. It names the epoch"
-            + " that is given up, so it is valid only once."
+        "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N. Nothing"
+            + " is changed until it is set. The value includes the epoch that is replaced, so it is valid only once."
     )]
     [Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$", "payments@epoch=1", MaxLength = 56)]
     public string? Confirm { get; init; }
@@ -175,11 +179,11 @@ public sealed record StoreRestoreStatus
         Failed = "Failed";
 
     [JsonIgnore]
-    public bool Ended => Phase is Succeeded or Failed;
+    public bool IsFinished => Phase is Succeeded or Failed;
 
-    /// <summary>Confirmed, and not at its end.</summary>
+    /// <summary>Whether the restore has been confirmed and has not finished.</summary>
     [JsonIgnore]
-    public bool UnderWay => Phase is TakingSafetyBackup or Restoring or Joining;
+    public bool IsInProgress => Phase is TakingSafetyBackup or Restoring or Joining;
 
     [Doc("The generation of the spec that this status describes.")]
     public long? ObservedGeneration { get; init; }
@@ -189,54 +193,60 @@ public sealed record StoreRestoreStatus
     )]
     public string? Phase { get; init; }
 
-    [Doc("What is waited for, what to confirm, or what went wrong and where the former state is.")]
+    [Doc(
+        "Details about what the restore is waiting for or what must be confirmed. After a failure, it gives the cause"
+            + " and the location of the previous state."
+    )]
     public string? Message { get; init; }
 
-    [Doc("The value to put into spec.confirm to start the restore. Set once the restore has been planned.")]
+    [Doc("The value to set in spec.confirm to start the restore. Present once the restore has been planned.")]
     public string? Confirmation { get; init; }
 
-    [Doc("What is restored, and from where.")]
+    [Doc("The resolved backup location and recovery point.")]
     public RestoreSpec? Source { get; init; }
 
-    [Doc("The member whose disk the cluster is formed anew from.")]
+    [Doc("The member from whose disk the cluster is rebuilt.")]
     public string? Member { get; init; }
 
     [JsonPropertyName("clusterUID")]
     [Doc(
-        "Uid of the StoreCluster that it is for. A confirmation is for that one, and for none that is made"
-            + " under its name later."
+        "UID of the target StoreCluster. A confirmation applies only to that object, and not to a later one with the"
+            + " same name."
     )]
     public string? ClusterUid { get; init; }
 
     [JsonPropertyName("clusterID")]
-    [Doc("The store's id of the cluster that is given up.")]
+    [Doc("ID of the cluster that the restore replaces.")]
     public string? ClusterId { get; init; }
 
-    [Doc("The epoch that the StoreCluster begins with it.")]
+    [Doc("The epoch of the StoreCluster after the restore.")]
     public int? EpochAfter { get; init; }
 
     [Doc(
-        "The newest revision of the cluster when it was planned, as far as the backups know. What was written"
-            + " after the wanted state is lost to it."
+        "The latest backed-up revision of the cluster when the restore was planned. Writes after the recovery point are"
+            + " not part of the restored cluster."
     )]
     public long? CurrentRevision { get; init; }
 
     [JsonPropertyName("planTime")]
-    [Doc("When that was looked at; every 30 seconds until it is confirmed.")]
+    [Doc("Time at which the restore was planned. The plan is refreshed every 30 seconds until it is confirmed.")]
     public DateTime? PlannedAt { get; init; }
 
-    [Doc("The full backup that was taken first.")]
+    [Doc("The full backup that was taken before the restore.")]
     public StoreBackupStatus? SafetyBackup { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When it was confirmed.")]
+    [Doc("Time at which the restore was confirmed.")]
     public DateTime? StartedAt { get; init; }
 
     [JsonPropertyName("completionTime")]
-    [Doc("When it was seen to have succeeded or failed.")]
+    [Doc("Time at which the operator observed that the restore had succeeded or failed.")]
     public DateTime? CompletedAt { get; init; }
 
-    [Doc("Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.")]
+    [Doc(
+        "Conditions of the restore. Reconciling is set while the restore is in progress, and Complete or Failed is set"
+            + " when it finishes. Stalled is set if the restore has failed or needs user action."
+    )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }

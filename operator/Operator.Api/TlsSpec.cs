@@ -6,7 +6,7 @@ namespace Operator.Api;
 [Cel(
     "!has(self.rotateCABefore) || !has(self.client.issuer) || has(self.client.issuer.selfSigned)"
         + " || !has(self.peer.issuer) || has(self.peer.issuer.selfSigned)",
-    "tls.rotateCABefore applies only to selfSigned issuers: remove it, and rotate the CA at your issuer"
+    "tls.rotateCABefore applies only to selfSigned issuers; remove it, and rotate the CA through your issuer"
 )]
 public sealed record TlsSpec
 {
@@ -14,14 +14,14 @@ public sealed record TlsSpec
     [Default("{}", Stored = true)]
     public ClientTlsSpec Client { get; init; } = new();
 
-    [Doc("TLS between members, which is always mutual.")]
+    [Doc("TLS between members, which always use mTLS.")]
     [Default("{}", Stored = true)]
     public PeerTlsSpec Peer { get; init; } = new();
 
     [JsonPropertyName("extraSANs")]
     [Doc(
         "Additional DNS names and IP addresses for the server certificates, such as store.example.com for a load"
-            + " balancer. Changing them restarts no member. Ignored for provided certificates."
+            + " balancer. Changing them does not restart the members. Ignored for provided certificates."
     )]
     [ListSet]
     [Pattern(
@@ -32,21 +32,24 @@ public sealed record TlsSpec
     public IReadOnlyList<string>? ExtraSans { get; init; }
 
     [Doc(
-        "A time, such as 2026-11-27T08:00:00Z. Self-signed CAs that were created before it are rotated, together"
-            + " with their certificates."
+        "Rotates self-signed CAs that were created before this time, such as 2026-11-27T08:00:00Z, and reissues their"
+            + " certificates."
     )]
-    [Pattern(Patterns.Moment, "2026-11-27T20:34:00Z", MaxLength = 33)]
+    [Pattern(Patterns.Timestamp, "2026-11-27T20:34:00Z", MaxLength = 33)]
     [Timestamp]
     public string? RotateCABefore { get; init; }
 
-    /// <summary>180 days: longer than the interval between two minor Kubernetes releases, each of which restarts most
-    /// clients.</summary>
+    /// <summary>
+    /// The default period (180 days) during which both the old and the new CA are trusted. It is longer than the
+    /// interval between minor Kubernetes releases, because most clients restart during each Kubernetes upgrade.
+    /// </summary>
     const int DefaultCAOverlapSeconds = 15_552_000;
 
     [JsonPropertyName("caOverlapSeconds")]
     [Doc(
-        "How long clients that know only the old self-signed client CA keep working after its rotation starts. The"
-            + " overlap ends earlier if you confirm the rotation, or if the old CA is about to expire."
+        "Number of seconds for which the old and new CAs overlap, counted from the start of a self-signed client CA"
+            + " rotation. During the overlap, clients that trust only the old CA keep working. The overlap ends earlier"
+            + " if you confirm the rotation, or if the old CA is about to expire."
     )]
     [Default(DefaultCAOverlapSeconds)]
     [Range(0, Limits.MaxSeconds)]
@@ -62,7 +65,7 @@ public sealed record TlsSpec
 [Cel(
     IssuerSpec.SameKind
         + " || (oldSelf.mode == 'Plaintext' && (!has(oldSelf.issuer) || has(oldSelf.issuer.selfSigned)))",
-    "the kind of tls.client.issuer can change only from selfSigned, and only while the mode is Plaintext"
+    "the kind of tls.client.issuer can be changed only if it is currently selfSigned and tls.client.mode is Plaintext"
 )]
 public sealed record ClientTlsSpec
 {
@@ -72,40 +75,47 @@ public sealed record ClientTlsSpec
         Plaintext = "Plaintext";
 
     [Doc(
-        "Mutual requires a certificate from every client. Server encrypts, but requests no client certificate."
-            + " Plaintext does neither. Permissive serves both Server and Plaintext clients on the same port; use it"
-            + " to turn TLS on or off without downtime. A change causes a rolling update."
+        "The TLS mode for client connections. Mutual requires a certificate from every client. Server encrypts traffic"
+            + " but does not request a client certificate. Plaintext disables TLS. Permissive serves both Server and"
+            + " Plaintext clients on the same port; use it to turn TLS on or off without downtime. Changing the mode"
+            + " triggers a rolling update."
     )]
     [Default(Mutual, Stored = true)]
     [OneOf(Mutual, Server, Permissive, Plaintext)]
     public string Mode { get; init; } = Mutual;
 
-    [Doc("Where the certificates come from. Its kind can change only from selfSigned, while the mode is Plaintext.")]
+    [Doc(
+        "The issuer of the client-facing certificates. Its kind can be changed only if it is currently selfSigned and"
+            + " the mode is Plaintext."
+    )]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
 }
 
 [Cel(
     IssuerSpec.SameKind,
-    "the kind of tls.peer.issuer is immutable: create another StoreCluster, and migrate the data to it"
+    "the kind of tls.peer.issuer is immutable; create another StoreCluster and migrate the data to it"
 )]
 public sealed record PeerTlsSpec
 {
-    [Doc("Where the certificates come from. Its kind is immutable.")]
+    [Doc("The issuer of the peer certificates. Its kind is immutable.")]
     [Default(IssuerSpec.Default)]
     public IssuerSpec Issuer { get; init; } = new() { SelfSigned = new() };
 }
 
 [Cel(
     "(has(self.selfSigned) ? 1 : 0) + (has(self.provided) ? 1 : 0) + (has(self.certManager) ? 1 : 0) == 1",
-    "an issuer needs exactly one of selfSigned, provided and certManager"
+    "an issuer must set exactly one of 'selfSigned', 'provided' and 'certManager'"
 )]
 [Atomic]
 public sealed record IssuerSpec
 {
     public const string Default = """{"selfSigned":{}}""";
 
-    /// <summary>A CEL transition rule for the object that contains the issuer.</summary>
+    /// <summary>
+    /// A CEL transition rule that checks that the kind of issuer has not changed. It applies to the object that
+    /// contains the issuer field.
+    /// </summary>
     public const string SameKind =
         "((has(self.issuer) && has(self.issuer.provided)) == (has(oldSelf.issuer) && has(oldSelf.issuer.provided))"
         + " && (has(self.issuer) && has(self.issuer.certManager))"
@@ -115,28 +125,29 @@ public sealed record IssuerSpec
     public SelfSignedSpec? SelfSigned { get; init; }
 
     [Doc(
-        "Secrets that somebody else keeps, in the same namespace. The operator reads them and writes none;"
-            + " what is put into them reaches members without a restart."
+        "Uses certificates from externally managed Secrets in the same namespace. The operator only reads these"
+            + " Secrets, and members load updated certificates without a restart."
     )]
     public ProvidedCertificatesSpec? Provided { get; init; }
 
     [Doc(
-        "cert-manager signs: the operator makes a Certificate for each member, for itself and for"
-            + " applications, and cert-manager keeps their Secrets. The issuer is responsible for rotating its CA."
+        "Uses cert-manager to issue certificates. The operator creates a Certificate for each member, for itself and"
+            + " for applications, and cert-manager maintains their Secrets. The issuer is responsible for rotating its"
+            + " CA."
     )]
     public CertManagerSpec? CertManager { get; init; }
 
-    /// <summary>Whether the operator itself makes keys and signs.</summary>
+    /// <summary>Whether the operator generates the keys and signs the certificates.</summary>
     [JsonIgnore]
     public bool IsSelfSigned => Provided is null && CertManager is null;
 }
 
 public sealed record CertManagerSpec
 {
-    [Doc("The issuer that signs.")]
+    [Doc("The cert-manager issuer that signs the certificates.")]
     public required CertManagerIssuer IssuerRef { get; init; }
 
-    [Doc("Life of a certificate; it is renewed after two thirds of it.")]
+    [Doc("Lifetime of a certificate, in hours. It is renewed after two thirds of its lifetime.")]
     [Default(SelfSignedSpec.DefaultValidityHours)]
     [Range(1, Limits.MaxHours)]
     public int ValidityHours { get; init; } = SelfSignedSpec.DefaultValidityHours;
@@ -144,16 +155,16 @@ public sealed record CertManagerSpec
 
 public sealed record CertManagerIssuer
 {
-    [Doc("Its name.")]
+    [Doc("Name of the issuer.")]
     [Pattern(Patterns.ObjectName, "payments", MaxLength = 253)]
     public required string Name { get; init; }
 
-    [Doc("Issuer, in the same namespace, or ClusterIssuer; or a kind of the group's.")]
+    [Doc("Kind of the issuer: Issuer (in the same namespace), ClusterIssuer, or a kind that the API group defines.")]
     [Default("Issuer")]
     [Pattern("^[A-Za-z]+$", "ClusterIssuer", MaxLength = 63)]
     public string Kind { get; init; } = "Issuer";
 
-    [Doc("Its API group.")]
+    [Doc("API group of the issuer.")]
     [Default("cert-manager.io")]
     [Pattern(Patterns.ObjectName, "cert-manager.io", MaxLength = 253)]
     public string Group { get; init; } = "cert-manager.io";
@@ -163,16 +174,16 @@ public sealed record ProvidedCertificatesSpec
 {
     [JsonPropertyName("memberSecretRef")]
     [Doc(
-        "Secret with tls.crt, tls.key and ca.crt: what every member shows, and whom it trusts. The certificate"
-            + " has to be for each member's name, such as *.NAME-peers.NAMESPACE.svc, and good for servers and"
-            + " clients."
+        "The Secret with tls.crt, tls.key and ca.crt that every member presents and trusts. The certificate must cover"
+            + " each member's DNS name, such as *.NAME-peers.NAMESPACE.svc, and allow both server and client"
+            + " authentication."
     )]
     public required LocalReference Member { get; init; }
 
     [JsonPropertyName("operatorSecretRef")]
     [Doc(
-        "Secret with tls.crt, tls.key and ca.crt: what the operator shows to members, on the client side. The"
-            + " members' own when absent."
+        "The Secret with tls.crt, tls.key and ca.crt that the operator presents to members on the client port. If"
+            + " omitted, the members' Secret is used."
     )]
     public LocalReference? Operator { get; init; }
 }
@@ -188,13 +199,16 @@ public sealed record SelfSignedSpec
     public const int DefaultValidityHours = 2160,
         DefaultCAValidityHours = 43800;
 
-    [Doc("Lifetime of a certificate. It is renewed after two thirds of it, without a restart.")]
+    [Doc("Lifetime of a certificate, in hours. It is renewed without a restart after two thirds of its lifetime.")]
     [Default(DefaultValidityHours)]
     [Range(1, Limits.MaxHours)]
     public int ValidityHours { get; init; } = DefaultValidityHours;
 
     [JsonPropertyName("caValidityHours")]
-    [Doc("Lifetime of the CA. Its rotation starts after two thirds of it, and restarts no member.")]
+    [Doc(
+        "Lifetime of the CA, in hours. The CA is rotated after two thirds of its lifetime, without restarting the"
+            + " members."
+    )]
     [Default(DefaultCAValidityHours)]
     [Range(1, Limits.MaxHours)]
     public int CAValidityHours { get; init; } = DefaultCAValidityHours;

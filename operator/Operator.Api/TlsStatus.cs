@@ -5,22 +5,25 @@ namespace Operator.Api;
 
 public sealed record TlsStatus
 {
-    [Doc("The certificate or CA that has to be renewed next.")]
+    [Doc("The next certificate or CA to be renewed.")]
     public CertificateStatus? NextRenewal { get; init; }
 
-    [Doc("Fingerprints of the certificates that members have presented. It saves the operator further handshakes.")]
+    [Doc(
+        "Fingerprints of the certificates that the members have presented. The operator uses them to avoid repeating"
+            + " TLS handshakes."
+    )]
     public string? Loaded { get; init; }
 
     [JsonPropertyName("clientCARotation")]
-    [Doc("The rotation of the client CA, while one is in progress.")]
+    [Doc("Status of the client CA rotation, if one is in progress.")]
     public RotationStatus? ClientRotation { get; init; }
 
     [JsonPropertyName("peerCARotation")]
-    [Doc("The rotation of the peer CA, while one is in progress.")]
+    [Doc("Status of the peer CA rotation, if one is in progress.")]
     public RotationStatus? PeerRotation { get; init; }
 }
 
-/// <summary>See <see cref="CARotation"/>.</summary>
+/// <summary>The progress of a CA rotation. See <see cref="CARotation"/>.</summary>
 public sealed record RotationStatus
 {
     public const string Announcing = "Announcing",
@@ -34,31 +37,34 @@ public sealed record RotationStatus
     )]
     public required string Phase { get; init; }
 
-    [Doc("Key ID of the old CA. Confirm the rotation with this value in storecluster.io/confirm-ca-rotation.")]
+    [Doc(
+        "Key ID of the old CA. To confirm the rotation, set the storecluster.io/confirm-ca-rotation annotation to this"
+            + " value."
+    )]
     public required string Replaces { get; init; }
 
-    [Doc("Why the CA is rotated.")]
+    [Doc("Explains why the CA is being rotated.")]
     public string? Reason { get; init; }
 
     [JsonPropertyName("startTime")]
-    [Doc("When the rotation started.")]
+    [Doc("Time at which the rotation started.")]
     public DateTime? StartedAt { get; init; }
 
     [JsonPropertyName("overlapEndTime")]
-    [Doc("In WaitingForClients: when the rotation continues without confirmation.")]
+    [Doc("Time at which the rotation continues without confirmation. Set in the WaitingForClients phase.")]
     public DateTime? OverlapEndsAt { get; init; }
 }
 
 public sealed record CertificateStatus
 {
     [JsonPropertyName("secretName")]
-    [Doc("The Secret that contains it.")]
+    [Doc("Name of the Secret that contains the certificate.")]
     public required string Name { get; init; }
 
-    [Doc("When it expires.")]
+    [Doc("Time at which the certificate expires.")]
     public required DateTime NotAfter { get; init; }
 
     [JsonPropertyName("renewalTime")]
-    [Doc("When it is due for renewal: after two thirds of its lifetime.")]
+    [Doc("Time at which the certificate is due for renewal, which is after two thirds of its lifetime.")]
     public required DateTime RenewAt { get; init; }
 }

@@ -11,32 +11,34 @@ public sealed record UpdateSpec
     public const string Rollback = "Rollback";
 
     [Doc(
-        "SafeFirst restarts followers, the youngest first, and the leader last; ByNumber goes from the oldest"
-            + " member to the youngest. A stuck member always comes first."
+        "The order in which members are restarted. SafeFirst restarts the followers from newest to oldest, and the"
+            + " leader last. ByNumber restarts members from oldest to newest. A stuck member is always restarted first."
     )]
     [Default(SafeFirst)]
     [OneOf(SafeFirst, ByNumber)]
     public string Order { get; init; } = SafeFirst;
 
     [Doc(
-        "When members that serve may be restarted or replaced for a change of the spec; at any time when"
-            + " absent. An update that has begun goes on in the next window. Repairs and a StoreRestore do not wait."
+        "Maintenance windows in which healthy members may be restarted or replaced to apply a spec change. If omitted,"
+            + " updates can run at any time. An unfinished update continues in the next window. Repairs and"
+            + " StoreRestores do not wait for a window."
     )]
     public IReadOnlyList<UpdateWindowSpec>? Windows { get; init; }
 
-    [Doc("How long a restarted member must serve before the next is restarted.")]
+    [Doc("Number of seconds that a restarted member must be ready before the next member is restarted.")]
     [Default(5)]
     [Range(0, 3600)]
-    public int SoakSeconds { get; init; } = 5;
+    public int MinReadySeconds { get; init; } = 5;
 
-    [Doc("How long a restarted member may take to serve before the update counts as failed.")]
+    [Doc("Number of seconds that a restarted member may take to become ready before the update is considered failed.")]
     [Default(600)]
     [Range(30, 86400)]
     public int MemberTimeoutSeconds { get; init; } = 600;
 
     [Doc(
-        "After memberTimeoutSeconds: Pause leaves the member as it is until the spec changes, Retry restarts"
-            + " it, Rollback brings back the last template from which all members served."
+        "The action to take if an updated member is not ready within memberTimeoutSeconds. With Pause, the member is"
+            + " left unchanged until the spec changes. With Retry, the member is restarted. With Rollback, the operator"
+            + " reverts to the last template with which all members were ready."
     )]
     [Default(Pause)]
     [OneOf(Pause, Retry, Rollback)]
@@ -46,20 +48,20 @@ public sealed record UpdateSpec
 public sealed record UpdateWindowSpec
 {
     [Doc(
-        "When it opens, as in a CronJob: minute, hour, day of month, month and day of week, such as 0 2 * * 6"
-            + " for Saturdays at two."
+        "Start of the window as a cron expression (minute, hour, day of month, month and day of week), such as '0 2 * *"
+            + " 6' for Saturdays at 02:00."
     )]
     [Pattern(Patterns.Cron, "0 2 * * *", MaxLength = 100)]
     [Cron]
     public required string Schedule { get; init; }
 
-    [Doc("Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon.")]
+    [Doc("IANA time zone of the schedule, such as Europe/Lisbon.")]
     [Default("UTC")]
     [Pattern(Patterns.TimeZone, "Europe/Lisbon", MaxLength = 64)]
     [TimeZone]
     public string TimeZone { get; init; } = "UTC";
 
-    [Doc("How long it stays open, such as 7200.")]
+    [Doc("Duration of the window in seconds, such as 7200.")]
     [Range(60, 604800)]
     public required int DurationSeconds { get; init; }
 }

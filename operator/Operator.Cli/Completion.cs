@@ -5,8 +5,10 @@ using Operator.Cli.Platform;
 
 namespace Operator.Cli;
 
-/// <summary>kubectl's own completion for bash, zsh and fish runs the program kubectl_complete-storecluster with the
-/// words typed so far. That prints one candidate per line, and then a directive.</summary>
+/// <summary>
+/// Implements shell completion. kubectl's completion for bash, zsh, and fish runs <c>kubectl_complete-storecluster</c>
+/// with the words typed so far. That program prints one candidate per line, followed by a directive.
+/// </summary>
 static class Completion
 {
     /// <summary>The hidden command that the helper script calls.</summary>
@@ -19,7 +21,7 @@ static class Completion
 
     public static readonly Option<string> Destination = new("--directory")
     {
-        Description = "A directory on PATH. By default, the one that contains the plugin",
+        Description = "Directory on PATH to install the completion script in. Defaults to the directory of the plugin",
     };
 
     public static async Task InstallAsync(Invocation run)
@@ -29,14 +31,16 @@ static class Completion
         var path = Path.Combine(directory, "kubectl_complete-storecluster");
         await File.WriteAllTextAsync(path, Script, run.Cancellation);
         File.SetUnixFileMode(path, (UnixFileMode)Convert.ToInt32("755", 8));
-        Terminal.Print($"Installed {path}. It extends kubectl's own completion; see kubectl completion --help.");
+        Terminal.Print(
+            $"Installed {path}. It extends kubectl's own shell completion; see 'kubectl completion --help'."
+        );
     }
 
     public static async Task<int> PrintAsync(string[] words, string partial)
     {
         var parsed = Plugin.Parse(words);
         List<Option> options = [.. parsed.CommandResult.Command.Options.Union(ConnectionOptions.All)];
-        var open = options.Find(option =>
+        var pendingOption = options.Find(option =>
             option.Arity.MinimumNumberOfValues > 0
             && words is [.., var last]
             && option.Aliases.Append(option.Name).Contains(last)
@@ -44,13 +48,13 @@ static class Completion
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         try
         {
-            // An option that still lacks its value must not reach kubectl.
-            parsed = open is null ? parsed : Plugin.Parse(words[..^1]);
-            var kubectl = new Kubectl(ConnectionOptions.Of(parsed), deadline.Token) { Quiet = true };
+            // If the last option has no value yet, omit it so that it is not passed to kubectl.
+            parsed = pendingOption is null ? parsed : Plugin.Parse(words[..^1]);
+            var kubectl = new Kubectl(ConnectionOptions.ToArguments(parsed), deadline.Token) { Quiet = true };
             var candidates =
-                open is null && partial.StartsWith('-')
+                pendingOption is null && partial.StartsWith('-')
                     ? options.Where(option => !option.Hidden).Select(option => option.Name)
-                    : await ValuesAsync(parsed, open, kubectl);
+                    : await ValuesAsync(parsed, pendingOption, kubectl);
             foreach (var candidate in candidates.Where(word => word.StartsWith(partial, StringComparison.Ordinal)))
                 Terminal.Print(candidate);
         }
@@ -59,18 +63,20 @@ static class Completion
             // An error message would corrupt the line that the user is typing.
         }
 
-        Terminal.Print(open?.Name is "--filename" or "--kubeconfig" or "--directory" ? CompleteFiles : NoFiles);
+        Terminal.Print(
+            pendingOption?.Name is "--filename" or "--kubeconfig" or "--directory" ? CompleteFiles : NoFiles
+        );
         return 0;
     }
 
-    static async Task<IEnumerable<string>> ValuesAsync(ParseResult parsed, Option? open, Kubectl kubectl)
+    static async Task<IEnumerable<string>> ValuesAsync(ParseResult parsed, Option? pendingOption, Kubectl kubectl)
     {
         var command = parsed.CommandResult.Command;
-        var next = (Symbol?)open
+        var next = (Symbol?)pendingOption
             ?? command.Arguments.FirstOrDefault(one => parsed.GetResult(one)?.Tokens is null or []);
         if (next?.Name == "--context")
             return (await kubectl.RunAsync(["config", "get-contexts", "--output=name"])).Trim().Split('\n');
-        // The shell evaluates candidates, so only valid names from the cluster are offered.
+        // The shell evaluates the candidates, so offer only valid Kubernetes names.
         var names = next?.Name switch
         {
             "NAME" => await NamesAsync<StoreCluster>(kubectl),
@@ -82,7 +88,7 @@ static class Completion
             null => command.Subcommands.Select(verb => verb.Name),
             _ => [],
         };
-        return names.Where(Kubectl.IsName);
+        return names.Where(Kubectl.IsValidName);
     }
 
     static async Task<IEnumerable<string>> NamesAsync<T>(Kubectl kubectl) =>

@@ -4,12 +4,16 @@ using Operator.Cli.Platform;
 
 namespace Operator.Cli;
 
-/// <summary>The kubectl plugin. It often runs with more permissions than the tenant who wrote the objects that it
-/// reads, so it treats their names, labels and messages as untrusted input.</summary>
+/// <summary>
+/// The kubectl plugin. The plugin often runs with more permissions than the tenants whose objects it reads, so it
+/// treats object names, labels and messages as untrusted input.
+/// </summary>
 static class Plugin
 {
-    /// <summary>An argument that starts with @ is a key or a value for etcdctl, not a file of arguments.</summary>
-    static readonly ParserConfiguration Syntax = new() { ResponseFileTokenReplacer = null };
+    /// <summary>
+    /// Disables response files, because an argument that starts with @ is a key or a value for etcdctl.
+    /// </summary>
+    static readonly ParserConfiguration ParserSettings = new() { ResponseFileTokenReplacer = null };
 
     public static ParseResult Parse(IReadOnlyList<string> arguments)
     {
@@ -17,15 +21,29 @@ static class Plugin
         foreach (var option in ConnectionOptions.All)
             root.Add(option);
         var (name, yes, system) = (Invocation.Name, Invocation.Yes, ConnectionOptions.OperatorNamespace);
-        var (member, leader, etcdctl) = (MemberCommands.Replaced, MemberCommands.Target, EtcdctlCommand.Arguments);
+        var (member, leader, etcdctl) = (
+            MemberCommands.MemberToReplace,
+            MemberCommands.Target,
+            EtcdctlCommand.Arguments
+        );
         Symbol[] waits = [name, Progress.Wait, Progress.Timeout];
         Symbol[] connects = [name, Invocation.Member];
-        Add("status", "Show the members and what needs attention", StatusCommand.RunAsync, [name, system]);
+        Add(
+            "status",
+            "Show the status of the cluster and its members, including any problems",
+            StatusCommand.RunAsync,
+            [name, system]
+        );
         Add("etcdctl", "Run etcdctl with the cluster's credentials", EtcdctlCommand.RunAsync, [.. connects, etcdctl]);
         Add("console", "Open the store's web console in a browser", ConsoleCommand.RunAsync, connects);
         Add("restart", "Restart the members one at a time", LifecycleCommands.RestartAsync, waits);
         Add("replace-member", "Replace a member and its volume", MemberCommands.ReplaceAsync, [.. waits, member, yes]);
-        Add("transfer-leader", "Make another member the leader", MemberCommands.TransferAsync, [.. waits, leader]);
+        Add(
+            "transfer-leader",
+            "Transfer leadership to another member",
+            MemberCommands.TransferAsync,
+            [.. waits, leader]
+        );
         Add("suspend", "Stop all members and keep the data", LifecycleCommands.SuspendAsync, [.. waits, yes]);
         Add("resume", "Start the members of a suspended cluster", LifecycleCommands.ResumeAsync, waits);
         Add("backup", "Take a full backup now", BackupCommands.CreateAsync, waits);
@@ -34,7 +52,7 @@ static class Plugin
         Add("check", "Validate manifests with a server-side dry run", CheckCommand.RunAsync, [CheckCommand.Filename]);
         Add("report", "Collect objects, events and logs for a bug report", ReportCommand.RunAsync, [name, system]);
         Add("completion", "Set up completion in bash, zsh and fish", Completion.InstallAsync, [Completion.Destination]);
-        return root.Parse(arguments, Syntax);
+        return root.Parse(arguments, ParserSettings);
 
         void Add(string verb, string description, Func<Invocation, Task> run, Symbol[] symbols)
         {
@@ -55,11 +73,11 @@ static class Plugin
         {
             var problem = parsed.UnmatchedTokens is [var unknown, ..] ? $"unknown argument {unknown}." : error.Message;
             var verb = parsed.CommandResult.Command is RootCommand ? "" : $"{parsed.CommandResult.Command.Name} ";
-            Terminal.Note($"error: {problem} See kubectl storecluster {verb}--help");
+            Terminal.Note($"error: {problem} See 'kubectl storecluster {verb}--help'.");
             return 2;
         }
 
-        // After Ctrl-C, commands have this long to stop their child processes and to clean up.
+        // After Ctrl-C, give the command time to stop its child processes and clean up.
         return await parsed.InvokeAsync(new() { ProcessTerminationTimeout = TimeSpan.FromSeconds(10) });
     }
 }

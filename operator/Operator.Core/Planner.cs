@@ -15,10 +15,12 @@ using Operator.Core.Workload;
 
 namespace Operator.Core;
 
-/// <summary>The operator's features, and the entry point to the pure core.</summary>
+/// <summary>Lists the operator's features and provides the entry point to the pure planning logic.</summary>
 public static class Planner
 {
-    /// <summary>The order applies to conditions and to the parts of a pod. Rules run in the order of their priorities.
+    /// <summary>
+    /// All features, in the order in which they contribute conditions and pod settings. This order does not apply to
+    /// their rules, which run in priority order.
     /// </summary>
     public static readonly IReadOnlyList<Feature> Features =
     [
@@ -39,9 +41,9 @@ public static class Planner
     public static Diagnosis Diagnose(ClusterView view)
     {
         var invalid = view.SpecError ?? SpecValidation.Check(view);
-        // With a SpecError, the view holds the last valid spec, which can be rendered.
-        var template = invalid is null || view.SpecError is not null ? EffectiveSpec.Render(view) : null;
-        return Diagnosis.Of(view, invalid, template);
+        // If SpecError is set, the view contains the last valid spec, which can be rendered.
+        var template = invalid is null || view.SpecError is not null ? EffectiveSpec.EffectiveFingerprint(view) : null;
+        return Diagnosis.Create(view, invalid, template);
     }
 
     public static Plan Decide(Diagnosis diagnosis) => Plan.For(diagnosis);

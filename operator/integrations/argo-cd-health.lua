@@ -1,6 +1,6 @@
--- Argo CD health check for all kinds of storecluster.io. In the ConfigMap argocd-cm, set it as the value of
--- resource.customizations.health.storecluster.io_StoreCluster, and likewise for StoreBackup, StoreBackupSchedule and
--- StoreRestore. It follows the same conditions as Helm and Flux.
+-- Argo CD health check for all storecluster.io resources. In the argocd-cm ConfigMap, set this script as the value of
+-- resource.customizations.health.storecluster.io_StoreCluster, and of the corresponding keys for StoreBackup,
+-- StoreBackupSchedule and StoreRestore. The script evaluates the same conditions as Helm and Flux.
 local status = obj.status or {}
 if status.conditions == nil or status.observedGeneration ~= obj.metadata.generation then
   return { status = "Progressing", message = "waiting for the operator to observe the spec" }
@@ -18,5 +18,6 @@ end
 if conditions.Reconciling ~= nil then
   return { status = "Progressing", message = conditions.Reconciling.message }
 end
--- A suspended or paused object is Healthy too: Argo CD's Suspended would block later sync waves and PostSync hooks.
+-- A suspended or paused object is also reported as Healthy, because Argo CD's Suspended status would block later sync
+-- waves and PostSync hooks.
 return { status = "Healthy", message = status.conditions[1].message }

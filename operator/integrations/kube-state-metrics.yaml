@@ -1,5 +1,6 @@
-# For kube-state-metrics: --custom-resource-state-config-file, or customResourceState.config of its chart. The
-# operator's own metrics say more; these are for those who read all custom resources in one way.
+# Custom resource metrics for kube-state-metrics. Pass this file with --custom-resource-state-config-file, or set it as
+# customResourceState.config in the kube-state-metrics chart. The operator's own metrics are more detailed; use this
+# file if you monitor all custom resources through kube-state-metrics.
 kind: CustomResourceStateMetrics
 spec:
   resources:
@@ -10,7 +11,7 @@ spec:
         namespace: [metadata, namespace]
       metrics:
         - name: status_condition
-          help: "1 while a condition is True"
+          help: Whether the condition is True (1) or not (0)
           each:
             type: Gauge
             gauge:
@@ -18,10 +19,10 @@ spec:
               labelsFromPath: { type: [type], reason: [reason] }
               valueFrom: [status]
         - name: spec_replicas
-          help: Members that are wanted
+          help: Desired number of members
           each: { type: Gauge, gauge: { path: [spec, replicas] } }
         - name: status_ready_replicas
-          help: Members that serve
+          help: Number of ready members
           each: { type: Gauge, gauge: { path: [status, readyReplicas] } }
     - groupVersionKind: { group: storecluster.io, version: v1beta1, kind: StoreBackup }
       metricNamePrefix: storebackup
@@ -31,7 +32,7 @@ spec:
         cluster: [spec, clusterRef, name]
       metrics:
         - name: status_phase
-          help: "Pending, Running, Succeeded or Failed"
+          help: Current phase of the backup (Pending, Running, Succeeded or Failed)
           each:
             type: StateSet
             stateSet: { labelName: phase, path: [status, phase], list: [Pending, Running, Succeeded, Failed] }

@@ -1,5 +1,5 @@
-# For Kustomize: `configurations: [kustomize.yaml]` in a kustomization has namePrefix, nameSuffix, generated names and
-# images reach what StoreClusters refer to.
+# Kustomize transformer configuration. Add `configurations: [kustomize.yaml]` to your kustomization so that namePrefix,
+# nameSuffix, generated names and image overrides also apply to the references in StoreCluster resources.
 images:
   - { kind: StoreCluster, path: spec/image }
 replicas:

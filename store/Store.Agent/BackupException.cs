@@ -1,35 +1,39 @@
 namespace Store.Agent;
 
-/// <summary>What became of a request to where backups are kept, or of a backup.</summary>
+/// <summary>The reason why a backup operation or a request to the backup target failed.</summary>
 public enum BackupFailure
 {
-    /// <summary>It may work the next time: the network, a busy or broken endpoint.</summary>
+    /// <summary>
+    /// A transient failure, such as a network error or an overloaded or failing endpoint. A retry may succeed.
+    /// </summary>
     Unreachable,
 
-    /// <summary>Credentials or permissions are wrong.</summary>
+    /// <summary>The credentials are invalid or lack the required permissions.</summary>
     Denied,
 
-    /// <summary>There is no space, or a quota was used up.</summary>
+    /// <summary>The storage is out of space, or a quota is exhausted.</summary>
     Full,
 
-    /// <summary>Something that was stored is missing or is not what was stored.</summary>
+    /// <summary>Stored data is missing or corrupt.</summary>
     Damaged,
 
-    /// <summary>What was asked for is not among the backups.</summary>
+    /// <summary>The backups do not contain the requested recovery point.</summary>
     NotRecoverable,
 
-    /// <summary>Settings that do not fit: a key, a location, a flag.</summary>
+    /// <summary>A setting, such as a key, a location or a flag, is invalid.</summary>
     Misconfigured,
 
-    /// <summary>The member did not give what a backup needs.</summary>
+    /// <summary>The member did not provide the data that a backup requires.</summary>
     Member,
 
-    /// <summary>Nobody foresaw it: a mistake in the agent.</summary>
+    /// <summary>An unexpected exception, which indicates a bug in the agent.</summary>
     Fault,
 }
 
-/// <summary>The message is one line that says what is wrong and what to do. People read it in a terminal, whoever chose
-/// the names in it.</summary>
+/// <summary>
+/// The exception that is thrown when a backup or restore operation fails. The message is a single line that describes
+/// the problem and how to fix it. It is escaped for display in a terminal, because it may contain untrusted names.
+/// </summary>
 public sealed class BackupException(BackupFailure failure, string message, Exception? inner = null)
     : Exception(UntrustedText.Line(message), inner)
 {
@@ -38,17 +42,25 @@ public sealed class BackupException(BackupFailure failure, string message, Excep
     /// <summary>The ID of the backup whose content is damaged, if known.</summary>
     public string? BackupId { get; init; }
 
-    /// <summary>The location that the backup is of, where it was found from one above that.</summary>
-    public string? BelongsTo { get; init; }
+    /// <summary>
+    /// The backup location that the backup actually belongs to. It is set if the backup was found by listing a parent
+    /// directory of that location.
+    /// </summary>
+    public string? ActualLocation { get; init; }
 
-    /// <summary>The name of the manifest that cannot be used; null where it is another failure.</summary>
+    /// <summary>The name of the unusable manifest, or <c>null</c> if the failure does not concern a manifest.</summary>
     public string? ManifestName { get; init; }
 
-    /// <summary>It is there, and the server gives it to nobody for now: it is in an archive, or the key that it was
-    /// encrypted with is disabled.</summary>
-    public bool MayReturn { get; init; }
+    /// <summary>
+    /// Whether the object exists but is temporarily unreadable, because it is in an archive tier or its server-side
+    /// encryption key is disabled.
+    /// </summary>
+    public bool IsTemporarilyUnreadable { get; init; }
 
-    /// <summary>Itself, or what nobody foresaw as a <see cref="BackupFailure.Fault"/>.</summary>
-    internal static BackupException Of(Exception e) =>
+    /// <summary>
+    /// Returns <paramref name="e"/> if it is a <see cref="BackupException"/>, and otherwise wraps it as a
+    /// <see cref="BackupFailure.Fault"/>.
+    /// </summary>
+    internal static BackupException From(Exception e) =>
         e as BackupException ?? new(BackupFailure.Fault, $"{e.GetType().Name}: {e.Message}", e);
 }

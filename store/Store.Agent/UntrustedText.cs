@@ -3,29 +3,34 @@ using System.Globalization;
 namespace Store.Agent;
 
 /// <summary>
-/// Escapes text that a storage server or anyone with write access to the backup location can choose. Users read it in a
-/// terminal or a status, so it must not contain control characters or read like advice.
+/// Escapes text that is controlled by a storage server or by anyone with write access to the backup location. Users
+/// read this text in a terminal or in a status field, so it must not contain control characters or look like
+/// instructions.
 /// </summary>
 static class UntrustedText
 {
-    const int NameLengthMax = 300;
-    const string NameMarks = "-_./+=*~@";
+    const int MaxNameLength = 300;
+    const string AllowedPunctuation = "-_./+=*~@";
 
-    /// <summary>In one line, with what cannot be seen as its number.</summary>
+    /// <summary>Returns the text as a single line, with invisible characters replaced by Unicode escapes.</summary>
     public static string Line(string text) => text.Any(IsHidden) ? Escape(text, IsHidden) : text;
 
-    /// <summary>Without spaces, and not longer than names are: so nobody takes it for a sentence.</summary>
+    /// <summary>
+    /// Truncates a name and escapes spaces and most punctuation, so that it cannot be mistaken for a sentence.
+    /// </summary>
     public static string Name(string name) =>
-        Escape(name.Length <= NameLengthMax ? name : name[..NameLengthMax] + "...", letter =>
-            !char.IsLetterOrDigit(letter) && !NameMarks.Contains(letter, StringComparison.Ordinal)
+        Escape(name.Length <= MaxNameLength ? name : name[..MaxNameLength] + "...", character =>
+            !char.IsLetterOrDigit(character) && !AllowedPunctuation.Contains(character, StringComparison.Ordinal)
         );
 
     static string Escape(string text, Func<char, bool> isEscaped) =>
-        string.Concat(text.Select(letter => isEscaped(letter) ? $"\\u{(int)letter:x4}" : letter.ToString()));
+        string.Concat(
+            text.Select(character => isEscaped(character) ? $"\\u{(int)character:x4}" : character.ToString())
+        );
 
-    static bool IsHidden(char letter) =>
-        char.IsControl(letter)
-        || char.GetUnicodeCategory(letter)
+    static bool IsHidden(char character) =>
+        char.IsControl(character)
+        || char.GetUnicodeCategory(character)
             is UnicodeCategory.Format
                 or UnicodeCategory.LineSeparator
                 or UnicodeCategory.ParagraphSeparator;

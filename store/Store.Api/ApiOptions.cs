@@ -2,16 +2,16 @@ using Store.Node.Memory;
 
 namespace Store.Api;
 
-/// <summary>The settings of etcd's services.</summary>
+/// <summary>The settings of the etcd API services.</summary>
 public sealed record ApiOptions
 {
-    /// <summary>The limit for a request that becomes a log entry.</summary>
-    public required int RequestBytesMax { get; init; }
+    /// <summary>The maximum size, in bytes, of a request that is written to the Raft log.</summary>
+    public required int MaxRequestBytes { get; init; }
 
-    /// <summary>The limit for any message.</summary>
-    public required int MessageBytesMax { get; init; }
+    /// <summary>The maximum size, in bytes, of any gRPC message.</summary>
+    public required int MaxMessageBytes { get; init; }
 
-    public required int TxnOperationsMax { get; init; }
+    public required int MaxTxnOperations { get; init; }
 
     public required long QuotaBytes { get; init; }
 

@@ -14,7 +14,7 @@ using static Store.Rpc.Calls.MethodTraits;
 
 namespace Store.History;
 
-/// <summary>The method table's rows for the history and backup services.</summary>
+/// <summary>Defines the method table entries for the history and backup services.</summary>
 public static class HistoryMethods
 {
     public static RpcMethod[] Create(
@@ -30,12 +30,12 @@ public static class HistoryMethods
         var writer = new RestoreWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
         return
         [
-            .. Rows(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
-            .. Rows(new BackupService(node, identity, flow, TimeProvider.System), agents),
+            .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
+            .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
         ];
     }
 
-    public static RpcMethod[] Rows(
+    public static RpcMethod[] Methods(
         HistoryStatusHandler status,
         ChangesHandler changes,
         RangeHistoryHandler ranges,
@@ -64,7 +64,8 @@ public static class HistoryMethods
                 Subject = request =>
                     new(request, RequiredAccess.Restore(request.Key, request.RangeEnd)) { IsDryRun = request.DryRun },
             },
-            // The handler checks the keys that the revision has changed, which may be known only to backups.
+            // The handler checks permissions for the keys that the revision changed. The check cannot happen here,
+            // because the list of keys may exist only in backups.
             new ServerStream<RevertRequest>(
                 restores.RevertAsync,
                 Require(RequiredAccess.ReadAnyKey),
@@ -76,20 +77,20 @@ public static class HistoryMethods
             },
         ];
 
-    public static RpcMethod[] Rows(BackupService backups, AgentPool agents)
+    public static RpcMethod[] Methods(BackupService backups, AgentPool agents)
     {
         const MethodTraits Traits = Unmetered | OnLearners;
-        var backsUp = Require(RequiredAccess.BackUp);
+        var backupAccess = Require(RequiredAccess.Backup);
         return
         [
-            new ServerStream<CopyRequest>(backups.CopyAsync, backsUp, Traits),
+            new ServerStream<CopyRequest>(backups.CopyAsync, backupAccess, Traits),
             new Unary<RoleRequest>(BackupService.RoleAsync, AnyUser, Traits) { Flow = FlowClass.Exempt },
-            new Unary<ClusterRequest>(backups.ClusterAsync, backsUp, Traits) { Flow = FlowClass.Exempt },
-            new Duplex<AgentResponse>(agents.ServeAsync, backsUp, Traits),
+            new Unary<ClusterRequest>(backups.ClusterAsync, backupAccess, Traits) { Flow = FlowClass.Exempt },
+            new Duplex<AgentResponse>(agents.ServeAsync, backupAccess, Traits),
         ];
     }
 
-    /// <summary>A stream that requires permission to read the key range of its request.</summary>
+    /// <summary>Creates a streaming method that requires read permission for the key range of its request.</summary>
     static ServerStream<TRequest> Read<TRequest>(
         Func<TRequest, RpcCall, Task> handler,
         Func<TRequest, (ByteString Key, ByteString End)> rangeOf,
@@ -101,7 +102,7 @@ public static class HistoryMethods
         return new(handler, access, Unmetered, route) { Validate = request => RequireKey(rangeOf(request).Key) };
     }
 
-    /// <summary>A dry run needs only the permission to read.</summary>
+    /// <summary>Returns the access that a restore requires. A dry run requires only read permission.</summary>
     static RequiredAccess AccessOf(RestoreRequest request) =>
         request.DryRun
             ? RequiredAccess.Read(request.Key, request.RangeEnd)

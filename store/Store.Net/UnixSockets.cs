@@ -4,19 +4,21 @@ using System.Text;
 
 namespace Store.Net;
 
-/// <summary>Urls such as unix:///run/store.sock, or unixs:// with TLS. As in etcd all that stands after the slashes is
-/// the file's name, relative to the working directory without a leading one.</summary>
+/// <summary>
+/// Handles Unix socket URLs such as unix:///run/store.sock, or unixs:// for TLS. As in etcd, everything after "://" is
+/// the file path, which is relative to the working directory unless it starts with a slash.
+/// </summary>
 public static class UnixSockets
 {
-    /// <summary>Of a socket's path, on Linux.</summary>
-    public const int PathBytesMax = 107;
+    /// <summary>The maximum length of a Unix socket path on Linux, in bytes.</summary>
+    public const int MaxPathBytes = 107;
 
     public static bool IsUnix(string url) =>
         url.StartsWith("unix://", StringComparison.Ordinal) || url.StartsWith("unixs://", StringComparison.Ordinal);
 
     public static bool IsUnix(Uri url) => IsUnix(url.OriginalString);
 
-    /// <summary>Null for other urls.</summary>
+    /// <summary>Returns the endpoint of a Unix socket URL, or <c>null</c> for other URLs.</summary>
     public static EndPoint? EndPointOf(Uri url) =>
         IsUnix(url) ? new UnixDomainSocketEndPoint(PathOf(url.OriginalString)) : null;
 
@@ -24,13 +26,17 @@ public static class UnixSockets
 
     static string PathOf(string url) => url[(url.IndexOf("://", StringComparison.Ordinal) + "://".Length)..];
 
-    /// <summary>For requests over HTTP: one that has a host, and perhaps TLS.</summary>
+    /// <summary>
+    /// Returns the URL to use in HTTP requests. A Unix socket URL maps to http://localhost or https://localhost.
+    /// </summary>
     public static Uri HttpUrlOf(Uri url) =>
         IsUnix(url) ? new(url.Scheme == "unixs" ? "https://localhost" : "http://localhost") : url;
 
-    /// <summary>A process that was killed leaves its file, and nobody can bind to it again. One that still listens
-    /// keeps it.</summary>
-    public static void RemoveAbandoned(EndPoint endPoint)
+    /// <summary>
+    /// Deletes a stale socket file left by a killed process, which would otherwise prevent binding. The file is kept if
+    /// a process is still listening on it.
+    /// </summary>
+    public static void RemoveStale(EndPoint endPoint)
     {
         var file = endPoint.ToString()!;
         if (!File.Exists(file))

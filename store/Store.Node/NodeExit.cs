@@ -4,8 +4,8 @@ using Store.Storage;
 
 namespace Store.Node;
 
-/// <summary>Why a member stopped without being asked to.</summary>
-/// <param name="Message">One line that says what happened and what to do.</param>
+/// <summary>Describes why a member stopped without a shutdown request.</summary>
+/// <param name="Message">One line that describes what happened and what to do.</param>
 public sealed record NodeExit(ExitCode ExitCode, string Message)
 {
     public static ExitCode CodeOf(Exception exception) =>

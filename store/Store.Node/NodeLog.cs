@@ -50,7 +50,7 @@ static partial class NodeLog
     [LoggerMessage(Level = LogLevel.Information, Message = "installed snapshot")]
     public static partial void SnapshotInstalled(ILogger logger, ulong index, long tookMs);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "the index of keys is not saved; the next start takes longer")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to save the key index; the next start will be slower")]
     public static partial void IndexNotSaved(ILogger logger, string error);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "published local member to cluster through raft")]
@@ -62,6 +62,6 @@ static partial class NodeLog
         string publishTimeout
     );
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "the member cannot go on")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "stopping the member because of a fatal error")]
     public static partial void Fatal(ILogger logger, string reason);
 }

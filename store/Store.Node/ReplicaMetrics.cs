@@ -7,7 +7,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node;
 
-/// <summary>Gauges that are read from the member's state on each scrape.</summary>
+/// <summary>Registers the gauges that are read from the member's state on each scrape.</summary>
 public static class ReplicaMetrics
 {
     public static void Observe(NodeOptions options, MemberIdentity identity, INode loop, Func<StoreSize> size)
@@ -25,7 +25,8 @@ public static class ReplicaMetrics
         );
         MetricRegistry.Gauge(
             "storecluster_replica_loop_stalled_seconds",
-            "Whole seconds for which the consensus and apply thread has been blocked. 0 while it is idle or working.",
+            "Time in whole seconds for which the consensus and apply thread has been blocked. 0 while it is idle or"
+                + " making progress.",
             () => (long)loop.Stalled.TotalSeconds
         );
         MetricRegistry.Gauge(
@@ -35,7 +36,8 @@ public static class ReplicaMetrics
         );
         MetricRegistry.Gauge(
             "storecluster_log_recovery_phase",
-            "Recovery from lost log entries: 0 if none, 1 while waiting for a quorum, 2 while catching up.",
+            "Phase of recovery from lost log entries. 0 if not recovering, 1 while waiting for a quorum, 2 while"
+                + " catching up.",
             () => (long)loop.Status.Recovery
         );
         MetricRegistry.Gauge(
@@ -48,17 +50,18 @@ public static class ReplicaMetrics
             "The total number of consensus proposals applied.",
             () => loop.View.Applied.Value
         );
-        MetricRegistry.Gauge("storecluster_memory_budget_bytes", "Memory that the member may use in total.", () =>
+        MetricRegistry.Gauge("storecluster_memory_budget_bytes", "Total memory budget of the member in bytes.", () =>
             options.Memory.Bytes
         );
         MetricRegistry.Gauge(
             "storecluster_memory_state_bytes",
-            "Estimated memory of the key index, leases, users and roles.",
+            "Estimated memory in bytes used by the key index, leases, users and roles.",
             () => loop.View.ResidentBytes
         );
         MetricRegistry.Gauge(
             "storecluster_memory_state_limit_bytes",
-            "Limit for storecluster_memory_state_bytes. New keys and leases are rejected at seven eighths of it.",
+            "Limit for storecluster_memory_state_bytes. New keys and leases are rejected when usage reaches 87.5% of"
+                + " this limit.",
             () => options.Memory.State
         );
         MetricRegistry.Gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () =>
@@ -111,7 +114,11 @@ public static class ReplicaMetrics
             "Which Go version server is running with. 1 for 'server_go_version' label with current version.",
             ("server_go_version", $"dotnet{Environment.Version}")
         );
-        Constant("storecluster_build_info", "The store's own version, always 1.", ("version", ServerVersion.Own));
+        Constant(
+            "storecluster_build_info",
+            "StoreCluster build information. Always 1, with the version in the 'version' label.",
+            ("version", ServerVersion.Product)
+        );
 
         MetricRegistry.Add(
             "etcd_cluster_version",
@@ -133,32 +140,35 @@ public static class ReplicaMetrics
     }
 
     static void Constant(string name, string help, params (string, string)[] labels) =>
-        MetricRegistry.Add(name, "gauge", help, () => [new(Labels.Of(labels), 1)]);
+        MetricRegistry.Add(name, "gauge", help, () => [new(Labels.Format(labels), 1)]);
 
     static IEnumerable<Sample> ClusterVersion(INode loop) =>
         loop.View.Cluster.Version is { Length: > 0 } version
-            ? [new(Labels.Of(("cluster_version", version[..version.LastIndexOf('.')])), 1)]
+            ? [new(Labels.Format(("cluster_version", version[..version.LastIndexOf('.')])), 1)]
             : [];
 
-    /// <param name="told">The labels of every alarm that was seen here. One that is gone stays with 0, as in
-    /// etcd.</param>
-    static IEnumerable<Sample> Alarms(INode loop, ConcurrentDictionary<string, bool> told)
+    /// <summary>Returns one metric sample per alarm.</summary>
+    /// <param name="reported">
+    /// The labels of every alarm reported so far. As in etcd, a cleared alarm continues to be reported with the value
+    /// 0.
+    /// </param>
+    static IEnumerable<Sample> Alarms(INode loop, ConcurrentDictionary<string, bool> reported)
     {
         var raised = loop
             .View.Cluster.Alarms.Select(alarm =>
-                Labels.Of(
+                Labels.Format(
                     ("server_id", alarm.MemberID.ToString("x")),
                     ("alarm_type", alarm.Alarm.ToString().ToUpperInvariant())
                 )
             )
             .ToHashSet(StringComparer.Ordinal);
         foreach (var labels in raised)
-            told.TryAdd(labels, true);
-        return told.Keys.Select(labels => new Sample(labels, raised.Contains(labels) ? 1 : 0));
+            reported.TryAdd(labels, true);
+        return reported.Keys.Select(labels => new Sample(labels, raised.Contains(labels) ? 1 : 0));
     }
 
     static IEnumerable<Sample> KnownPeers(INode loop, string local) =>
         loop
             .View.Cluster.Members.Keys.Select(id => id.ToString())
-            .Select(id => new Sample(Labels.Of(("Local", local), ("Remote", id)), 1));
+            .Select(id => new Sample(Labels.Format(("Local", local), ("Remote", id)), 1));
 }

@@ -19,13 +19,13 @@ using Store.Telemetry.Logging;
 namespace Store.Node;
 
 /// <summary>
-/// One member without its client side: data directory, log, state, consensus and peers, started and stopped together.
-/// The caller serves clients in front of <see cref="Loop"/>, awaits <see cref="Ended"/> beside its own signals, and
-/// exits with what it says.
+/// Runs one member without its client-facing layer. It starts and stops the data directory, Raft log, state machine,
+/// consensus and peer transport together. The caller uses <see cref="Loop"/> to serve clients. The caller must also
+/// wait for the <see cref="Ended"/> task, and exit with the exit code that the task reports.
 /// </summary>
 public sealed class StoreNode : IAsyncDisposable
 {
-    static readonly TimeSpan PublishPause = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan PublishRetryDelay = TimeSpan.FromSeconds(1);
 
     readonly NodeOptions options;
     readonly TimeProvider time;
@@ -46,12 +46,16 @@ public sealed class StoreNode : IAsyncDisposable
     IAsyncDisposable? port;
     Task background = Task.CompletedTask;
 
-    /// <summary>Ends when no replaced engine is open any more.</summary>
+    /// <summary>A task that completes when all replaced engines have been closed.</summary>
     Task retired = Task.CompletedTask;
     RocksEngine engine;
     int disposed;
 
-    /// <param name="storage">Not kept: its state must leave the memory when a snapshot replaces it.</param>
+    /// <summary>Creates and connects the components of the member.</summary>
+    /// <param name="storage">
+    /// The opened storage. It is not stored in a field, so that its state can be garbage collected after a snapshot
+    /// replaces it.
+    /// </param>
     StoreNode(NodeOptions options, BootedStorage storage, HttpDialer tls, TimeProvider time, ILogger logger)
     {
         (this.options, this.time, this.logger) = (options, time, logger);
@@ -72,8 +76,8 @@ public sealed class StoreNode : IAsyncDisposable
         network = new(storage.ClusterId, storage.Self, options.InitialAdvertisePeerUrls, tls, time, logger)
         {
             Namespace = options.PeerNamespace,
-            OutboxBytesMax = options.Memory.PeerOutbox,
-            Validator = new(time, logger) { TxnOperationsMax = options.TxnOperationsMax },
+            MaxOutboxBytes = options.Memory.PeerOutbox,
+            Validator = new(time, logger) { MaxTxnOperations = options.MaxTxnOperations },
         };
         var replicaOptions = options.ToReplicaOptions(storage.Self);
         var replica = new Replica(replicaOptions, storage.Start, storage.State, new Random());
@@ -82,10 +86,10 @@ public sealed class StoreNode : IAsyncDisposable
         Loop = new(replica, writer, network, options, time, logger);
         rebuild = new(data, Loop, time, logger);
         server = new(network, logger);
-        snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.AwaitedLogBytes / 2, logger);
+        snapshotOutbox = new(network, Loop, CreateSnapshot, replicaOptions.LaggingFollowerLogBytes / 2, logger);
         snapshotInbox = new(storage.Data.Snapshots, Loop, storage.Self, time, logger);
 
-        Wire(storage.IsNew);
+        ConnectComponents(storage.IsNew);
     }
 
     public MemberIdentity Identity { get; }
@@ -94,13 +98,16 @@ public sealed class StoreNode : IAsyncDisposable
 
     RocksEngine Engine => Volatile.Read(ref engine);
 
-    /// <summary>In use is what counts for the quota: people compare the two. On disk it is compressed, so the files may
-    /// be smaller.</summary>
+    /// <summary>
+    /// The size of the state. The reported size in use is the uncompressed size that counts toward the quota, because
+    /// administrators compare it with the quota. Data is compressed on disk, so the files may be smaller.
+    /// </summary>
     public StoreSize Size
     {
         get
         {
-            // Never zero, as in etcd, whose empty database has pages in use: tools divide by this.
+            // Never report a size of zero, because monitoring tools divide by this value. In etcd, even an empty
+            // database has pages in use.
             const long PageBytes = 4096;
             var live = Math.Max(Loop.View.LiveBytes, PageBytes);
             return new(Math.Max(Engine.AllocatedBytes, live), live);
@@ -110,7 +117,7 @@ public sealed class StoreNode : IAsyncDisposable
     /// <inheritdoc cref="WriteAheadLog.LastWriteIn"/>
     public DateTime LastWrite => log.LastWrite;
 
-    /// <summary>See <see cref="RocksEngine.Compact"/>.</summary>
+    /// <summary>Defragments the storage engine. See <see cref="RocksEngine.Compact"/>.</summary>
     public void Defragment()
     {
         var (path, before, started) = (data.Path, Size, time.GetTimestamp());
@@ -119,9 +126,9 @@ public sealed class StoreNode : IAsyncDisposable
             logger,
             path,
             before.AllocatedBytes,
-            ByteSize.Of(before.AllocatedBytes),
+            ByteSize.Format(before.AllocatedBytes),
             before.InUseBytes,
-            ByteSize.Of(before.InUseBytes)
+            ByteSize.Format(before.InUseBytes)
         );
         Engine.Compact();
         var after = Size;
@@ -130,10 +137,10 @@ public sealed class StoreNode : IAsyncDisposable
             path,
             after.AllocatedBytes - before.AllocatedBytes,
             after.AllocatedBytes,
-            ByteSize.Of(after.AllocatedBytes),
+            ByteSize.Format(after.AllocatedBytes),
             after.InUseBytes - before.InUseBytes,
             after.InUseBytes,
-            ByteSize.Of(after.InUseBytes),
+            ByteSize.Format(after.InUseBytes),
             GoDuration.Format(time.GetElapsedTime(started))
         );
         NodeLog.DefragmentFinished(logger);
@@ -149,21 +156,25 @@ public sealed class StoreNode : IAsyncDisposable
             revision.Value,
             GoDuration.Format(took),
             size.AllocatedBytes,
-            ByteSize.Of(size.AllocatedBytes),
+            ByteSize.Format(size.AllocatedBytes),
             size.InUseBytes,
-            ByteSize.Of(size.InUseBytes)
+            ByteSize.Format(size.InUseBytes)
         );
     }
 
-    /// <summary>Completes only when the member cannot go on: it was removed, or something failed that must not be
-    /// survived.</summary>
+    /// <summary>
+    /// A task that completes only if the member must stop because it was removed from the cluster or encountered a
+    /// fatal error.
+    /// </summary>
     public Task<NodeExit> Ended => ended.Task;
 
     /// <summary>
-    /// Starts from what is on disk, or as the flags say when there is nothing. Throws <see cref="BootException"/> or
-    /// <see cref="StorageException"/> with one clear line. On return peers are served; a leader may not be there yet.
+    /// Starts the member from its data directory, or from the flags if the directory is empty. When this method
+    /// returns, the member is serving peers, but there may not be a leader yet.
     /// </summary>
-    /// <param name="listen">Opens the peer port and routes upgrades to <see cref="ServePeerAsync"/>.</param>
+    /// <param name="listen">Opens the peer port and routes upgrade requests to <see cref="ServePeerAsync"/>.</param>
+    /// <exception cref="BootException">The member cannot bootstrap, join or restart.</exception>
+    /// <exception cref="StorageException">The storage cannot be opened.</exception>
     public static async Task<StoreNode> StartAsync(
         NodeOptions options,
         HttpDialer tls,
@@ -187,12 +198,12 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Serves a request for <see cref="PeerHandshake.Path"/> until the connection ends.</summary>
+    /// <summary>Serves a request for <see cref="PeerHandshake.Path"/> until the connection closes.</summary>
     public Task ServePeerAsync(HttpContext http) => server.ServeAsync(http);
 
-    void Wire(bool isNew)
+    void ConnectComponents(bool isNew)
     {
-        network.Reached = id => Loop.Post(replica => replica.ReportConnected(id));
+        network.Reachable = id => Loop.Post(replica => replica.ReportConnected(id));
         network.Unreachable = id => Loop.Post(replica => replica.ReportUnreachable(id));
         network.Received = Loop.Receive;
         var requests = new PeerRpcHandler(Loop);
@@ -204,35 +215,40 @@ public sealed class StoreNode : IAsyncDisposable
         {
             var guard = new BootstrapGuard(options, network, Loop, Fail, stopping.Token);
             network.Received = guard.Receive;
-            Loop.LeadershipChanged += _ => guard.End();
+            Loop.LeadershipChanged += _ => guard.Disable();
         }
-        network.RemovalReported = () => End(Removal);
-        // The first subscriber, so it runs before those that serve clients.
-        Loop.Published += Follow;
+        network.RemovalReported = () => RequestExit(RemovedExit);
+        // Subscribe first, so that this handler runs before the handlers that serve clients.
+        Loop.Published += OnViewPublished;
         Loop.FlushEngine = flusher.Request;
         Loop.DeletableUpTo = flusher.DeletableUpTo;
-        // The engine is asked for its size: not on the loop's thread.
+        // Log on the thread pool, because logging queries the engine for its size, which must not happen on the replica
+        // thread.
         Loop.Compacted = (revision, took) => _ = Task.Run(() => LogCompaction(revision, took), CancellationToken.None);
         Loop.SendSnapshot = id => snapshotOutbox.Send(id, stopping.Token);
         Loop.InstallSnapshot = accepted =>
         {
-            // Taken here, on the loop's thread: the inbox throws away what was not taken by the next turn.
-            var received = snapshotInbox.Take(accepted);
+            // Claim the received snapshot on the replica thread, because the inbox deletes any snapshot that is not
+            // claimed before the next iteration.
+            var received = snapshotInbox.TakeAccepted(accepted);
             _ = Task.Run(() => Install(received), CancellationToken.None);
         };
-        Loop.Removed = () => End(Removal);
+        Loop.Removed = () => RequestExit(RemovedExit);
         Loop.Failed = Fail;
     }
 
     async Task RunAsync(BootedStorage storage, Func<StoreNode, Task<IAsyncDisposable>> listen)
     {
-        // Who a member that joins for the first time must reach stands in nobody's log yet but the others'.
+        // A member that is joining for the first time has an empty log, so it must be given the addresses of its peers.
         foreach (var member in storage.KnownMembers.Where(member => member.Id != storage.Self))
             network.AddPeer(member.Id, member.PeerUrls);
-        // A member that is forced to be alone is about to remove all others: it neither calls nor hears them before.
+        // With --force-new-cluster, all other members are about to be removed, so no connections to or from them are
+        // allowed.
         var known = storage.State.View.Cluster;
         var others = known.Members.Keys.Where(id => id != storage.Self);
-        network.Follow(options.ForceNewCluster ? known with { Members = known.Members.RemoveRange(others) } : known);
+        network.UpdateMembership(
+            options.ForceNewCluster ? known with { Members = known.Members.RemoveRange(others) } : known
+        );
         port = await listen(this);
         NodeLog.MemberStarting(logger, storage.Self.ToString(), storage.ClusterId.ToString("x"));
         clusterLog.LogChanges(storage.State.View.Cluster);
@@ -240,24 +256,24 @@ public sealed class StoreNode : IAsyncDisposable
         flusher.Start();
         Loop.Start();
         background = Task.WhenAll(
-            FailWithAsync(PublishAttributesAsync()),
-            FailWithAsync(NewScrubber().RunAsync()),
-            FailWithAsync(
+            StopOnFailureAsync(PublishAttributesAsync()),
+            StopOnFailureAsync(CreateScrubber().RunAsync()),
+            StopOnFailureAsync(
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
-            FailWithAsync(Task.Run(() => NewDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
-            FailWithAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
+            StopOnFailureAsync(Task.Run(() => CreateDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
+            StopOnFailureAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }
 
-    Scrubber NewScrubber() =>
+    Scrubber CreateScrubber() =>
         new(options.Integrity, data, () => Engine, flusher, writer, Loop, time, logger, stopping.Token);
 
-    DiskMonitor NewDiskMonitor() =>
+    DiskMonitor CreateDiskMonitor() =>
         new(data.Reserves, Loop, network.IsConnected, () => Engine.IsBusy, () => Size, Defragment, time, logger);
 
-    /// <summary>Stops the member if background work fails. Its cancellation at shutdown is not a failure.</summary>
-    async Task FailWithAsync(Task work)
+    /// <summary>Stops the member if a background task fails. Cancellation during shutdown is not a failure.</summary>
+    async Task StopOnFailureAsync(Task work)
     {
         try
         {
@@ -269,15 +285,17 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
-    void Follow(StateView view)
+    void OnViewPublished(StateView view)
     {
-        flusher.Applied(view);
-        rebuild.Applied(view);
+        flusher.OnApplied(view);
+        rebuild.OnApplied(view);
         clusterLog.LogChanges(view.Cluster);
         authLog.LogChanges(view.Auth);
     }
 
-    /// <summary>Tells the cluster this member's name, addresses and version, until the log has them.</summary>
+    /// <summary>
+    /// Publishes this member's name, client URLs and version to the cluster, and retries until they are applied.
+    /// </summary>
     async Task PublishAttributesAsync()
     {
         while (!IsPublished())
@@ -289,7 +307,7 @@ public sealed class StoreNode : IAsyncDisposable
                 Version = ServerVersion.Etcd,
             };
             attributes.ClientUrls.AddRange(options.AdvertiseClientUrls);
-            // Without a leader the answer takes seconds, and the shutdown must not wait for it.
+            // Stop waiting on shutdown, because the proposal takes seconds to fail if there is no leader.
             var reply = await Loop.ProposeAsync(new() { MemberAttributes = attributes }).WaitAsync(stopping.Token);
             if (reply.Error == StoreError.Stopped)
                 return;
@@ -302,7 +320,7 @@ public sealed class StoreNode : IAsyncDisposable
                     GoDuration.Format(options.RequestTimeout)
                 );
             else
-                await Task.Delay(PublishPause, time, stopping.Token);
+                await Task.Delay(PublishRetryDelay, time, stopping.Token);
         }
     }
 
@@ -312,10 +330,12 @@ public sealed class StoreNode : IAsyncDisposable
         && string.Equals(self.Version, ServerVersion.Etcd, StringComparison.Ordinal)
         && self.ClientUrls.SequenceEqual(options.AdvertiseClientUrls, StringComparer.Ordinal);
 
-    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StateMachine.PointOf);
+    OutgoingSnapshot CreateSnapshot() => data.Snapshots.Create(Engine, StateMachine.ReadSnapshotMetadata);
 
-    /// <summary>The core has restarted its log behind the snapshot: the state follows. Until it has, nothing is
-    /// applied.</summary>
+    /// <summary>
+    /// Installs a snapshot after the core has reset its log to the snapshot's index. No entries are applied until the
+    /// installation completes.
+    /// </summary>
     void Install(ReceivedSnapshot received)
     {
         try
@@ -339,48 +359,55 @@ public sealed class StoreNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the replaced engine once the replica uses the new state. Most readers end within the delay. The
-    /// others begin again with the new state (<see cref="StateMachine.GiveWayTo"/>).</summary>
+    /// <summary>
+    /// Closes the replaced engine one request timeout after the replica has switched to the new state. Most readers
+    /// finish within that time. The remaining readers restart on the new state (see
+    /// <see cref="StateMachine.ReplaceWith"/>).
+    /// </summary>
     async Task RetireAsync(RocksEngine replaced, Task former)
     {
         await former;
         try
         {
-            await Loop.AskAsync(static _ => true).WaitAsync(stopping.Token);
+            await Loop.QueryAsync(static _ => true).WaitAsync(stopping.Token);
             await Task.Delay(options.RequestTimeout, time, stopping.Token);
         }
         catch (OperationCanceledException)
         {
-            // Stopping: nobody reads any more.
+            // The member is stopping, so there are no more readers.
         }
         replaced.Discard();
     }
 
-    /// <summary>No error, as in etcd: whoever starts again what fails is to let it rest.</summary>
-    static NodeExit Removal =>
+    /// <summary>
+    /// The exit status of a removed member. As in etcd, the status indicates success, so that a process supervisor does
+    /// not restart the member.
+    /// </summary>
+    static NodeExit RemovedExit =>
         new(
             ExitCode.Success,
-            "the member has been permanently removed from the cluster; its data directory is of no further"
-                + " use: remove it, and add the member anew to bring it back"
+            "the member has been permanently removed from the cluster and its data directory is no longer usable; to"
+                + " rejoin, delete the directory and add the member again"
         );
 
-    /// <summary>A broken invariant or a disk that fails: going on would spread the damage.</summary>
+    /// <summary>
+    /// Stops the member after an invariant violation or a disk failure, because continuing could spread the corruption.
+    /// </summary>
     void Fail(Exception exception)
     {
         if (stopping.IsCancellationRequested)
             return;
-        var isClear = exception is StorageException or InvariantException or BootException;
-        End(new(NodeExit.CodeOf(exception), isClear ? exception.Message : exception.ToString()));
+        var hasUserMessage = exception is StorageException or InvariantException or BootException;
+        RequestExit(new(NodeExit.CodeOf(exception), hasUserMessage ? exception.Message : exception.ToString()));
     }
 
-    void End(NodeExit end)
+    void RequestExit(NodeExit end)
     {
         if (ended.TrySetResult(end))
             NodeLog.Fatal(logger, end.Message);
     }
 
-    /// <summary>Stops in the order in which things depend on each other; everything queued for the log is written
-    /// first.</summary>
+    /// <summary>Stops the components in dependency order. All queued log writes are completed first.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref disposed, 1) != 0)

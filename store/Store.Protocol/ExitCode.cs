@@ -1,41 +1,42 @@
 namespace Store.Protocol;
 
 /// <summary>
-/// Why a member exited. Supervisors such as the operator act on these numbers, so they never change; messages may.
-/// Only <see cref="DataMissing"/> and <see cref="DataCorrupt"/> justify replacing a member.
+/// The exit codes of a member process. Supervisors such as the operator act on these values, so they must remain stable
+/// even when error messages change. Only <see cref="DataMissing"/> and <see cref="DataCorrupt"/> justify replacing a
+/// member.
 /// </summary>
 public enum ExitCode
 {
     /// <summary>The member was stopped by a signal, or was removed from its cluster.</summary>
     Success = 0,
 
-    /// <summary>A failure that has no code of its own.</summary>
+    /// <summary>The member failed for a reason that has no specific exit code.</summary>
     Failure = 1,
 
-    /// <summary>A flag is invalid, or names a file or an address that cannot be used.</summary>
+    /// <summary>A flag is invalid or refers to a file or address that cannot be used.</summary>
     InvalidConfiguration = 2,
 
     /// <summary>The member has run before, but its data directory is empty.</summary>
     DataMissing = 10,
 
-    /// <summary>A checksum does not match, or some of the member's files are lost.</summary>
+    /// <summary>A checksum does not match, or some of the member's files are missing.</summary>
     DataCorrupt = 11,
 
     /// <summary>The data belongs to etcd, to another member or to a newer version.</summary>
     DataIncompatible = 12,
 
-    /// <summary>Another process uses the data directory.</summary>
+    /// <summary>The data directory is locked by another process.</summary>
     DataLocked = 13,
 
     /// <summary>The disk is full, or a disk quota is exceeded.</summary>
     DiskFull = 14,
 
-    /// <summary>The operating system denies access to a file or a directory.</summary>
+    /// <summary>The operating system denied access to a file or directory.</summary>
     PermissionDenied = 15,
 
-    /// <summary>Any other failed read or write, including a read-only file system.</summary>
+    /// <summary>A read or write failed for another reason, such as a read-only file system.</summary>
     IOError = 16,
 
-    /// <summary>An unexpected exception, which is a bug (EX_SOFTWARE of sysexits.h).</summary>
+    /// <summary>An unexpected exception occurred, which indicates a bug (EX_SOFTWARE in sysexits.h).</summary>
     InternalError = 70,
 }

@@ -3,7 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Store.Raft;
 
-/// <summary>Always-on checks. A broken invariant stops the process: going on would spread the damage.</summary>
+/// <summary>
+/// Provides assertions that are enabled in every build. A violated invariant terminates the process, because continuing
+/// could spread the corruption.
+/// </summary>
 public static class Invariant
 {
     public static void Require(
@@ -24,6 +27,8 @@ public static class Invariant
         );
 }
 
-/// <summary>Thrown by <see cref="Invariant"/> alone, and never caught but by the shell that ends the process with
-/// it.</summary>
+/// <summary>
+/// Thrown only by <see cref="Invariant"/>. The only code that catches it is the host, which then terminates the
+/// process.
+/// </summary>
 public sealed class InvariantException(string message) : Exception(message);

@@ -1,6 +1,8 @@
 namespace Store.Raft;
 
-/// <summary>The position of an entry in the log; the first entry is 1, zero is "before the log" (Raft §5.3).</summary>
+/// <summary>
+/// The position of an entry in the log (Raft §5.3). The first entry has index 1; zero denotes the position before it.
+/// </summary>
 public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero;
@@ -15,7 +17,7 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
 
     public static LogIndex operator +(LogIndex a, ulong count) => new(a.Value + count);
 
-    /// <summary>The index <paramref name="count"/> before, never below zero.</summary>
+    /// <summary>Subtracts <paramref name="count"/> from the index, clamping the result at zero.</summary>
     public static LogIndex operator -(LogIndex a, ulong count) => new(a.Value > count ? a.Value - count : 0);
 
     public static bool operator <(LogIndex a, LogIndex b) => a.Value < b.Value;

@@ -1,7 +1,8 @@
 namespace Store.Raft;
 
-/// <summary>A member of the cluster. Never zero for a member: zero stands for "nobody". Printed in hexadecimal, as etcd
-/// prints member ids.</summary>
+/// <summary>
+/// Identifies a cluster member. Zero is reserved and means "no member". IDs are formatted in hexadecimal, as in etcd.
+/// </summary>
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
     public static readonly NodeId None;

@@ -1,6 +1,6 @@
 namespace Store.Raft;
 
-/// <summary>Terms, votes and the change of roles.</summary>
+/// <summary>Implements terms, voting and role transitions.</summary>
 public sealed partial class RaftNode
 {
     internal RaftOptions Options { get; }
@@ -14,17 +14,19 @@ public sealed partial class RaftNode
     internal MembershipConfig Config { get; private set; }
 
     /// <summary>
-    /// A write has waited for longer than an election timeout. Whoever leads so can replicate and even commit, by the
-    /// others' disks, but applies nothing any more: it answers no read, renews no lease, and in the end revokes leases
-    /// whose clients have asked for renewal all the time.
+    /// Whether a disk write has been pending for longer than an election timeout. A leader with a stalled disk can
+    /// still replicate entries and commit them on the followers' disks, but it cannot apply them. Such a leader cannot
+    /// serve reads or renew leases. It would eventually revoke leases even though their clients kept trying to renew
+    /// them.
     /// </summary>
-    public bool DiskHangs => Disk.OldestWait > Options.ElectionTimeoutTicks;
+    public bool IsDiskStalled => Disk.OldestPendingTicks > Options.ElectionTimeoutTicks;
 
     /// <summary>
-    /// A voter does not campaign while it recovers, while its disk hangs, or before it has applied every committed
-    /// membership change: it would count votes in an outdated configuration, whose quorums need not overlap.
+    /// Whether this member may start an election. A voter must not campaign while it is recovering or while its disk is
+    /// stalled. It must also have applied every committed membership change, because the quorums of an outdated
+    /// configuration might not overlap with the current ones.
     /// </summary>
-    internal bool MayStand => Config.Voters.Contains(Id) && !DiskHangs && !Disk.Recovering && IsConfigCurrent();
+    internal bool CanCampaign => Config.Voters.Contains(Id) && !IsDiskStalled && !Disk.Recovering && IsConfigCurrent();
 
     bool IsConfigCurrent()
     {
@@ -38,33 +40,38 @@ public sealed partial class RaftNode
         return true;
     }
 
-    /// <summary>This member has followed a leader, or led, since it started.</summary>
-    internal bool LeaderSeen { get; set; }
+    /// <summary>Whether this member has followed a leader or been the leader since it started.</summary>
+    internal bool HasKnownLeader { get; set; }
 
     /// <summary>
-    /// Ticks without a leader after which this member stands: one to two election timeouts, so that members seldom
-    /// stand together (Raft §5.2). The only voter waits for nobody. Until a member has heard of a leader, the whole
-    /// cluster is probably starting, and it stands sooner. If it only comes back to a cluster that works, its pre-vote
-    /// is refused and disturbs nobody.
+    /// Returns the number of ticks without a leader after which this member starts an election. The value is randomized
+    /// between one and two election timeouts to avoid split votes (Raft §5.2). The only voter of a cluster does not
+    /// wait. A member that has not seen a leader yet uses a shorter timeout, because the whole cluster is probably
+    /// starting. If the member is instead rejoining a healthy cluster, its pre-vote is rejected and causes no
+    /// disruption.
     /// </summary>
-    internal int DrawElectionTimeout()
+    internal int RandomElectionTimeout()
     {
         if (Config.Voters.Count == 1 && Config.Voters.Contains(Id))
             return 1;
-        return LeaderSeen
+        return HasKnownLeader
             ? random.Next(Options.ElectionTimeoutTicks, 2 * Options.ElectionTimeoutTicks)
             : random.Next(1, Options.ElectionTimeoutTicks);
     }
 
-    /// <summary>Once the leader's process has ended. The first tick passes in any case, so that the others know it,
-    /// too.</summary>
-    internal int DrawTimeoutWithoutLeader() => random.Next(2, Math.Max(3, Options.ElectionTimeoutTicks));
+    /// <summary>
+    /// Returns the shorter election timeout that is used after the leader's process has exited. At least one tick
+    /// always elapses, so that the other members detect the exit too.
+    /// </summary>
+    internal int RandomLeaderLostTimeout() => random.Next(2, Math.Max(3, Options.ElectionTimeoutTicks));
 
-    /// <summary>Starts an election, where this member may stand: with a pre-vote, or at once when the leader itself
-    /// hands over.</summary>
+    /// <summary>
+    /// Starts an election if this member is eligible. The election begins with a pre-vote, except during a leadership
+    /// transfer.
+    /// </summary>
     internal void Campaign(bool transfer)
     {
-        if (!MayStand)
+        if (!CanCampaign)
             BecomeFollower(Term, NodeId.None);
         else if (transfer)
             BecomeCandidate(transfer: true);
@@ -81,7 +88,7 @@ public sealed partial class RaftNode
 
     internal void BecomeLeader()
     {
-        LeaderSeen = true;
+        HasKnownLeader = true;
         Become(new Leader(this));
     }
 
@@ -90,11 +97,13 @@ public sealed partial class RaftNode
         Invariant.Require(term >= Term);
         if (term > Term)
             (Term, VotedFor) = (term, NodeId.None);
-        LeaderSeen |= !leader.IsNone;
+        HasKnownLeader |= !leader.IsNone;
         Become(new Follower(this, leader));
     }
 
-    /// <summary>Somebody leads this term: follows, and takes what it sent.</summary>
+    /// <summary>
+    /// Becomes a follower of the sender, which is the leader of the current term, and then processes its message.
+    /// </summary>
     internal void FollowAndStep(Message message)
     {
         BecomeFollower(Term, message.From);
@@ -124,20 +133,21 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Takes over a later term, where it is a real one. False when the message is to be ignored: while this member
-    /// hears a leader, nobody may unseat it (dissertation §4.2.3), unless the leader itself asked for the election.
+    /// Handles a message from a later term. This member adopts the term unless the message is part of a pre-vote.
+    /// Returns <c>false</c> if the message must be ignored. A member that is in contact with a leader ignores vote
+    /// requests (Raft dissertation §4.2.3), except during a leadership transfer.
     /// </summary>
-    bool AdmitLaterTerm(Message message)
+    bool HandleLaterTerm(Message message)
     {
         switch (message)
         {
             case Message.PreVote:
-                // A leader that asks for a pre-vote has stepped down.
-                return !role.HearsLeader || message.From == role.LeaderId;
+                // If the current leader sends a pre-vote, it has stepped down, so its request is not ignored.
+                return !role.HasLeaderContact || message.From == role.LeaderId;
             case Message.PreVoteReply { Granted: true }:
-                // Speaks of a term that nobody has entered yet.
+                // Do not adopt the term of a granted pre-vote, because no member has entered that term yet.
                 return true;
-            case Message.RequestVote { Transfer: false } when role.HearsLeader:
+            case Message.RequestVote { Transfer: false } when role.HasLeaderContact:
                 return false;
             case Message.AppendEntries or Message.Heartbeat:
                 BecomeFollower(message.Term, message.From);
@@ -149,13 +159,14 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// A leader or candidate of the past hears of the present and steps down. This also frees a member that is stuck in
-    /// a later term than its leader: votes it asks for are ignored by those who hear the leader, so the leader itself
-    /// must learn of the term.
+    /// Sends the current term to a leader or candidate from an earlier term, so that the sender steps down. This
+    /// response also lets a member rejoin the cluster when its term is later than the leader's. The other members
+    /// ignore its vote requests while they are in contact with the leader, so the leader must learn of the later term
+    /// directly.
     /// </summary>
-    void AnswerOldTerm(Message message)
+    void RespondToStaleTerm(Message message)
     {
-        if (role.IsSilent)
+        if (role.HidesTerm)
             return;
         switch (message)
         {
@@ -172,13 +183,14 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// A grant is not a promise, but it moves this member to the sender's current term, durably. No election is
-    /// therefore more than one term ahead of a quorum, which gives a recovering member a bound on its lost votes.
+    /// Handles a pre-vote request. Granting a pre-vote is not binding, but this member advances to the sender's current
+    /// term and persists that term first. The term of an election is therefore at most one higher than a term that a
+    /// quorum has persisted. A recovering member uses this guarantee to bound the terms in which it may have voted.
     /// </summary>
     void OnPreVote(Message.PreVote request)
     {
-        var free = request.Term > Term || VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
-        if (!free || !IsUpToDate(request.LastIndex, request.LastTerm))
+        var canVote = request.Term > Term || VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
+        if (!canVote || !IsUpToDate(request.LastIndex, request.LastTerm))
         {
             Send(new Message.PreVoteReply(Id, request.From, Term, Granted: false));
             return;
@@ -188,12 +200,14 @@ public sealed partial class RaftNode
         SendWhenDurable(new Message.PreVoteReply(Id, request.From, request.Term, Granted: true));
     }
 
-    /// <summary>One vote a term, and only for a log that is not behind (Raft §5.2, §5.4.1). A learner votes too: the
-    /// candidate may know that it was promoted.</summary>
+    /// <summary>
+    /// Grants at most one vote per term, and only to a candidate whose log is up to date (Raft §5.2, §5.4.1). Learners
+    /// also vote, because the candidate may already know that the learner has been promoted.
+    /// </summary>
     void OnRequestVote(Message.RequestVote request)
     {
-        var free = VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
-        if (!free || !IsUpToDate(request.LastIndex, request.LastTerm))
+        var canVote = VotedFor == request.From || (VotedFor.IsNone && role.LeaderId.IsNone);
+        if (!canVote || !IsUpToDate(request.LastIndex, request.LastTerm))
         {
             Send(new Message.VoteReply(Id, request.From, Term, Granted: false));
             return;

@@ -1,23 +1,25 @@
 namespace Store.Raft;
 
-/// <summary>The follower's side of replication: what a leader sends is taken into the log, and how far it is
-/// committed.</summary>
+/// <summary>
+/// Implements the follower side of replication: appending the leader's entries and advancing the commit index.
+/// </summary>
 public sealed partial class RaftNode
 {
-    /// <summary>The last append that was answered as accepted.</summary>
+    /// <summary>The term and last index of the most recently acknowledged append.</summary>
     (Term Term, LogIndex Last) accepted;
 
     internal RaftLog Log { get; }
 
-    /// <summary>The configuration with which the cluster began, while the log still reaches back to its beginning; else
-    /// empty.</summary>
+    /// <summary>
+    /// The bootstrap configuration of the cluster, or an empty configuration if the log starts from a later snapshot.
+    /// </summary>
     internal MembershipConfig InitialConfig { get; private set; }
 
     internal LogIndex Commit { get; private set; }
 
     internal LogIndex AppliedIndex { get; private set; }
 
-    /// <summary>A snapshot was taken in and the state machine is not replaced by it yet.</summary>
+    /// <summary>Whether a snapshot has been accepted but not yet installed in the state machine.</summary>
     bool RestorePending => AppliedIndex < Log.StartIndex;
 
     internal void CommitTo(LogIndex index)
@@ -26,11 +28,11 @@ public sealed partial class RaftNode
         Commit = LogIndex.Max(Commit, index);
     }
 
-    internal void TakeAppend(Message.AppendEntries append)
+    internal void HandleAppend(Message.AppendEntries append)
     {
         if (append.PreviousIndex < Commit)
         {
-            // An old or repeated message; what is committed agrees in any case.
+            // The message is stale or a duplicate. Committed entries always match the leader's log.
             SendWhenDurable(new Message.AppendAccepted(Id, append.From, Term, Commit));
             return;
         }
@@ -40,38 +42,41 @@ public sealed partial class RaftNode
             Send(new Message.AppendRejected(Id, append.From, Term, append.PreviousIndex, hintIndex, hintTerm));
             return;
         }
-        TakeEntries(append.Entries);
+        AppendToLog(append.Entries);
         var last = append.PreviousIndex + (ulong)append.Entries.Count;
         var commit = LogIndex.Min(append.Commit, last);
-        // It only tells of a commit, and the answer would repeat the one before. If that one was lost, the leader asks
-        // again after each heartbeat, and has an answer once it has no commit to tell.
-        var isNotice = append.Entries.Count == 0 && commit > Commit && accepted == (Term, last);
+        // An append that only advances the commit index needs no response, because the response would be identical to
+        // the previous response. If the previous response was lost, the leader resends an append after each heartbeat.
+        // The follower responds as soon as one of those appends carries no new commit index.
+        var isCommitOnly = append.Entries.Count == 0 && commit > Commit && accepted == (Term, last);
         CommitTo(commit);
-        if (isNotice)
+        if (isCommitOnly)
             return;
         accepted = (Term, last);
         SendWhenDurable(new Message.AppendAccepted(Id, append.From, Term, last));
     }
 
-    internal void TakeHeartbeat(Message.Heartbeat heartbeat)
+    internal void HandleHeartbeat(Message.Heartbeat heartbeat)
     {
         if (heartbeat.Commit > Log.LastIndex)
         {
-            // The leader has an acknowledgement of entries that are gone: the disk has lost synced records.
+            // This member acknowledged entries that are no longer in its log, which means that its disk has lost synced
+            // records.
             BeginRecovery();
             return;
         }
         CommitTo(heartbeat.Commit);
-        // Not held back: it says only that nobody else was elected with this member's vote up to now, which is true of
-        // memory as well.
+        // This response need not wait for the disk. It asserts only that this member has not voted for a newer leader
+        // so far, which can be determined from the in-memory state.
         Send(new Message.HeartbeatReply(Id, heartbeat.From, Term, heartbeat.ReadContext));
     }
 
     /// <summary>
-    /// What is committed stays true in every term and whoever says it, so a snapshot whose stream took longer than its
-    /// sender's leadership is not lost. For the same reason its arrival is no sign of a leader.
+    /// Handles a received snapshot. Committed state is valid in every term and from any sender, so the snapshot is
+    /// accepted even if the sender lost leadership during the transfer. For the same reason, receiving a snapshot does
+    /// not indicate that a leader exists.
     /// </summary>
-    void TakeSnapshot(Message.InstallSnapshot install)
+    void HandleSnapshot(Message.InstallSnapshot install)
     {
         if (role.Kind == RaftRole.Leader && install.Term <= Term)
             return;
@@ -80,7 +85,7 @@ public sealed partial class RaftNode
         var snapshot = install.Snapshot;
         if (snapshot.Index > Commit)
         {
-            // The log may hold all of it already: then there is nothing to replace, only to commit.
+            // If the log already contains the snapshot's last entry, advancing the commit index is sufficient.
             if (Log.TermAt(snapshot.Index) == snapshot.Term)
                 CommitTo(snapshot.Index);
             else
@@ -90,25 +95,26 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// The state machine is to be replaced by the snapshot even where the log holds everything in it: what this member
-    /// made of its entries has proved wrong. The log stays where it reaches the snapshot. Comes out as
-    /// <see cref="Ready.Restore"/>, but not at a leader, and not for a snapshot behind what is applied.
+    /// Replaces a corrupt state machine with the snapshot, even if the log already contains every entry that the
+    /// snapshot covers. The log is kept if it extends to the snapshot index. The host receives the restore request in
+    /// <see cref="Ready.Restore"/>. The call has no effect on a leader, or if the snapshot is older than the applied
+    /// index.
     /// </summary>
     public void ReplaceState(Message.InstallSnapshot install)
     {
         var snapshot = install.Snapshot;
-        if (role.Kind == RaftRole.Leader || survey is not null || snapshot.Index < AppliedIndex)
+        if (role.Kind == RaftRole.Leader || recoveryRound is not null || snapshot.Index < AppliedIndex)
             return;
         if (snapshot.Index > Commit)
-            TakeSnapshot(install);
+            HandleSnapshot(install);
         if (snapshot.Index > Commit || restore is not null)
             return;
         if (role.Kind != RaftRole.Follower)
             BecomeFollower(Term, NodeId.None);
-        (handedOut, restore, Config) = (LogIndex.Max(handedOut, snapshot.Index), snapshot, snapshot.Config);
+        (applyingIndex, restore, Config) = (LogIndex.Max(applyingIndex, snapshot.Index), snapshot, snapshot.Config);
     }
 
-    void TakeEntries(IReadOnlyList<Entry> entries)
+    void AppendToLog(IReadOnlyList<Entry> entries)
     {
         var conflict = Log.FindConflict(entries);
         if (conflict == entries.Count)
@@ -127,7 +133,7 @@ public sealed partial class RaftNode
     {
         Log.Restart(snapshot);
         Disk.Restarted(snapshot);
-        (Commit, handedOut, restore) = (snapshot.Index, snapshot.Index, snapshot);
+        (Commit, applyingIndex, restore) = (snapshot.Index, snapshot.Index, snapshot);
         InitialConfig = MembershipConfig.Empty;
         Config = snapshot.Config;
     }

@@ -1,6 +1,6 @@
 namespace Store.Raft;
 
-/// <summary>The core's intentions: collected while inputs come in, handed out as one <see cref="Ready"/>.</summary>
+/// <summary>Accumulates the outputs of the Raft core and returns them in batches as <see cref="Ready"/>.</summary>
 public sealed partial class RaftNode
 {
     List<Message> messages = [];
@@ -8,28 +8,30 @@ public sealed partial class RaftNode
     List<NodeId> snapshotsNeeded = [];
     SnapshotMetadata? restore;
 
-    /// <summary>Entries up to here were handed out for applying.</summary>
-    LogIndex handedOut;
+    /// <summary>The last index that has been returned to the host for applying.</summary>
+    LogIndex applyingIndex;
     CheckedState @checked;
 
     internal Durability Disk { get; }
 
     public bool HasReady =>
         messages.Count > 0
-        || role.WantsFlush
+        || role.NeedsFlush
         || IsDirty
-        || CommittedThrough > handedOut
+        || CommittedThrough > applyingIndex
         || reads.Count > 0
         || snapshotsNeeded.Count > 0
         || restore is not null;
 
     bool IsDirty => Disk.IsDirty(Term, VotedFor, Log.LastIndex);
 
-    /// <summary>What may be applied: committed, on this disk, and behind a state machine that is not about to be
-    /// replaced.</summary>
-    LogIndex CommittedThrough => RestorePending ? handedOut : LogIndex.Min(Commit, Disk.Appliable);
+    /// <summary>
+    /// The last index that can be applied. Entries must be committed and locally durable, and none are returned while a
+    /// snapshot restore is pending.
+    /// </summary>
+    LogIndex CommittedThrough => RestorePending ? applyingIndex : LogIndex.Min(Commit, Disk.Appliable);
 
-    /// <summary>Takes the next intentions; each is handed out once.</summary>
+    /// <summary>Returns the pending outputs. Each output is returned exactly once.</summary>
     public Ready TakeReady()
     {
         role.Flush();
@@ -37,10 +39,10 @@ public sealed partial class RaftNode
         var ready = new Ready
         {
             Persist = Disk.Next(Term, VotedFor, Commit, Log),
-            Messages = Take(ref messages),
+            Messages = Drain(ref messages),
             Committed = committed,
-            Reads = Take(ref reads),
-            SnapshotsNeeded = Take(ref snapshotsNeeded),
+            Reads = Drain(ref reads),
+            SnapshotsNeeded = Drain(ref snapshotsNeeded),
             Restore = restore,
         };
         restore = null;
@@ -48,8 +50,10 @@ public sealed partial class RaftNode
         return ready;
     }
 
-    /// <summary>Everything up to this sequence is on disk: releases the messages, acknowledgements and votes that
-    /// waited for it.</summary>
+    /// <summary>
+    /// Reports that all writes up to <paramref name="sequence"/> are durable, and releases the messages,
+    /// acknowledgments and votes that were waiting for them.
+    /// </summary>
     public void Persisted(ulong sequence)
     {
         var released = Disk.Persisted(sequence);
@@ -67,73 +71,77 @@ public sealed partial class RaftNode
             messages.Add(message);
     }
 
-    /// <summary>Sends the message once everything that this member has decided up to now is on its disk.</summary>
+    /// <summary>Sends the message once all of this member's state changes so far are durable.</summary>
     internal void SendWhenDurable(Message message)
     {
-        if (!Disk.Hold(message, IsDirty))
+        if (!Disk.TryDefer(message, IsDirty))
             Send(message);
     }
 
-    internal void AnswerRead(ulong context, LogIndex index) => reads.Add(new(context, index));
+    internal void CompleteRead(ulong context, LogIndex index) => reads.Add(new(context, index));
 
-    internal void NeedSnapshot(NodeId id) => snapshotsNeeded.Add(id);
+    internal void RequestSnapshot(NodeId id) => snapshotsNeeded.Add(id);
 
-    static List<T> Take<T>(ref List<T> list)
+    static List<T> Drain<T>(ref List<T> list)
     {
         if (list.Count == 0)
-            return Nothing<T>.List;
-        var taken = list;
+            return Empty<T>.List;
+        var drained = list;
         list = [];
-        return taken;
+        return drained;
     }
 
     /// <summary>
-    /// A change of votes is applied, and so answered, only once this disk knows that it is committed. Else nobody may
-    /// be left who could tell:
+    /// Returns the next committed entries to apply. A membership change is applied and acknowledged to the client only
+    /// after this member has persisted a commit index that includes the change. Otherwise, a restarted member might not
+    /// know that the change was committed:
     /// <list type="number">
-    /// <item>Of 1 and 2 the leader 1 removes 2, which ends. Nothing more is written.</item>
-    /// <item>1 crashes. When it starts again it stands in {1, 2}, and waits for the vote of 2 for ever.</item>
+    /// <item>In the cluster {1, 2}, leader 1 removes member 2, which shuts down. No further writes occur.</item>
+    /// <item>Member 1 crashes. After restarting, it campaigns in {1, 2} and waits forever for the vote of member
+    /// 2.</item>
     /// </list>
     /// </summary>
     Entry[] TakeCommitted()
     {
         var through = CommittedThrough;
-        if (through <= handedOut)
+        if (through <= applyingIndex)
             return [];
-        var entries = Log.Slice(handedOut.Next, through, Options.CommittedBytesMax);
+        var entries = Log.Slice(applyingIndex.Next, through, Options.MaxCommittedBytes);
         for (var i = 0; i < entries.Length; i++)
         {
-            if (entries[i].Index <= Disk.Committed || !entries[i].ChangesVotes)
+            if (entries[i].Index <= Disk.Committed || !entries[i].ChangesMembership)
                 continue;
             Disk.AwaitCommit(entries[i].Index);
             entries = entries[..i];
             break;
         }
         if (entries is [.., var last])
-            handedOut = last.Index;
+            applyingIndex = last.Index;
         return entries;
     }
 
-    /// <summary>All that must hold between the parts, and from one turn to the next.</summary>
+    /// <summary>
+    /// Checks the invariants between the node's components and between consecutive <see cref="Ready"/> batches.
+    /// </summary>
     void CheckInvariants()
     {
-        var now = PresentState();
+        var now = CurrentState();
         Invariant.Require(
             now.Term >= @checked.Term && now.Commit >= @checked.Commit && now.Applied >= @checked.Applied
         );
         Invariant.Require(
             now.Term > @checked.Term || now.VotedFor == @checked.VotedFor || @checked.VotedFor.IsNone,
-            "one vote a term"
+            "a member votes at most once per term"
         );
         Invariant.Require(Commit >= Log.StartIndex && Commit <= Log.LastIndex && Log.LastTerm <= Term);
-        Invariant.Require(handedOut >= AppliedIndex && handedOut <= Commit && Disk.Stable <= Log.LastIndex);
+        Invariant.Require(applyingIndex >= AppliedIndex && applyingIndex <= Commit && Disk.Stable <= Log.LastIndex);
         role.CheckInvariants();
         @checked = now;
     }
 
-    CheckedState PresentState() => new(Term, VotedFor, Commit, AppliedIndex);
+    CheckedState CurrentState() => new(Term, VotedFor, Commit, AppliedIndex);
 
-    static class Nothing<T>
+    static class Empty<T>
     {
         public static readonly List<T> List = [];
     }

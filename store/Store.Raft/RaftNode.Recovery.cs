@@ -3,31 +3,42 @@ using System.Collections.Immutable;
 namespace Store.Raft;
 
 /// <content>
-/// Recovery of a member that has lost log entries or its vote. docs/design/recovery.md has the safety argument.
+/// Implements recovery for a member that has lost log entries or its vote. See docs/design/recovery.md for the safety
+/// argument.
 /// <list type="number">
-/// <item>The member asks a quorum of intact voters for their terms. The highest one plus two is the fence: a term above
-/// every election in which the member may have taken part.</item>
-/// <item>It asks again, and each recipient enters the fence term before it responds. The log of a responder that the
-/// others could elect is the floor: it covers every entry that was committed with this member's help.</item>
-/// <item>It replicates again, and judges candidates as if its log reached the floor. When the log on disk does, the
-/// recovery is complete.</item>
+/// <item>The member queries a quorum of intact voters for their terms. It adds two to the highest term and uses the
+/// result as the fence term. The fence term is later than every election in which the member may have
+/// participated.</item>
+/// <item>The member sends a second round of requests, and each recipient enters the fence term before it responds. The
+/// member then picks a responder that could win an election among the responders. The last log position of that
+/// responder is called the floor. The floor includes every entry that was committed with this member's
+/// acknowledgment.</item>
+/// <item>The member resumes replication. It votes only for candidates whose logs are at least as up to date as the
+/// floor. Recovery is complete when the member's on-disk log reaches the floor.</item>
 /// </list>
-/// Only <see cref="HardState.Recovering"/> is durable, so a restart begins again with the first step.
+/// Only <see cref="HardState.Recovering"/> is persisted, so a restart repeats the procedure from the first step.
 /// </content>
 public sealed partial class RaftNode
 {
-    /// <summary>Set during the first two steps, in which all other messages are ignored.</summary>
-    Survey? survey;
+    /// <summary>
+    /// The current round of recovery requests. It is set during the first two steps of recovery, during which all other
+    /// messages are ignored.
+    /// </summary>
+    RecoveryRound? recoveryRound;
 
-    /// <summary>Set during the third step.</summary>
+    /// <summary>
+    /// The position that the log must reach to complete recovery. It is set during the third step of recovery.
+    /// </summary>
     LogEnd? floor;
 
-    /// <summary>The sender of the latest ignored message. It may be the only current member that is known
-    /// here.</summary>
-    NodeId lastCaller;
+    /// <summary>
+    /// The sender of the last message received during a recovery round. Recovery requests are also sent to this member,
+    /// because all other members in the local configuration may have been replaced.
+    /// </summary>
+    NodeId lastSender;
 
     public RecoveryPhase Recovery =>
-        survey is not null ? RecoveryPhase.WaitingForQuorum
+        recoveryRound is not null ? RecoveryPhase.WaitingForQuorum
         : floor is not null ? RecoveryPhase.CatchingUp
         : RecoveryPhase.None;
 
@@ -35,36 +46,41 @@ public sealed partial class RaftNode
     {
         (Disk.Recovering, floor) = (true, null);
         BecomeFollower(Term, NodeId.None);
-        BeginSurvey(Term.Zero);
+        BeginRecoveryRound(Term.Zero);
     }
 
-    void BeginSurvey(Term fence)
+    void BeginRecoveryRound(Term fence)
     {
-        survey = new((ulong)random.NextInt64(), fence);
+        recoveryRound = new((ulong)random.NextInt64(), fence);
         SendRecoveryRequests();
     }
 
-    /// <summary>Repeated at every tick, also to members that have responded: their configuration may change.</summary>
+    /// <summary>
+    /// Sends the recovery requests. They are repeated on every tick, even to members that have already responded,
+    /// because their configuration may change.
+    /// </summary>
     void SendRecoveryRequests()
     {
-        if (survey is null)
+        if (recoveryRound is null)
             return;
-        foreach (var member in Config.Voters.Union(survey.NamedVoters).Add(lastCaller).Except([Id, NodeId.None]))
-            Send(survey.Request(Id, member));
+        foreach (
+            var member in Config.Voters.Union(recoveryRound.ReportedVoters).Add(lastSender).Except([Id, NodeId.None])
+        )
+            Send(recoveryRound.Request(Id, member));
     }
 
-    void StepInSurvey(Survey current, Message message)
+    void StepInRecoveryRound(RecoveryRound current, Message message)
     {
-        lastCaller = message.From;
+        lastSender = message.From;
         if (message is not Message.RecoveryReply reply || current.Record(reply) is not { } end)
             return;
         if (current.Fence == Term.Zero)
         {
             BecomeFollower(Term.Max(Term, current.HighestTerm.Next.Next), NodeId.None);
-            BeginSurvey(Term);
+            BeginRecoveryRound(Term);
             return;
         }
-        (survey, floor) = (null, end);
+        (recoveryRound, floor) = (null, end);
         FinishRecoveryIfCaughtUp();
     }
 
@@ -82,7 +98,7 @@ public sealed partial class RaftNode
         {
             var wasLeader = role.Kind == RaftRole.Leader;
             BecomeFollower(request.Term, NodeId.None);
-            // The cluster need not wait for an election timeout.
+            // Campaign immediately so that the cluster does not have to wait for an election timeout.
             if (wasLeader)
                 Campaign(transfer: false);
         }
@@ -96,7 +112,8 @@ public sealed partial class RaftNode
             return [];
         if (Config.Voters.Count != 2)
             return Config.Voters;
-        // One of two voters answers for both, which no longer holds if the other has already applied a third one.
+        // In a cluster with two voters, one response is enough to recover. This is unsafe if the other voter has
+        // already applied a change that adds a third voter, so voters from uncommitted changes are reported as well.
         return Config.Voters.Union(
             Log.Slice(Commit.Next, Log.LastIndex, long.MaxValue / 2)
                 .Where(entry => entry.Kind == EntryKind.ConfigChange)
@@ -106,7 +123,9 @@ public sealed partial class RaftNode
         );
     }
 
-    /// <summary>The election restriction (Raft §5.4.1), including entries that may have been lost.</summary>
+    /// <summary>
+    /// Applies the election restriction (Raft §5.4.1), taking into account entries that this member may have lost.
+    /// </summary>
     bool IsUpToDate(LogIndex lastIndex, Term lastTerm) =>
         Log.IsUpToDate(lastIndex, lastTerm) && (floor is not { } end || new LogEnd(lastTerm, lastIndex).Covers(end));
 }

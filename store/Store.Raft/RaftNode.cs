@@ -1,28 +1,30 @@
 namespace Store.Raft;
 
 /// <summary>
-/// One member's consensus: give it messages, ticks and proposals, then take what it wants done (<see cref="Ready"/>).
-/// No I/O, no clock, no threads; the same inputs give the same outputs.
+/// Implements the Raft consensus algorithm for one member. The host, which is the code that drives the node, passes in
+/// messages, ticks and proposals, and then performs the work returned in <see cref="Ready"/>. The node is deterministic
+/// and uses no I/O, clocks or threads.
 /// </summary>
 /// <example>
 /// <code>
-/// node.Propose([new(EntryKind.Normal, command)]);
-/// while (node.HasReady)
-/// {
-///     var ready = node.TakeReady();
-///     disk.Write(ready.Persist);          // later, in order: node.Persisted(sequence)
-///     peers.Send(ready.Messages);         // at once
-///     machine.Apply(ready.Committed);     // then: node.Applied(last)
-/// }
+///   node.Propose([new(EntryKind.Normal, command)]);
+///   while (node.HasReady)
+///   {
+///       var ready = node.TakeReady();
+///       disk.Write(ready.Persist);          // On completion, call node.Persisted(sequence) in order.
+///       peers.Send(ready.Messages);         // Send immediately.
+///       machine.Apply(ready.Committed);     // Afterward, call node.Applied(last).
+///   }
 /// </code>
 /// </example>
 public sealed partial class RaftNode
 {
     /// <summary>
-    /// No cluster has held so many elections while a member was away: a message from that far ahead is not a member's.
-    /// Were it believed, one with the last term there is would leave no later one in which anybody could be elected.
+    /// The maximum number of terms by which a message may be ahead of this member. No real cluster holds this many
+    /// elections while a member is offline. Without the limit, a message with the highest possible term would prevent
+    /// all future elections.
     /// </summary>
-    const ulong TermsAheadMax = 1UL << 32;
+    const ulong MaxTermsAhead = 1UL << 32;
 
     readonly Random random;
     Role role;
@@ -37,16 +39,17 @@ public sealed partial class RaftNode
         (Term, VotedFor) = (start.HardState.Term, start.HardState.VotedFor);
         Invariant.Require(start.Applied >= start.Snapshot.Index && start.Applied <= Log.LastIndex);
         Invariant.Require(start.HardState.Commit <= Log.LastIndex);
-        // The commit index on disk may be older than what was applied: it is written only along with other things.
-        Commit = LogIndex.Max(LogIndex.Max(start.HardState.Commit, start.Applied), CommittedByChanges(start.Entries));
-        (AppliedIndex, handedOut) = (start.Applied, start.Applied);
+        // The persisted commit index can lag behind the applied index, because it is only written together with other
+        // changes.
+        Commit = LogIndex.Max(LogIndex.Max(start.HardState.Commit, start.Applied), InferCommitIndex(start.Entries));
+        (AppliedIndex, applyingIndex) = (start.Applied, start.Applied);
         Disk = new(start.HardState, Log.LastIndex);
         InitialConfig = start.Snapshot.Index == LogIndex.Zero ? start.Snapshot.Config : MembershipConfig.Empty;
         Config = start.Config ?? ConfigAt(start);
         role = new Follower(this, NodeId.None);
         if (start.HardState.Recovering)
             BeginRecovery();
-        @checked = PresentState();
+        @checked = CurrentState();
     }
 
     public RaftStatus Status =>
@@ -66,7 +69,7 @@ public sealed partial class RaftNode
             Recovery
         );
 
-    /// <summary>One heartbeat interval has passed.</summary>
+    /// <summary>Advances the logical clock by one heartbeat interval.</summary>
     public void Tick()
     {
         Disk.Tick();
@@ -74,14 +77,17 @@ public sealed partial class RaftNode
         SendRecoveryRequests();
     }
 
-    /// <summary>A message has arrived. Messages of strangers, of the past and duplicates are harmless.</summary>
+    /// <summary>
+    /// Processes a received message. It is safe to call this method with stale messages, duplicates and messages from
+    /// unknown senders.
+    /// </summary>
     public void Step(Message message)
     {
-        if (message.To != Id || (message.Term > Term && message.Term.Value - Term.Value > TermsAheadMax))
+        if (message.To != Id || (message.Term > Term && message.Term.Value - Term.Value > MaxTermsAhead))
             return;
-        if (survey is not null)
+        if (recoveryRound is not null)
         {
-            StepInSurvey(survey, message);
+            StepInRecoveryRound(recoveryRound, message);
             return;
         }
         switch (message)
@@ -99,7 +105,7 @@ public sealed partial class RaftNode
                     role.TransferLeadership(transfer.Target);
                 return;
             case Message.InstallSnapshot install:
-                TakeSnapshot(install);
+                HandleSnapshot(install);
                 return;
             case Message.RecoveryRequest request:
                 OnRecoveryRequest(request);
@@ -108,21 +114,25 @@ public sealed partial class RaftNode
                 return;
         }
         if (message.Term < Term)
-            AnswerOldTerm(message);
-        else if (message.Term == Term || AdmitLaterTerm(message))
+            RespondToStaleTerm(message);
+        else if (message.Term == Term || HandleLaterTerm(message))
             StepInTerm(message);
     }
 
-    /// <summary>Stands for election now, pre-vote first, as if the election timeout had passed. For tests, and for a
-    /// single member that need not wait for anyone.</summary>
+    /// <summary>
+    /// Starts an election with a pre-vote, as if the election timeout had elapsed. Used by tests and by single-member
+    /// clusters, which do not need to wait.
+    /// </summary>
     public void Campaign()
     {
         if (role.Kind != RaftRole.Leader)
             Campaign(transfer: false);
     }
 
-    /// <summary>Proposes commands in order, all or none. A follower forwards them to the leader. They enter the log in
-    /// the current term or never.</summary>
+    /// <summary>
+    /// Proposes commands in order. Either all of the commands are accepted or none are. A follower forwards the
+    /// commands to the leader. Accepted commands are either appended in the current term or dropped.
+    /// </summary>
     public ProposeError Propose(IReadOnlyList<ProposedEntry> entries)
     {
         if (!Config.Voters.IsEmpty && !Config.Contains(Id))
@@ -130,25 +140,33 @@ public sealed partial class RaftNode
         return entries.Count == 0 ? ProposeError.None : role.Propose(entries);
     }
 
-    /// <summary>Asks for an index at which a read is linearizable; the answer is in <see cref="Ready.Reads"/>, or never
-    /// comes (no leader, leader changed): ask again with a new context.</summary>
+    /// <summary>
+    /// Requests an index at which a read is linearizable. The result is returned in <see cref="Ready.Reads"/>. If there
+    /// is no leader or the leader changes, no result is returned, and the caller must retry with a new context.
+    /// </summary>
     public void ReadIndex(ulong context) => role.ReadIndex(Id, Term, context);
 
-    /// <summary>The leader hands over to the target; gives up after an election timeout. On a follower it is passed
-    /// on.</summary>
+    /// <summary>
+    /// Transfers leadership to the target. The transfer is aborted after an election timeout. A follower forwards the
+    /// request to the leader.
+    /// </summary>
     public void TransferLeadership(NodeId target) => role.TransferLeadership(target);
 
-    /// <summary>The state machine has applied everything up to the index (or was replaced by a snapshot that stands for
-    /// it).</summary>
+    /// <summary>
+    /// Reports that the state machine has applied all entries up to the index, or has been restored from a snapshot at
+    /// that index.
+    /// </summary>
     public void Applied(LogIndex index)
     {
-        Invariant.Require(index >= AppliedIndex && index <= handedOut);
+        Invariant.Require(index >= AppliedIndex && index <= applyingIndex);
         AppliedIndex = index;
     }
 
-    /// <summary>A config change entry is being applied: takes effect here (membership counts from apply, as in
-    /// etcd). Entries that are still applied while a snapshot of later ones waits change nothing: its membership
-    /// counts.</summary>
+    /// <summary>
+    /// Applies a configuration change. As in etcd, a membership change takes effect when its entry is applied. The
+    /// change is ignored while a later snapshot is waiting to be restored, because the snapshot's configuration takes
+    /// precedence.
+    /// </summary>
     public MembershipConfig ApplyConfigChange(ConfigChange change)
     {
         if (restore is not null)
@@ -162,83 +180,99 @@ public sealed partial class RaftNode
         return next;
     }
 
-    /// <summary>The transport could not reach the member: replication goes back to probing.</summary>
+    /// <summary>
+    /// Reports that the transport could not reach the member. Replication to that member reverts to probing.
+    /// </summary>
     public void ReportUnreachable(NodeId id) => role.ReportUnreachable(id);
 
     /// <summary>
-    /// The snapshot that is on its way to the member, or about to be, stands for the index at least: from there the
-    /// log stays. The shell says so when it has made one, when it knows that a later one will take its place, and when
-    /// it is asked for another meanwhile and sends none.
+    /// Reports that the snapshot for a member covers at least the given index, so that the log entries after that index
+    /// are retained. The snapshot may be in transit or about to be sent. The host calls this method whenever it creates
+    /// a snapshot or learns that a later snapshot will supersede the current snapshot. It also calls this method when
+    /// it skips a snapshot request because a transfer is already in progress.
     /// </summary>
-    public void ReportSnapshotMade(NodeId id, LogIndex index) => role.ReportSnapshotMade(id, index);
+    public void ReportSnapshotCreated(NodeId id, LogIndex index) => role.ReportSnapshotCreated(id, index);
 
-    /// <summary>The shell has finished (or given up) streaming a snapshot up to <paramref name="index"/> to the
-    /// member.</summary>
+    /// <summary>
+    /// Reports that the host has finished or abandoned streaming the snapshot at <paramref name="index"/> to the
+    /// member.
+    /// </summary>
     public void ReportSnapshot(NodeId id, LogIndex index, bool delivered) => role.ReportSnapshot(id, index, delivered);
 
     /// <summary>
-    /// Up to where the log may be forgotten: the last so many applied entries and bytes stay, whichever is less, and on
-    /// the leader what a member still needs that is far behind or takes a snapshot, if that is no more than
-    /// <paramref name="awaitedBytesMax"/>.
+    /// Returns the highest index up to which the log can be compacted. The most recent applied entries are retained, up
+    /// to the entry limit or the byte limit, whichever is reached first. A leader also retains the entries needed by a
+    /// member that is lagging or receiving a snapshot, unless they exceed <paramref name="maxCatchUpBytes"/>.
     /// </summary>
-    public LogIndex ForgettableUpTo(ulong entriesMax, long bytesMax, long awaitedBytesMax)
+    public LogIndex CompactableUpTo(ulong maxEntries, long maxBytes, long maxCatchUpBytes)
     {
-        // A snapshot may stand for more than has come to the disk.
+        // After a snapshot restore, the applied index can be ahead of the durable log.
         var written = LogIndex.Min(AppliedIndex, Disk.Stable);
-        return LogIndex.Min(Log.StartOfLast(written, entriesMax, bytesMax), role.AwaitedBehind(awaitedBytesMax));
+        return LogIndex.Min(Log.StartOfLast(written, maxEntries, maxBytes), role.RetainAfter(maxCatchUpBytes));
     }
 
-    /// <summary>The index before the first entry that the log still has.</summary>
+    /// <summary>The index before the first retained log entry.</summary>
     public LogIndex LogStart => Log.StartIndex;
 
-    /// <summary>The bytes of the log from its start up to the index.</summary>
+    /// <summary>Returns the total size in bytes of the entries from the start of the log up to the index.</summary>
     public long LogBytesUpTo(LogIndex index) => Log.BytesBetween(Log.StartIndex, index);
 
-    /// <summary>Bytes of memory that the log's entries after the index keep alive.</summary>
+    /// <summary>Returns the number of bytes of memory retained by the log entries after the index.</summary>
     public long LogMemoryAfter(LogIndex index) => Log.MemoryAfter(index);
 
-    /// <summary>Up to where the log has to be forgotten to fit into so many bytes of memory, as far as it is applied
-    /// and on disk.</summary>
-    public LogIndex LogStartWithin(long memoryMax) =>
-        LogIndex.Min(Log.StartWithin(memoryMax), LogIndex.Min(AppliedIndex, Disk.Stable));
+    /// <summary>
+    /// Returns the index up to which the log must be compacted to fit within the memory limit. The result includes only
+    /// entries that are applied and durable.
+    /// </summary>
+    public LogIndex LogStartWithin(long maxMemory) =>
+        LogIndex.Min(Log.StartWithin(maxMemory), LogIndex.Min(AppliedIndex, Disk.Stable));
 
-    /// <summary>Forgets entries up to and including the index in memory; never beyond applied.</summary>
+    /// <summary>
+    /// Discards the in-memory entries up to and including the index, which must not exceed the applied index.
+    /// </summary>
     public void CompactLog(LogIndex upTo)
     {
         Invariant.Require(upTo <= AppliedIndex);
         Log.Compact(upTo);
     }
 
-    /// <summary>The term of the entry at the index, for naming a snapshot; null where the log has none.</summary>
+    /// <summary>
+    /// Returns the term of the entry at the index, for use in snapshot metadata, or <c>null</c> if the log does not
+    /// contain the entry.
+    /// </summary>
     public Term? TermAt(LogIndex index) => Log.TermAt(index);
 
     /// <summary>
-    /// A change of membership is only proposed where the one before it is applied: whoever has the later one knows that
-    /// the earlier is committed, even if that is not on its disk. Without this knowledge it would count votes two
-    /// configurations back, where majorities need not meet:
+    /// Infers a commit index from the membership changes in the log. A membership change is proposed only after the
+    /// previous change has been applied. A later change in the log therefore proves that the earlier change is
+    /// committed, even if the persisted commit index is lower. Without this inference, a member could count votes in a
+    /// configuration that is two changes old. The quorums of that configuration might not overlap with the current
+    /// quorums:
     /// <list type="number">
-    /// <item>Of 1, 2 and 3 the leader 3 removes 2, and then, with the acknowledgement of 1, it removes 1. 1 has both
-    /// entries, but crashes before its disk knows of any commit.</item>
-    /// <item>3 goes on alone. 1 starts again, stands in {1, 2, 3}, gets the vote of 2, and two leaders commit different
-    /// entries.</item>
+    /// <item>In the cluster {1, 2, 3}, leader 3 removes member 2. It then removes member 1, which acknowledges that
+    /// entry. Member 1 has both entries, but crashes before it persists a commit index for either.</item>
+    /// <item>Member 3 continues alone. Member 1 restarts, campaigns in {1, 2, 3} and receives the vote of member 2. Two
+    /// leaders now commit different entries.</item>
     /// </list>
     /// </summary>
-    static LogIndex CommittedByChanges(IReadOnlyList<Entry> entries)
+    static LogIndex InferCommitIndex(IReadOnlyList<Entry> entries)
     {
-        var laterSeen = false;
+        var hasLaterChange = false;
         for (var i = entries.Count - 1; i >= 0; i--)
         {
-            if (!entries[i].ChangesVotes)
+            if (!entries[i].ChangesMembership)
                 continue;
-            if (laterSeen)
+            if (hasLaterChange)
                 return entries[i].Index;
-            laterSeen = true;
+            hasLaterChange = true;
         }
         return LogIndex.Zero;
     }
 
-    /// <summary>The configuration at the log's start, brought forward by the changes that the state machine has applied
-    /// already.</summary>
+    /// <summary>
+    /// Returns the configuration at the start of the log, updated with the changes that the state machine has already
+    /// applied.
+    /// </summary>
     static MembershipConfig ConfigAt(RaftStart start)
     {
         var config = start.Snapshot.Config;

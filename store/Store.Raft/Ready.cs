@@ -1,45 +1,62 @@
 namespace Store.Raft;
 
 /// <summary>
-/// What the core wants done next, as data. Nothing in here waits for anything else in here: what depends on the disk is
-/// held back inside the core until <see cref="RaftNode.Persisted"/> says so.
+/// A batch of work that the host must perform for the Raft core. The parts of the batch can be processed independently.
+/// This is safe because the core withholds any output that depends on a disk write until
+/// <see cref="RaftNode.Persisted"/> reports that the write is durable.
 /// </summary>
 public sealed record Ready
 {
-    /// <summary>To be written and synced, in the order given by <see cref="PersistRequest.Sequence"/>; null when there
-    /// is nothing.</summary>
+    /// <summary>
+    /// The state to write and sync, in <see cref="PersistRequest.Sequence"/> order, or <c>null</c> if there is nothing
+    /// to write.
+    /// </summary>
     public PersistRequest? Persist { get; init; }
 
-    /// <summary>To be sent at once, in any order, at most once; losing any of them is allowed.</summary>
+    /// <summary>
+    /// The messages to send immediately. They may be reordered or dropped, but must be sent at most once.
+    /// </summary>
     public IReadOnlyList<Message> Messages { get; init; } = [];
 
-    /// <summary>Committed and on this member's disk: to be applied in order, then reported with
-    /// <see cref="RaftNode.Applied"/>.</summary>
+    /// <summary>
+    /// The entries that are committed and locally durable. The host applies them in order and then calls
+    /// <see cref="RaftNode.Applied"/>.
+    /// </summary>
     public IReadOnlyList<Entry> Committed { get; init; } = [];
 
-    /// <summary>Answers to <see cref="RaftNode.ReadIndex"/>: a read may be served once the index is applied.</summary>
+    /// <summary>
+    /// The results of <see cref="RaftNode.ReadIndex"/> calls. A read can be served once its index has been applied.
+    /// </summary>
     public IReadOnlyList<ReadState> Reads { get; init; } = [];
 
-    /// <summary>Followers that are behind the log: the shell makes and streams a snapshot, then calls
-    /// <see cref="RaftNode.ReportSnapshot"/>.</summary>
+    /// <summary>
+    /// The followers that need entries that are no longer in the log. For each of them, the host creates and streams a
+    /// snapshot and then calls <see cref="RaftNode.ReportSnapshot"/>.
+    /// </summary>
     public IReadOnlyList<NodeId> SnapshotsNeeded { get; init; } = [];
 
     /// <summary>
-    /// A received snapshot was accepted: replace the state machine by it and report <see cref="RaftNode.Applied"/> with
-    /// its index; nothing more is handed out to apply before. The log now starts after its index. If a crash leaves
-    /// the state machine replaced but the write of this Ready undone, start with the state machine's point as
-    /// <see cref="RaftStart.Snapshot"/> and no entries: whatever the old log holds is older or was never committed.
+    /// An accepted snapshot from which the host must restore the state machine. No further committed entries are
+    /// returned until the host calls <see cref="RaftNode.Applied"/> with the snapshot index. The log now starts after
+    /// that index. The member may crash after restoring the state machine but before persisting this batch. In that
+    /// case, it must restart with an empty log and with the state machine's position as
+    /// <see cref="RaftStart.Snapshot"/>. Discarding the old log is safe, because each of its entries either precedes
+    /// the snapshot or was never committed.
     /// </summary>
     public SnapshotMetadata? Restore { get; init; }
 }
 
-/// <summary>One unit of durable work. Sequences rise by one; a later one is durable only when all earlier ones
-/// are.</summary>
-/// <param name="HardState">Null when unchanged.</param>
-/// <param name="Entries">To append; the first may lie below the end of the log on disk, which is then cut there
-/// first.</param>
-/// <param name="Snapshot">Set when the log starts anew after this point: everything older on disk no longer
-/// counts.</param>
+/// <summary>
+/// A batch of state to persist. Sequence numbers increase by one, and a request is durable only when all earlier
+/// requests are durable.
+/// </summary>
+/// <param name="HardState">The new hard state, or <c>null</c> if it is unchanged.</param>
+/// <param name="Entries">
+/// The entries to append. If the first index is already in the on-disk log, the log is first truncated at that index.
+/// </param>
+/// <param name="Snapshot">
+/// If set, the log is reset to start after this snapshot, and all older records on disk become obsolete.
+/// </param>
 public sealed record PersistRequest(
     ulong Sequence,
     HardState? HardState,
@@ -47,7 +64,8 @@ public sealed record PersistRequest(
     SnapshotMetadata? Snapshot
 );
 
-/// <param name="Context">What the caller of <see cref="RaftNode.ReadIndex"/> gave.</param>
+/// <summary>The result of a read index request.</summary>
+/// <param name="Context">The context that was passed to <see cref="RaftNode.ReadIndex"/>.</param>
 public readonly record struct ReadState(ulong Context, LogIndex Index);
 
 public enum RaftRole
@@ -58,7 +76,7 @@ public enum RaftRole
     Leader,
 }
 
-/// <summary>How the core stands, for status pages and decisions of the shell.</summary>
+/// <summary>A copy of the Raft node's current state, for status reporting and for use by the host.</summary>
 public sealed record RaftStatus(
     NodeId Id,
     RaftRole Role,
@@ -76,9 +94,9 @@ public sealed record RaftStatus(
 )
 {
     /// <summary>
-    /// What may be said in the member's name while one long apply keeps it from taking anything in: that it is there.
-    /// It may have gone on since this status was taken, for these messages promise nothing: without a commit index and
-    /// a round of reads they only keep others from an election, as late ones would.
+    /// Returns the keepalive messages that can be sent on the member's behalf while it is too busy applying entries to
+    /// process input. The messages are safe even if this status is outdated, because they carry no commit index and no
+    /// read round. Like delayed heartbeats, they only prevent other members from starting an election.
     /// </summary>
     public IReadOnlyList<Message> KeepAlives() =>
         Role switch
@@ -95,34 +113,41 @@ public sealed record RaftStatus(
         };
 }
 
-/// <param name="Active">Heard from since the leader last looked, which it does once in an election timeout.</param>
-/// <param name="Away">Not heard from at all, or not since the connection to it broke.</param>
+/// <summary>The leader's view of one follower.</summary>
+/// <param name="Active">
+/// Whether the follower has responded since the last quorum check, which runs once per election timeout.
+/// </param>
+/// <param name="Unreachable">
+/// Whether the follower has never responded, or has not responded since its connection was lost.
+/// </param>
 public sealed record FollowerStatus(
     NodeId Id,
     LogIndex Match,
     LogIndex Next,
     bool IsLearner,
     bool Active,
-    bool Away,
+    bool Unreachable,
     string State
 );
 
-/// <summary>Why a proposal was not taken. <see cref="None"/>: it was taken (which does not yet mean
-/// committed).</summary>
+/// <summary>
+/// The reason why a proposal was rejected. <see cref="None"/> means that the proposal was accepted, but not necessarily
+/// committed.
+/// </summary>
 public enum ProposeError
 {
     None,
     NoLeader,
 
-    /// <summary>The leader is handing over and takes nothing new.</summary>
+    /// <summary>The leader is transferring leadership and does not accept new proposals.</summary>
     TransferInProgress,
 
-    /// <summary>Too many bytes are uncommitted.</summary>
+    /// <summary>The uncommitted entries would exceed their size limit.</summary>
     TooManyUncommitted,
 
-    /// <summary>An earlier change of membership is not applied yet (dissertation §4.1).</summary>
+    /// <summary>An earlier membership change has not been applied yet (Raft dissertation §4.1).</summary>
     ConfigChangePending,
 
-    /// <summary>This member is not part of the cluster any more.</summary>
+    /// <summary>This member is no longer part of the cluster.</summary>
     NotMember,
 }

@@ -1,7 +1,8 @@
 namespace Store.Raft;
 
-/// <summary>A Raft term: a logical clock that counts elections (Raft §5.1). Zero is before the first
-/// election.</summary>
+/// <summary>
+/// A Raft term, which is a logical clock that counts elections (Raft §5.1). Term zero precedes the first election.
+/// </summary>
 public readonly record struct Term(ulong Value) : IComparable<Term>
 {
     public static readonly Term Zero;

@@ -1,8 +1,8 @@
 namespace Store.State;
 
 /// <summary>
-/// Every outcome that is not success, by meaning. The server has the one table from here to gRPC codes and etcd's exact
-/// texts.
+/// The errors with which a request can fail. The server uses a single table to map each error to a gRPC status code and
+/// to etcd's exact error message.
 /// </summary>
 public enum StoreError
 {
@@ -77,32 +77,45 @@ public enum StoreError
     UnknownMethod,
     DeadlineExceeded,
 
-    /// <summary>No error of etcd's: it would end for lack of memory.</summary>
-    AnswerTooLarge,
+    /// <summary>
+    /// The response would exceed the memory limit. etcd has no such error and would run out of memory instead.
+    /// </summary>
+    ResponseTooLarge,
 
-    /// <summary>Not an etcd error: keys, leases, users and roles fill their share of the memory budget.</summary>
+    /// <summary>
+    /// Keys, leases, users and roles have reached their share of the memory budget. This is not an etcd error.
+    /// </summary>
     StateMemoryFull,
 
-    /// <summary>Nor is this.</summary>
+    /// <summary>The request would delete too many keys at once. This is not an etcd error.</summary>
     TooManyDeletions,
 
-    /// <summary>Nor this: the lease will run out, and nobody can refuse that.</summary>
+    /// <summary>
+    /// The lease would have too many keys to delete at once when it expires. The limit is enforced in advance because
+    /// an expiration cannot be rejected. This is not an etcd error.
+    /// </summary>
     LeaseTooLarge,
 
-    /// <summary>Nor this: everybody would wait for it.</summary>
+    /// <summary>
+    /// The transaction would scan too many keys and block all other requests. This is not an etcd error.
+    /// </summary>
     TransactionTooLong,
 
-    /// <summary>Of a restore: a key that it would write has changed since its plan was made. Nothing is
-    /// written.</summary>
+    /// <summary>
+    /// A key that the restore would write has changed since the restore was planned. No keys were written.
+    /// </summary>
     PlanOutdated,
 
-    /// <summary>The caller of a long-lived call has lost a permission since it was admitted.</summary>
+    /// <summary>The caller of a long-running RPC lost a required permission after the RPC started.</summary>
     AuthorizationRevoked,
 
     /// <summary>The request needs data that is corrupt on this member, and no healthy member is available.</summary>
     StateCorrupt,
 
-    /// <summary>The command was applied, but values that its response should contain are corrupt here.</summary>
+    /// <summary>
+    /// The command was applied, but the response cannot be built because the values to return are corrupt on this
+    /// member.
+    /// </summary>
     ResponseCorrupt,
 
     /// <summary>This member's state is corrupt or has diverged, and is being replaced. Other members keep serving.

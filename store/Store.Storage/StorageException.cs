@@ -3,8 +3,10 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>The disk holds data that cannot be used, or rejects a write. The message names the file and says what to
-/// do.</summary>
+/// <summary>
+/// The exception that is thrown when stored data is unusable or the disk rejects a write. The message names the file
+/// and suggests a fix.
+/// </summary>
 public sealed class StorageException(ExitCode exitCode, string message, Exception? inner = null)
     : EngineException(message, inner)
 {
@@ -14,6 +16,6 @@ public sealed class StorageException(ExitCode exitCode, string message, Exceptio
     public StorageException(string message, Exception inner)
         : this(StorageFaults.Classify(inner), message, inner) { }
 
-    /// <summary>The code with which a member exits because of this failure.</summary>
+    /// <summary>The exit code that the member uses for this failure.</summary>
     public ExitCode ExitCode { get; } = exitCode;
 }

@@ -4,8 +4,10 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Maps failures of the operating system and of RocksDB to exit codes. An unrecognized failure is never
-/// corruption, because the operator replaces a corrupt member.</summary>
+/// <summary>
+/// Maps operating system and RocksDB errors to exit codes. An unrecognized error is never classified as corruption,
+/// because the operator replaces corrupt members.
+/// </summary>
 public static class StorageFaults
 {
     static readonly (int Errno, ExitCode Code)[] SystemErrors =
@@ -21,15 +23,17 @@ public static class StorageFaults
         {
             StorageException storage => storage.ExitCode,
             StateFormatException => ExitCode.DataIncompatible,
-            RocksException rocks => IsUnreadable(rocks.Message) ? ExitCode.DataCorrupt : OfRocksStatus(rocks.Message),
+            RocksException rocks => IsUnreadable(rocks.Message) ? ExitCode.DataCorrupt : FromRocksStatus(rocks.Message),
             UnauthorizedAccessException => ExitCode.PermissionDenied,
             // On Linux, HResult is the errno.
-            IOException => OfErrno(exception.HResult),
+            IOException => FromErrno(exception.HResult),
             _ => ExitCode.Failure,
         };
 
-    /// <summary>Whether the disk fails to return stored data. This includes a read that ends with EIO: a bad
-    /// sector is repaired by the same rebuild as a flipped bit.</summary>
+    /// <summary>
+    /// Returns whether an exception means that the disk cannot return stored data. This includes reads that fail with
+    /// EIO, because a bad sector requires the same rebuild as any other corruption.
+    /// </summary>
     internal static bool IsUnreadable(Exception exception) =>
         exception switch
         {
@@ -40,7 +44,7 @@ public static class StorageFaults
         };
 
     internal static bool IsUnreadable(string rocksStatus) =>
-        OfRocksStatus(rocksStatus) == ExitCode.DataCorrupt
+        FromRocksStatus(rocksStatus) == ExitCode.DataCorrupt
         || (
             rocksStatus.Contains(Marshal.GetPInvokeErrorMessage(LibC.InputOutputError), StringComparison.Ordinal)
             && ReadOperations.Any(operation => rocksStatus.Contains(operation, StringComparison.Ordinal))
@@ -48,14 +52,15 @@ public static class StorageFaults
 
     static readonly string[] ReadOperations = ["While pread", "While reading", "for random read"];
 
-    internal static ExitCode OfErrno(int errno) =>
+    internal static ExitCode FromErrno(int errno) =>
         SystemErrors.Where(error => error.Errno == errno).Select(error => error.Code).FirstOrDefault(ExitCode.IOError);
 
     /// <summary>
-    /// RocksDB's C interface returns a status only in its serialized form, "CODE: context: strerror". It also reports
-    /// some failed reads as "Corruption: ... IO error: ...", so the system error takes precedence over the code.
+    /// Classifies a RocksDB status, which the C API provides only as a string of the form "CODE: context: strerror".
+    /// RocksDB reports some failed reads as "Corruption: ... IO error: ...", so the system error takes precedence over
+    /// the code.
     /// </summary>
-    internal static ExitCode OfRocksStatus(string status)
+    internal static ExitCode FromRocksStatus(string status)
     {
         bool Has(string part) => status.Contains(part, StringComparison.Ordinal);
         foreach (var (errno, code) in SystemErrors)
@@ -63,7 +68,7 @@ public static class StorageFaults
                 return code;
         if (Has("lock hold") || Has("While lock file"))
             return ExitCode.DataLocked;
-        // The subcode PathNotFound: the database refers to a file that is gone.
+        // This is the PathNotFound subcode, which means that the database references a missing file.
         if (Has("IO error: No such file or directory"))
             return ExitCode.DataCorrupt;
         if (Has("IO error: "))

@@ -5,15 +5,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Store.Tls;
 
 /// <summary>
-/// Verifies a certificate's signature where OpenSSL does not: when the subject and the issuer have the same name.
+/// Verifies the signature of a certificate whose subject and issuer have the same name. OpenSSL skips the signature
+/// check for such certificates.
 /// </summary>
 static class CertificateSignature
 {
     const string RsaPrefix = "1.2.840.113549.1.1.",
         EcdsaPrefix = "1.2.840.10045.4.3.";
 
-    /// <summary>False also for what is no signature of today: SHA-1 and older.</summary>
-    public static bool IsBy(X509Certificate2 authority, X509Certificate2 certificate)
+    /// <summary>
+    /// Returns whether <paramref name="ca"/> signed <paramref name="certificate"/>. Returns <c>false</c> for
+    /// obsolete algorithms (SHA-1 and older).
+    /// </summary>
+    public static bool IsSignedBy(X509Certificate2 ca, X509Certificate2 certificate)
     {
         var parts = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.DER).ReadSequence();
         var signed = parts.ReadEncodedValue().Span;
@@ -23,11 +27,11 @@ static class CertificateSignature
             return false;
         if (algorithm.StartsWith(RsaPrefix, StringComparison.Ordinal))
         {
-            using var rsa = authority.GetRSAPublicKey();
+            using var rsa = ca.GetRSAPublicKey();
             return rsa is not null && rsa.VerifyData(signed, signature, hash, RSASignaturePadding.Pkcs1);
         }
 
-        using var ecdsa = authority.GetECDsaPublicKey();
+        using var ecdsa = ca.GetECDsaPublicKey();
         return ecdsa is not null && ecdsa.VerifyData(signed, signature, hash, DSASignatureFormat.Rfc3279DerSequence);
     }
 

@@ -2,22 +2,25 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Tls;
 
-/// <summary>The most severe problem of a certificate chain.</summary>
+/// <summary>The most severe error found in a certificate chain.</summary>
 public enum ChainError
 {
     None,
 
-    /// <summary>None of the trusted authorities has signed it.</summary>
+    /// <summary>The certificate is not signed by a trusted CA.</summary>
     Untrusted,
     Expired,
 
-    /// <summary>It is not good for clients, or not for servers.</summary>
+    /// <summary>The extended key usage does not allow the required client or server authentication.</summary>
     WrongUsage,
     Other,
 }
 
-/// <param name="Reason">In words; empty for a good one.</param>
-/// <param name="Path">From the certificate to the trusted one, both included; empty where there is no way.</param>
+/// <summary>The result of validating a certificate chain.</summary>
+/// <param name="Reason">A description of the error, or an empty string if the chain is valid.</param>
+/// <param name="Path">
+/// The chain from the leaf to the trusted certificate, inclusive. It is empty if no such chain exists.
+/// </param>
 public sealed record ChainResult(ChainError Error, string Reason, IReadOnlyList<X509Certificate2> Path)
 {
     public bool IsTrusted => Error == ChainError.None;

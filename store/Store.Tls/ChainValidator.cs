@@ -4,16 +4,20 @@ using System.Security.Cryptography.X509Certificates;
 namespace Store.Tls;
 
 /// <summary>
-/// Validates certificate chains for the store, the agent and the operator. Trusted CAs are compared byte for byte. An
-/// attacker can copy an issuer, serial number and subject, and .NET's equality compares only those.
+/// Validates certificate chains for the store, the agent and the operator. Trusted CAs are compared byte for byte,
+/// because .NET's certificate equality compares only fields that an attacker can copy (issuer, serial number and
+/// subject).
 /// </summary>
 /// <remarks>
-/// 1. An intermediate authority is enough, as it is for Go: what is above it is ignored.
-/// 2. Two CAs may have one name, as while one replaces the other. A certificate that does not say whose key has
-/// signed it is then tried with each.
-/// 3. A certificate may have the name of the authority that has signed it. OpenSSL takes it for its own issuer then,
-///    and looks no further.
-/// 4. Dates are checked here, too: OpenSSL does not look at those of the last certificate of a chain that has no root.
+/// <list type="number">
+/// <item>As in Go, an intermediate CA can be a trust anchor. Certificates above the anchor are ignored.</item>
+/// <item>Two CAs may have the same subject, for example during CA rotation. A certificate that does not identify its
+/// signing key is then checked against each of those CAs.</item>
+/// <item>A certificate may have the same subject as its CA. This case needs special handling, because OpenSSL treats
+/// such a certificate as self-signed and stops building the chain.</item>
+/// <item>This class also checks validity periods, because OpenSSL skips that check for the last certificate of a chain
+/// that has no root.</item>
+/// </list>
 /// </remarks>
 public static class ChainValidator
 {
@@ -22,14 +26,20 @@ public static class ChainValidator
 
     const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
-    /// <summary>Trusted certificates that share their names are tried one by one. While one authority replaces another
-    /// there are two or three.</summary>
-    public const int SameSubjectMax = 48;
+    /// <summary>
+    /// The maximum number of trusted CAs with the same subject. These CAs are tried one by one. A CA rotation involves
+    /// only two or three.
+    /// </summary>
+    public const int MaxSameSubjectCAs = 48;
 
-    /// <summary>For chains that are given to <see cref="Validate(X509Chain, X509Certificate2Collection?)"/>. Nothing is
-    /// fetched from elsewhere: a handshake must not wait for strangers.</summary>
-    /// <param name="trusted">Null: those of the system.</param>
-    /// <param name="purposes">All of which it must be good for, if it says what it is good for.</param>
+    /// <summary>
+    /// Creates the policy for chains that are passed to <see cref="Validate(X509Chain, X509Certificate2Collection?)"/>.
+    /// Downloads are disabled so that a handshake never waits for an external server.
+    /// </summary>
+    /// <param name="trusted">The trusted CAs, or <c>null</c> to use the system trust store.</param>
+    /// <param name="purposes">
+    /// The extended key usages that the certificate must allow, if it has that extension.
+    /// </param>
     public static X509ChainPolicy Policy(X509Certificate2Collection? trusted, params ReadOnlySpan<string> purposes)
     {
         var policy = new X509ChainPolicy
@@ -46,8 +56,12 @@ public static class ChainValidator
         return policy;
     }
 
-    /// <summary>Validates the certificate of a handshake again, against other CAs than SslStream used.</summary>
-    /// <param name="presented">SslStream's chain, which holds the intermediates that the remote side sent.</param>
+    /// <summary>
+    /// Revalidates the certificate from a TLS handshake against CAs other than those that SslStream used.
+    /// </summary>
+    /// <param name="presented">
+    /// The chain that SslStream built, which contains the intermediates that the remote side sent.
+    /// </param>
     public static ChainResult Validate(
         X509Certificate2 certificate,
         X509Chain? presented,
@@ -61,7 +75,9 @@ public static class ChainValidator
     }
 
     /// <summary>Builds and validates a chain.</summary>
-    /// <param name="policy">With what came with the certificate in its ExtraStore.</param>
+    /// <param name="policy">
+    /// The chain policy, with the intermediates that accompanied the certificate in its ExtraStore.
+    /// </param>
     public static ChainResult Validate(
         X509Certificate2 certificate,
         X509ChainPolicy policy,
@@ -74,24 +90,25 @@ public static class ChainValidator
         return Validate(chain, trusted);
     }
 
-    /// <param name="built">Under a <see cref="Policy"/> for the same CAs.</param>
+    /// <summary>Validates a chain that has already been built.</summary>
+    /// <param name="built">A chain that was built with a <see cref="Policy"/> for the same CAs.</param>
     public static ChainResult Validate(X509Chain built, X509Certificate2Collection? trusted)
     {
         var result = Evaluate(built, trusted);
         if (result.IsTrusted || trusted is null || built.ChainElements.Count == 0)
             return result;
         var sameSubject = trusted
-            .DistinctBy(authority => Convert.ToHexString(authority.RawDataMemory.Span))
-            .GroupBy(authority => Convert.ToHexString(authority.SubjectName.RawData))
+            .DistinctBy(ca => Convert.ToHexString(ca.RawDataMemory.Span))
+            .GroupBy(ca => Convert.ToHexString(ca.SubjectName.RawData))
             .Where(group => group.Count() > 1)
             .SelectMany(group => group)
             .ToList();
-        if (sameSubject.Count > SameSubjectMax)
+        if (sameSubject.Count > MaxSameSubjectCAs)
             return result with
             {
                 Reason =
-                    $"{result.Reason}; {sameSubject.Count} of the trusted authorities share their names with"
-                    + $" others, and no more than {SameSubjectMax} may do so",
+                    $"{result.Reason}; {sameSubject.Count} trusted CAs have duplicate subjects, which exceeds the limit"
+                    + $" of {MaxSameSubjectCAs}",
             };
         foreach (var one in sameSubject)
         {
@@ -115,11 +132,14 @@ public static class ChainValidator
             return EvaluatePath(chain, [.. elements.Take(end + 1)], trusted);
         return SameSubjectIssuer(elements, trusted!) is { } issuer
             ? EvaluatePath(chain, [.. elements], trusted, issuer)
-            : new(ChainError.Untrusted, Describe(chain.ChainStatus, "signed by none of the trusted authorities"), []);
+            : new(ChainError.Untrusted, Describe(chain.ChainStatus, "not signed by a trusted CA"), []);
     }
 
-    /// <param name="path">From the certificate up to the trusted one, or to the one below
-    /// <paramref name="issuer"/>.</param>
+    /// <summary>Validates the certificates on a path.</summary>
+    /// <param name="path">
+    /// The chain from the leaf up to the trusted certificate, or up to the certificate that <paramref name="issuer"/>
+    /// signed.
+    /// </param>
     static ChainResult EvaluatePath(
         X509Chain chain,
         X509ChainElement[] path,
@@ -128,7 +148,8 @@ public static class ChainValidator
     )
     {
         var ignored = trusted is null ? X509ChainStatusFlags.NoError : NoRoot;
-        // That the last one has not signed itself is known, and who has.
+        // Ignore OpenSSL's signature error for a last certificate that only appears to be self-signed. Its signature
+        // has already been verified against the real issuer.
         var ignoredOfLast = issuer is null ? ignored : ignored | X509ChainStatusFlags.NotSignatureValid;
         var statuses = path.SelectMany(element =>
                 element.ChainElementStatus.Where(status =>
@@ -147,12 +168,15 @@ public static class ChainValidator
             errors |= X509ChainStatusFlags.NotTimeValid;
         return new(
             ErrorOf(errors),
-            errors == X509ChainStatusFlags.NoError ? "" : Describe(statuses, "not valid now"),
+            errors == X509ChainStatusFlags.NoError ? "" : Describe(statuses, "expired or not yet valid"),
             certificates
         );
     }
 
-    /// <summary>The trusted authority that has signed the last certificate, when the two have one name.</summary>
+    /// <summary>
+    /// Returns the trusted CA that signed the last certificate in the chain and has the same subject as that
+    /// certificate. Returns <c>null</c> if there is no such CA.
+    /// </summary>
     static X509Certificate2? SameSubjectIssuer(X509ChainElementCollection elements, X509Certificate2Collection trusted)
     {
         if (elements.Count == 0)
@@ -161,16 +185,15 @@ public static class ChainValidator
         var name = last.IssuerName.RawData;
         return last.SubjectName.RawData.AsSpan().SequenceEqual(name)
             ? trusted
-                .Where(authority => authority.SubjectName.RawData.AsSpan().SequenceEqual(name))
-                .Take(SameSubjectMax)
-                .FirstOrDefault(authority => MaySign(authority) && CertificateSignature.IsBy(authority, last))
+                .Where(ca => ca.SubjectName.RawData.AsSpan().SequenceEqual(name))
+                .Take(MaxSameSubjectCAs)
+                .FirstOrDefault(ca => CanSignCertificates(ca) && CertificateSignature.IsSignedBy(ca, last))
             : null;
     }
 
-    static bool MaySign(X509Certificate2 authority) =>
-        authority.Extensions.OfType<X509BasicConstraintsExtension>().Any(basic => basic.CertificateAuthority)
-        && authority
-            .Extensions.OfType<X509KeyUsageExtension>()
+    static bool CanSignCertificates(X509Certificate2 ca) =>
+        ca.Extensions.OfType<X509BasicConstraintsExtension>().Any(basic => basic.CertificateAuthority)
+        && ca.Extensions.OfType<X509KeyUsageExtension>()
             .All(usage => usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign));
 
     static int FirstTrusted(X509ChainElementCollection elements, X509Certificate2Collection trusted)
@@ -178,8 +201,8 @@ public static class ChainValidator
         for (var i = 0; i < elements.Count; i++)
         {
             var bytes = elements[i].Certificate.RawDataMemory.Span;
-            foreach (var authority in trusted)
-                if (bytes.SequenceEqual(authority.RawDataMemory.Span))
+            foreach (var ca in trusted)
+                if (bytes.SequenceEqual(ca.RawDataMemory.Span))
                     return i;
         }
 
@@ -197,9 +220,9 @@ public static class ChainValidator
         : errors.HasFlag(X509ChainStatusFlags.NotValidForUsage) ? ChainError.WrongUsage
         : ChainError.Other;
 
-    static string Describe(IEnumerable<X509ChainStatus> statuses, string otherwise) =>
+    static string Describe(IEnumerable<X509ChainStatus> statuses, string fallback) =>
         string.Join("; ", statuses.Select(status => status.StatusInformation.Trim().TrimEnd('.')).Distinct())
-            is { Length: > 0 } words
-            ? words
-            : otherwise;
+            is { Length: > 0 } description
+            ? description
+            : fallback;
 }

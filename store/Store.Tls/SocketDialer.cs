@@ -6,8 +6,11 @@ namespace Store.Tls;
 /// <summary>Opens the connection for a ConnectCallback of <see cref="SocketsHttpHandler"/>.</summary>
 public static class SocketDialer
 {
-    /// <param name="remote">An address, a host name or a Unix socket.</param>
-    /// <param name="source">The local address of a TCP connection. Null lets the system choose.</param>
+    /// <summary>Connects to an endpoint.</summary>
+    /// <param name="remote">An IP address, a host name or a Unix socket.</param>
+    /// <param name="source">
+    /// The local address of a TCP connection, or <c>null</c> to let the operating system choose.
+    /// </param>
     public static ValueTask<Stream> ConnectAsync(EndPoint remote, IPAddress? source, CancellationToken token) =>
         remote is UnixDomainSocketEndPoint
             ? OpenAsync(new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified), socket =>
@@ -20,7 +23,7 @@ public static class SocketDialer
                 return socket.ConnectAsync(remote, token);
             });
 
-    /// <summary>Tries the addresses in order.</summary>
+    /// <summary>Connects to the first reachable address, trying the addresses in order.</summary>
     public static ValueTask<Stream> ConnectAsync(IPAddress[] addresses, int port, CancellationToken token) =>
         OpenAsync(CreateTcp(source: null), socket => socket.ConnectAsync(addresses, port, token));
 

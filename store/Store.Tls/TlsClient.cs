@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Store.Tls;
 
 /// <summary>The certificate that a server presented, and the result of its validation.</summary>
-/// <param name="Host">The name that the client asked for.</param>
-/// <param name="Issuer">The issuer at the end of the chain that the server sent.</param>
+/// <param name="Host">The host name that the client requested.</param>
+/// <param name="Issuer">The issuer of the last certificate in the chain that the server sent.</param>
 public sealed record ServerCertificate(
     X509Certificate2 Certificate,
     string Host,
@@ -17,14 +17,23 @@ public sealed record ServerCertificate(
     public bool IsValid => MatchesHost && Chain.IsTrusted;
 }
 
-/// <summary>The client side of every TLS connection of the store, the agent, the operator and the plugin.</summary>
+/// <summary>
+/// Configures the client side of all TLS connections of the store, the agent, the operator and the plugin.
+/// </summary>
 public static class TlsClient
 {
-    /// <param name="certificate">Presented whichever CAs the server says that it accepts. Null for none.</param>
-    /// <param name="trusted">Returns the trusted CAs. It is called for every handshake, so they can be rotated. Null
-    /// selects the system's CAs.</param>
-    /// <param name="accept">Decides the handshake, typically by <see cref="ServerCertificate.IsValid"/>. It may throw
-    /// to report a reason.</param>
+    /// <summary>Creates the TLS client options.</summary>
+    /// <param name="certificate">
+    /// The client certificate, or <c>null</c> for none. It is presented regardless of which CAs the server advertises.
+    /// </param>
+    /// <param name="trusted">
+    /// Returns the trusted CAs. It is called for every handshake, which allows CA rotation. If <c>null</c>, the system
+    /// trust store is used.
+    /// </param>
+    /// <param name="accept">
+    /// Decides whether to accept the server, typically based on <see cref="ServerCertificate.IsValid"/>. It may throw
+    /// to report a reason.
+    /// </param>
     public static SslClientAuthenticationOptions Options(
         SslStreamCertificateContext? certificate,
         Func<X509Certificate2Collection>? trusted,
@@ -46,20 +55,23 @@ public static class TlsClient
                         (stream as SslStream)?.TargetHostName ?? "",
                         MatchesHost: !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch),
                         trusted is null
-                            ? ValidateWithSystemCas(chain, errors)
+                            ? ValidateWithSystemCAs(chain, errors)
                             : ChainValidator.Validate(server, chain, trusted(), ChainValidator.ServerAuth),
                         (chain.ChainElements.LastOrDefault()?.Certificate ?? server).Issuer
                     )
                 ),
         };
 
-    /// <summary>SslStream has validated the chain already, so its rejection is final.</summary>
-    static ChainResult ValidateWithSystemCas(X509Chain chain, SslPolicyErrors errors) =>
+    /// <summary>
+    /// Validates a chain against the system trust store. SslStream has already validated the chain, so a rejection by
+    /// SslStream is final.
+    /// </summary>
+    static ChainResult ValidateWithSystemCAs(X509Chain chain, SslPolicyErrors errors) =>
         ChainValidator.Validate(chain, trusted: null) switch
         {
             { IsTrusted: true } when errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) => new(
                 ChainError.Other,
-                "its chain is invalid",
+                "the certificate chain is invalid",
                 []
             ),
             var result => result,

@@ -14,10 +14,13 @@ using Store.Node.Versioning;
 
 namespace Store;
 
-/// <summary>All subcommands of `store`. Parsing, help, completion and the reference derive from this tree.</summary>
+/// <summary>
+/// Defines all subcommands of <c>store</c>. Parsing, help, shell completion and the command reference are derived from
+/// this tree.
+/// </summary>
 static class CommandTree
 {
-    /// <summary>What git and similar tools call our commands.</summary>
+    /// <summary>Maps command names from git and similar tools to the equivalent <c>store</c> commands.</summary>
     static readonly Dictionary<string, string> Synonyms = new(StringComparer.Ordinal)
     {
         ["undo"] = "revert",
@@ -35,7 +38,7 @@ static class CommandTree
 
     public static Command Create()
     {
-        var version = new Command("version", "Print the versions.");
+        var version = new Command("version", "Print version information.");
         version.SetAction(_ => Console.WriteLine(ServerVersion.Text));
         Command[] commands =
         [
@@ -51,7 +54,7 @@ static class CommandTree
             CompletionCommand.Create(),
             CompletionCommand.CreateHandler(),
         ];
-        // The member's flags are here only for completion: CommandLine parses them, in etcd's syntax.
+        // The member flags are registered only for shell completion. CommandLine parses them using etcd's syntax.
         var flags = MemberFlagOptions.Only([.. FlagTable.Documented.Select(flag => flag.Name).Except(["help"])]);
         var root = new Command("store").WithOptions(flags.All);
         Array.ForEach(commands, root.Add);
@@ -70,13 +73,12 @@ static class CommandTree
     public static string Unknown(Command root, string word)
     {
         if (word is "gateway" or "grpc-proxy")
-            return $"'{word}' is a program of etcd's that stands before members;"
-                + " etcd's own works with the store's, too";
+            return $"'{word}' is not implemented; run 'etcd {word}' instead, which works with StoreCluster members";
         if (EtcdctlCommands.Contains(word))
-            return $"'{word}' is a command of etcdctl, which works here, too: etcdctl {word}";
+            return $"'{word}' is an etcdctl command, and etcdctl works with StoreCluster; run: etcdctl {word}";
         var names = root.Subcommands.Where(command => !command.Hidden).Select(command => command.Name);
-        return (Synonyms.GetValueOrDefault(word) ?? Spelling.Nearest(word, names, editsMax: 2)) is { } meant
-            ? $"there is no command '{word}'; did you mean {meant}?"
+        return (Synonyms.GetValueOrDefault(word) ?? Spelling.Nearest(word, names, maxEdits: 2)) is { } suggestion
+            ? $"unknown command '{word}'; did you mean '{suggestion}'?"
             : $"'{word}' is not a valid flag; see --help";
     }
 }

@@ -14,16 +14,17 @@ static async Task<int> RunAsync(string[] args)
 {
     FileModes.RestrictToOwner();
 
-    // With TERM, .NET switches the terminal to other arrow keys when it starts, and does not switch it back.
+    // If TERM is set, .NET switches the terminal's cursor key mode at startup and does not restore it.
     Environment.SetEnvironmentVariable("TERM", null);
 
-    // The terminal itself lets people correct a line. .NET does it on its own, with what TERM would have told it.
+    // Read standard input directly so that the terminal handles line editing. .NET's own line editor depends on TERM.
     if (!Console.IsInputRedirected)
         Console.SetIn(
             new StreamReader(new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0))
         );
 
-    // Log rotation scripts send USR1 and USR2 to every process. etcd ignores them; the default is to terminate.
+    // Log rotation scripts send USR1 and USR2 to every process. etcd ignores these signals, but by default they
+    // terminate the process.
     using var usr1 = Ignore(10);
     using var usr2 = Ignore(12);
 
@@ -62,21 +63,22 @@ static async Task<int> RunMemberAsync(string[] args)
         case CommandLine.Print print:
             Console.WriteLine(print.Text);
             return 0;
-        case CommandLine.Wrong wrong:
-            return await StoreProcess.ExitAsync(new(ExitCode.InvalidConfiguration, wrong.Message));
+        case CommandLine.Invalid invalid:
+            return await StoreProcess.ExitAsync(new(ExitCode.InvalidConfiguration, invalid.Message));
         default:
             throw new System.Diagnostics.UnreachableException();
     }
 }
 
-// A user who types only `store` probably expects a list of commands. As with etcd, a member starts instead.
+// Running `store` without arguments starts a member, as it does with etcd. Print a hint, because the user probably
+// expected a list of commands.
 static string NoArgumentsHint(string dataDirectory)
 {
     var path = Path.IsPathRooted(dataDirectory) ? dataDirectory : "./" + dataDirectory;
     var member = Directory.Exists(Path.Combine(dataDirectory, "member"))
-        ? $"The member in {path} starts."
-        : $"A new, empty member starts in {path}.";
-    return $"{member} Ctrl-C stops it. `store --help` lists the commands.";
+        ? $"Starting the member in {path}."
+        : $"Starting a new, empty member in {path}.";
+    return $"{member} Press Ctrl-C to stop it. Run `store --help` for a list of commands.";
 }
 
 static PosixSignalRegistration Ignore(int signal) =>

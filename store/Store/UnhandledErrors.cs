@@ -5,13 +5,17 @@ using Store.Startup;
 
 namespace Store;
 
-/// <summary>Turns every exception that no command handles into one line on standard error and an exit code.</summary>
+/// <summary>
+/// Converts any exception that a command does not handle into a one-line message on standard error and an exit code.
+/// </summary>
 static class UnhandledErrors
 {
     const string StackTraceVariable = "STORE_STACK_TRACE";
 
-    /// <summary>Runs the program. Exceptions on other threads end the process in the same way.</summary>
-    /// <returns>The exit code.</returns>
+    /// <summary>
+    /// Runs the program and returns its exit code. Unhandled exceptions on other threads terminate the process in the
+    /// same way.
+    /// </summary>
     public static async Task<int> RunAsync(Func<Task<int>> program)
     {
         AppDomain.CurrentDomain.UnhandledException += static (_, unhandled) =>
@@ -32,7 +36,7 @@ static class UnhandledErrors
         while (cause is TypeInitializationException or AggregateException && cause.InnerException is { } inner)
             cause = inner;
         if (cause is System.Security.Cryptography.CryptographicException && !File.Exists("/dev/urandom"))
-            cause = new IOException("this command needs /dev/urandom; in a chroot, run: mount --bind /dev ROOT/dev");
+            cause = new IOException("this command requires /dev/urandom; in a chroot, run: mount --bind /dev ROOT/dev");
         var code = NodeExit.CodeOf(cause);
         var end =
             code != ExitCode.Failure || cause is BootException or Storage.StorageException
@@ -49,6 +53,6 @@ static class UnhandledErrors
             .StackTrace?.Split('\n')
             .FirstOrDefault(frame => frame.Contains(" Store.", StringComparison.Ordinal));
         return $"internal error: {bug.GetType().Name}: {bug.Message} ({origin?.Trim() ?? "origin unknown"}); please"
-            + $" report it, with the output of a run with {StackTraceVariable}=1";
+            + $" report this bug and include the output of a run with {StackTraceVariable}=1";
     }
 }

@@ -2,13 +2,17 @@ using Xunit;
 
 namespace Architecture.Tests;
 
-/// <summary>The allowed project references. A project can also use what those projects reference.</summary>
+/// <summary>
+/// Checks that each project references only the projects that it is allowed to. A project may also use the projects
+/// that it references transitively.
+/// </summary>
 public sealed class DependencyTests
 {
     static readonly Dictionary<string, string[]> Allowed = new(StringComparer.Ordinal)
     {
         ["Store.Protocol"] = [],
-        // The one TLS client and validator. It needs no ASP.NET Core, so that the kubectl plugin can use it.
+        // Store.Tls contains the only TLS client and certificate validator. It does not depend on ASP.NET Core, so that
+        // the kubectl plugin can use it.
         ["Store.Tls"] = [],
         ["Store.Raft"] = [],
         ["Store.State"] = ["Store.Raft", "Store.Protocol"],
@@ -34,15 +38,18 @@ public sealed class DependencyTests
 
     [Theory]
     [MemberData(nameof(ProductProjects))]
-    public void A_project_references_only_what_the_design_allows(string name)
+    public void A_project_has_only_the_allowed_project_references(string name)
     {
-        Assert.True(Allowed.ContainsKey(name), $"{name} is new: say in this table what it may reference");
+        Assert.True(
+            Allowed.ContainsKey(name),
+            $"{name} is not in the Allowed table; add it with the projects that it may reference"
+        );
         Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
     }
 
-    /// <summary>A linked file would bypass the table above.</summary>
+    /// <summary>A linked source file would bypass the table of allowed references.</summary>
     [Fact]
-    public void The_only_source_file_that_product_projects_share_is_the_list_of_exit_codes() =>
+    public void Product_projects_share_no_source_file_except_the_exit_codes() =>
         Assert.Equal(
             ["Operator.Core: ../../store/Store.Protocol/ExitCode.cs"],
             from project in Repository.Projects.Values
@@ -55,27 +62,27 @@ public sealed class DependencyTests
     [Theory]
     [InlineData("Store.Simulation")]
     [InlineData("Store.Fuzz")]
-    public void A_test_tool_references_only_what_it_tests(string name) =>
+    public void A_test_tool_references_only_the_projects_that_it_tests(string name) =>
         Assert.Empty(Repository.Projects[name].References.Except(Allowed[name]));
 
     [Theory]
     [InlineData("Store.Raft")]
     [InlineData("Store.State")]
-    public void A_core_is_held_to_determinism_by_the_compiler(string name) =>
+    public void The_compiler_enforces_determinism_in_the_core_projects(string name) =>
         Assert.True(Repository.Projects[name].IsDeterministicCore);
 
     [Fact]
-    public void The_raft_core_uses_no_package() => Assert.Empty(Repository.Projects["Store.Raft"].Packages);
+    public void The_Raft_core_has_no_package_references() => Assert.Empty(Repository.Projects["Store.Raft"].Packages);
 
     [Fact]
-    public void The_operators_core_knows_kubernetes_by_its_models_alone()
+    public void The_operator_core_references_only_the_allowed_packages()
     {
         string[] allowedPackages = ["KubernetesClient", "Cronos", "Microsoft.CodeAnalysis.BannedApiAnalyzers"];
         Assert.Empty(Repository.Projects["Operator.Core"].Packages.Except(allowedPackages));
     }
 
     [Fact]
-    public void Every_package_version_stands_in_one_file()
+    public void Package_versions_are_managed_centrally()
     {
         var elsewhere = Repository.Projects.Values.Where(project =>
             File.ReadAllText(project.Path).Contains("Version=\"", StringComparison.Ordinal)

@@ -2,15 +2,15 @@ using System.Xml.Linq;
 
 namespace Architecture.Tests;
 
-/// <summary>The source tree, as the tests of its shape see it.</summary>
+/// <summary>Provides access to the projects and source files of the repository.</summary>
 static class Repository
 {
     public static readonly string Root = FindRoot();
 
-    /// <summary>Debug or Release: the tests run from bin/CONFIGURATION/FRAMEWORK.</summary>
+    /// <summary>The build configuration (Debug or Release). The tests run from bin/CONFIGURATION/FRAMEWORK.</summary>
     public static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
-    /// <summary>Every project by name, with the names of the projects and packages that it references itself.</summary>
+    /// <summary>All projects by name, each with its direct project and package references.</summary>
     public static readonly IReadOnlyDictionary<string, Project> Projects = Directory
         .EnumerateFiles(Root, "*.csproj", SearchOption.AllDirectories)
         .Where(IsSource)
@@ -25,14 +25,17 @@ static class Repository
     public static bool IsSource(string path) =>
         !Path.GetRelativePath(Root, path)
             .Split(Path.DirectorySeparatorChar)
-            .Any(part => part is "bin" or "obj" or "out" or ".git");
+            .Any(part => part is "bin" or "obj" or "out" or ".git" or "node_modules");
 
     static string FindRoot()
     {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Operator.sln")))
-            folder = folder.Parent;
-        return folder?.FullName ?? throw new InvalidOperationException("Operator.sln is in no folder above the tests");
+        var directory = new DirectoryInfo(AppContext.BaseDirectory);
+        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Operator.sln")))
+            directory = directory.Parent;
+        return directory?.FullName
+            ?? throw new InvalidOperationException(
+                "Operator.sln was not found in any parent directory of the test assembly"
+            );
     }
 }
 
@@ -47,10 +50,10 @@ sealed record Project(
 {
     public bool IsTest => Repository.Relative(Path).StartsWith("tests/", StringComparison.Ordinal);
 
-    public string Folder => System.IO.Path.GetDirectoryName(Path)!;
+    public string DirectoryPath => System.IO.Path.GetDirectoryName(Path)!;
 
     public IEnumerable<string> SourceFiles =>
-        Directory.EnumerateFiles(Folder, "*.cs", SearchOption.AllDirectories).Where(Repository.IsSource);
+        Directory.EnumerateFiles(DirectoryPath, "*.cs", SearchOption.AllDirectories).Where(Repository.IsSource);
 
     public static Project Read(string path)
     {

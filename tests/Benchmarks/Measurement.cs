@@ -2,27 +2,29 @@ using LocalCluster;
 
 namespace Benchmarks;
 
-/// <summary>One target's figures for one workload, summed over its rounds.</summary>
-/// <param name="Outstanding">Requests in flight; for a watch the number of writers.</param>
+/// <summary>The results of one workload on one target, summed over all rounds.</summary>
+/// <param name="Outstanding">The number of requests in flight, or the number of writers for the watch workload.</param>
 sealed record Measurement(Product Product, int Members, string Workload, int Outstanding)
 {
-    public long Answered { get; private set; }
+    public long Succeeded { get; private set; }
     public long Failed { get; private set; }
     public TimeSpan Elapsed { get; private set; }
     public TimeSpan Cpu { get; private set; }
     public Histogram Latency { get; } = new();
 
-    /// <summary>Of the member that uses most.</summary>
+    /// <summary>The highest resident memory usage of any member.</summary>
     public long ResidentBytes { get; set; }
 
-    public double PerSecond => Answered / Elapsed.TotalSeconds;
+    public double PerSecond => Succeeded / Elapsed.TotalSeconds;
 
-    /// <summary>CPU seconds of all members for 10,000 requests (100,000 events).</summary>
-    public double CpuSeconds => Cpu.TotalSeconds / Answered * (Workload == "watch" ? 100_000 : 10_000);
+    /// <summary>
+    /// The CPU seconds of all members per 10,000 requests, or per 100,000 events for the watch workload.
+    /// </summary>
+    public double CpuSeconds => Cpu.TotalSeconds / Succeeded * (Workload == "watch" ? 100_000 : 10_000);
 
     public void Add(LoadResult round, TimeSpan cpu)
     {
-        Answered += round.Answered;
+        Succeeded += round.Succeeded;
         Failed += round.Failed;
         Elapsed += round.Elapsed;
         Cpu += cpu;

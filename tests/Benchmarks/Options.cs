@@ -3,32 +3,39 @@ using LocalCluster;
 
 namespace Benchmarks;
 
-/// <summary>What to measure and for how long.</summary>
+/// <summary>The command-line options of the benchmark.</summary>
 sealed record Options
 {
     public const string Usage = """
-        Measures the store beside etcd on this machine: same disk, both with fsync, rounds in turn,
-        figures and ratios as Markdown on standard output.
+        Benchmarks the store against etcd on this machine. Both use the same disk with fsync enabled and run in
+        alternating rounds. The results and ratios are printed to standard output as Markdown.
 
-          --quick               one short round of everything, about two minutes
-          --only A,B            of start, put, cas, get, range, watch, memory (all)
-          --members 1,3         sizes of cluster                              (1,3)
-          --outstanding 1,64    requests in flight                            (1,64,256)
-          --targets etcd,store  who is measured                               (etcd,store)
-          --seconds S           measured time of one round                    (2)
-          --rounds N            rounds a target, in turn                      (2)
-          --warm S              load before a cluster is first timed          (10)
-          --load leader|all     which members take the load                   (leader)
-          --scale               adds the long ones: all of the following (some 40 minutes, 40 GB of disk)
-          --keys N,M            instead: three members with so many keys; restarts, and an empty follower that joins
-                                under load                                    (1000000,10000000)
-          --pauses              instead: how long three members answer no write while they compact a million revisions,
-                                defragment, send snapshots, lose a follower and the leader (about 5 minutes)
-          --revisions N         the same with so many                         (1000000)
-          --kubernetes          instead: what a large Kubernetes asks, and how long it waits (a minute each)
-          --folder PATH         where data directories go                     (out/bench in the repository)
+        Options:
+          --quick               Run one short round of each workload (about 2 minutes).
+          --only A,B            Workloads to run: start, put, cas, get, range, watch, memory (default: all).
+          --members N,M         Cluster sizes (default: 1,3).
+          --outstanding N,M     Numbers of requests in flight (default: 1,64,256).
+          --targets A,B         Products to measure (default: etcd,store).
+          --seconds S           Duration of one round, in seconds (default: 2).
+          --rounds N            Number of rounds per product (default: 2).
+          --warm S              Warm-up time per cluster, in seconds (default: 10).
+          --load leader|all     Members that receive the load (default: leader).
+          --data-dir PATH       Parent of the members' data directories (default: out/bench in the repository).
 
-        Programs: STORE_BIN (default out/store/store), ETCD_BIN (etcd 3.5; default what .ci/etcd prints).
+        Long benchmarks, which run instead of the workloads unless --scale is set:
+          --keys N,M            Fill three members with this many keys, then measure restarts and the replacement
+                                of a follower under load.
+          --pauses              Measure how long writes stall on three members during compaction of a million
+                                revisions, defragmentation, snapshots, and the loss of a follower and of the leader
+                                (about 5 minutes).
+          --revisions N         Like --pauses, but with N revisions instead of 1000000.
+          --kubernetes          Measure latencies under the load of a large Kubernetes cluster (1 minute per product).
+          --scale               Run the workloads and all long benchmarks, with --keys 1000000,10000000 (about
+                                40 minutes and 40 GB of disk space).
+
+        Environment:
+          STORE_BIN             Path of the store binary (default: out/store/store).
+          ETCD_BIN              Path of the etcd 3.5 binary (default: the path that .ci/etcd prints).
         """;
 
     static readonly string[] KnownWorkloads = ["start", "put", "cas", "get", "range", "watch", "memory"];
@@ -37,26 +44,30 @@ sealed record Options
     public IReadOnlyList<int> Members { get; init; } = [1, 3];
     public IReadOnlyList<int> Outstanding { get; init; } = [1, 64, 256];
     public IReadOnlyList<Product> Targets { get; init; } = [Product.Etcd, Product.Store];
-    public TimeSpan Measured { get; init; } = TimeSpan.FromSeconds(2);
-    public TimeSpan Ramp { get; init; } = TimeSpan.FromSeconds(0.4);
-    public TimeSpan Warm { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan MeasurementDuration { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan RampUpDuration { get; init; } = TimeSpan.FromSeconds(0.4);
+    public TimeSpan WarmUpDuration { get; init; } = TimeSpan.FromSeconds(10);
     public int Rounds { get; init; } = 2;
     public bool LoadAll { get; init; }
 
-    /// <summary>The workloads are measured beside the long ones, which else take their place.</summary>
+    /// <summary>
+    /// Whether the standard workloads run in addition to the long-running benchmarks. By default, selecting a
+    /// long-running benchmark skips the standard workloads.
+    /// </summary>
     public bool Scale { get; init; }
 
     public bool MeasuresWorkloads => Scale || (Keys.Count == 0 && Revisions == 0 && !Kubernetes);
 
-    /// <summary>The sizes of the large stores that are measured.</summary>
+    /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
 
-    /// <summary>So many revisions are there when pauses are measured; zero: they are not.</summary>
+    /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
     public bool Kubernetes { get; init; }
-    public string Folder { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
+    public string DirectoryPath { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
 
-    /// <exception cref="FormatException">Says which option is wrong.</exception>
+    /// <summary>Parses the command line.</summary>
+    /// <exception cref="FormatException">An option is unknown or invalid.</exception>
     public static Options Parse(string[] arguments)
     {
         var options = new Options();
@@ -68,21 +79,23 @@ sealed record Options
                 continue;
             }
             if (i + 1 == arguments.Length)
-                throw new FormatException($"{arguments[i]}: not an option, or without its value.");
+                throw new FormatException($"{arguments[i]} is not a known option or requires a value.");
             options = options.With(arguments[i], arguments[++i]);
         }
         return options;
     }
 
-    /// <summary>Null: the option wants a value.</summary>
+    /// <summary>
+    /// Applies an option that has no value. Returns <c>null</c> if <paramref name="name"/> is not such an option.
+    /// </summary>
     Options? With(string name) =>
         name switch
         {
             "--quick" => this with
             {
-                Measured = TimeSpan.FromSeconds(1),
-                Ramp = TimeSpan.FromSeconds(0.3),
-                Warm = TimeSpan.FromSeconds(4),
+                MeasurementDuration = TimeSpan.FromSeconds(1),
+                RampUpDuration = TimeSpan.FromSeconds(0.3),
+                WarmUpDuration = TimeSpan.FromSeconds(4),
                 Rounds = 1,
             },
             "--scale" => With("--pauses")!.With("--kubernetes")! with { Scale = true, Keys = [1_000_000, 10_000_000] },
@@ -94,27 +107,29 @@ sealed record Options
     Options With(string name, string value) =>
         name switch
         {
-            "--only" => this with { Workloads = [.. value.Split(',').Select(Known)] },
+            "--only" => this with { Workloads = [.. value.Split(',').Select(ValidateWorkload)] },
             "--members" => this with { Members = Numbers(value) },
             "--outstanding" => this with { Outstanding = Numbers(value) },
             "--targets" => this with
             {
                 Targets = [.. value.Split(',').Select(t => Enum.Parse<Product>(t, ignoreCase: true))],
             },
-            "--seconds" => this with { Measured = Seconds(value) },
+            "--seconds" => this with { MeasurementDuration = Seconds(value) },
             "--rounds" => this with { Rounds = int.Parse(value, CultureInfo.InvariantCulture) },
-            "--warm" => this with { Warm = Seconds(value) },
+            "--warm" => this with { WarmUpDuration = Seconds(value) },
             "--keys" => this with { Keys = Numbers(value) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
             "--load" => this with { LoadAll = value == "all" },
-            "--folder" => this with { Folder = value },
-            _ => throw new FormatException($"{name}: no such option."),
+            "--data-dir" => this with { DirectoryPath = value },
+            _ => throw new FormatException($"Unknown option {name}."),
         };
 
-    static string Known(string workload) =>
+    static string ValidateWorkload(string workload) =>
         KnownWorkloads.Contains(workload)
             ? workload
-            : throw new FormatException($"--only {workload}: one of {string.Join(", ", KnownWorkloads)}.");
+            : throw new FormatException(
+                $"Unknown workload {workload} for --only; use any of {string.Join(", ", KnownWorkloads)}."
+            );
 
     static int[] Numbers(string value) => [.. value.Split(',').Select(n => int.Parse(n, CultureInfo.InvariantCulture))];
 

@@ -32,22 +32,21 @@ try
     if (options.MeasuresWorkloads)
     {
         foreach (var size in options.Members)
-            await new Contest(options, size, results).RunAsync(stop.Token);
+            await new WorkloadBenchmark(options, size, results).RunAsync(stop.Token);
         Console.WriteLine(Tables.Render(results));
         Console.WriteLine(Goals.Render(results));
         results.Clear();
     }
     if (options.Revisions > 0)
-        Console.WriteLine(await new PauseContest(options).RunAsync(stop.Token));
+        Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.Kubernetes)
-        Console.WriteLine(await new KubernetesContest(options).RunAsync(stop.Token));
+        Console.WriteLine(await new KubernetesBenchmark(options).RunAsync(stop.Token));
     if (options.Keys.Count > 0)
-        Console.WriteLine(await new LargeContest(options).RunAsync(stop.Token));
+        Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
 }
 catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException)
 {
-    // A missing program, a server that ended or stalled, or Ctrl-C: what was measured until then is still worth
-    // reading.
+    // Print the partial results if a program is missing, a server exited or stalled, or the user pressed Ctrl-C.
     Console.WriteLine(Tables.Render(results));
     Console.Error.WriteLine(e is MissingProgramException missing ? missing.Reason : e.Message);
     return 1;

@@ -5,12 +5,12 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
-/// <summary>One of the rivals: its cluster, its leader, and the workloads' state on it.</summary>
+/// <summary>A product under test, with its cluster, its leader and the state of its workloads.</summary>
 sealed class Target : IAsyncDisposable
 {
-    // Both get 8 GiB, so that neither stops for space in a long run.
+    // Both products get an 8 GiB quota, so that neither runs out of space in a long run.
     const string Quota = "8589934592";
-    const int PutsInOneTransaction = 100;
+    const int PutsPerTransaction = 100;
 
     readonly LoopbackCluster cluster;
     readonly CompareAndSwapWorkload compareAndSwap = new();
@@ -36,25 +36,28 @@ sealed class Target : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        Directory.CreateDirectory(options.Folder);
+        Directory.CreateDirectory(options.DirectoryPath);
         var members = await LoopbackCluster.StartAsync(
             product,
             size,
             cancellationToken,
-            options.Folder,
+            options.DirectoryPath,
             ["--quota-backend-bytes", Quota]
         );
         return new Target(members, await members.LeaderAsync(cancellationToken), options.LoadAll);
     }
 
-    /// <summary>All members' CPU time so far.</summary>
+    /// <summary>Returns the total CPU time that all members have used so far.</summary>
     public TimeSpan Cpu() => cluster.Members.Aggregate(TimeSpan.Zero, (sum, member) => sum + member.Cpu());
 
     public IEnumerable<long> ResidentBytes() => cluster.Members.Select(m => m.ResidentBytes());
 
     public string Logs() => cluster.Logs();
 
-    /// <summary>Fresh, except for compare-and-swap, whose revisions live as long as the cluster.</summary>
+    /// <summary>
+    /// Returns a new workload. The compare-and-swap workload is reused, because it tracks revisions for the lifetime of
+    /// the cluster.
+    /// </summary>
     public IWorkload Workload(string name) =>
         name switch
         {
@@ -62,15 +65,15 @@ sealed class Target : IAsyncDisposable
             "cas" => compareAndSwap,
             "get" => new GetWorkload(),
             "range" => new RangeWorkload(),
-            _ => throw new InvalidOperationException($"{name}: not a request workload."),
+            _ => throw new InvalidOperationException($"{name} is not a request workload."),
         };
 
-    /// <summary>Writes the keys, many to a transaction.</summary>
+    /// <summary>Writes the keys in batched transactions.</summary>
     public async Task StoreAsync(IEnumerable<byte[]> keys, CancellationToken cancellationToken)
     {
         var kv = new KV.KVClient(Leader.Channel);
         var random = new Random(6);
-        foreach (var chunk in keys.Chunk(PutsInOneTransaction))
+        foreach (var chunk in keys.Chunk(PutsPerTransaction))
         {
             var transaction = new TxnRequest();
             foreach (var key in chunk)

@@ -3,24 +3,26 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>`make demo` where no Kubernetes is reachable: three members on loopback, one of them killed and back again,
-/// and nothing left afterwards.</summary>
+/// <summary>
+/// Tests <c>make demo</c> without a reachable Kubernetes cluster. The demo runs three members on loopback, kills and
+/// restarts one of them, and leaves nothing behind after cleanup.
+/// </summary>
 public sealed class LoopbackDemoTests
 {
-    const string Folder = "out/demo-loopback";
+    const string DirectoryPath = "out/demo-loopback";
 
     [Fact]
-    public async Task The_demo_without_kubernetes_runs_three_members_and_survives_a_killed_one()
+    public async Task The_demo_without_Kubernetes_runs_three_members_and_survives_the_loss_of_one()
     {
         var stop = TestContext.Current.CancellationToken;
-        // Six ports in a row, outside the range that the other tests draw from.
+        // The demo uses six consecutive ports, which must be outside the range of the other tests.
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["DEMO_MODE"] = "loopback",
             ["DEMO_PORT"] = "24390",
-            // The demo on Kubernetes may run at the same time.
-            ["DEMO_FOLDER"] = Folder,
-            // Of somebody who uses etcd.
+            // Use a separate directory, because the Kubernetes demo may run at the same time.
+            ["DEMO_DIR"] = DirectoryPath,
+            // The demo must ignore etcd variables in the user's environment.
             ["ETCDCTL_ENDPOINTS"] = "http://127.0.0.1:1",
             ["ETCD_NAME"] = "mine",
         };
@@ -37,32 +39,39 @@ public sealed class LoopbackDemoTests
         {
             var down = await RunAsync("demo-down");
             Assert.True(down.ExitCode == 0, down.ToString());
-            Assert.False(Directory.Exists(Path.Combine(Binaries.RepositoryRoot, Folder)));
+            Assert.False(Directory.Exists(Path.Combine(Binaries.RepositoryRoot, DirectoryPath)));
         }
 
         Task<ShellResult> RunAsync(string target) =>
             Shell.RunAsync("make", [target], environment, TimeSpan.FromMinutes(4), cancellationToken: stop);
     }
 
-    /// <summary>Elsewhere a StoreCluster with the sample's name is somebody's own.</summary>
+    /// <summary>
+    /// In a Kubernetes cluster where the demo was not installed, a StoreCluster with the same name as the sample
+    /// belongs to the user and must not be deleted.
+    /// </summary>
     [Theory]
     [InlineData(null, false)]
     [InlineData("kind-other https://127.0.0.1:1", false)]
     [InlineData("kind-here https://127.0.0.1:1", true)]
-    public async Task Only_the_Kubernetes_that_has_the_demo_is_cleared(string? has, bool cleared)
+    public async Task Cleanup_affects_only_the_Kubernetes_cluster_where_the_demo_was_installed(
+        string? markerContent,
+        bool cleared
+    )
     {
         var stop = TestContext.Current.CancellationToken;
         const string demo = "out/demo-cleared";
         var marker = Path.Combine(Binaries.RepositoryRoot, $"{demo}.kubernetes");
-        if (has is not null)
-            await File.WriteAllTextAsync(marker, has, stop);
+        if (markerContent is not null)
+            await File.WriteAllTextAsync(marker, markerContent, stop);
         var programs = Directory.CreateTempSubdirectory("kubectl-");
-        // This kubectl always answers with where it leads. Read as a list of StoreClusters, it is one of others.
+        // This fake kubectl prints its context and server for every command. When the demo script lists StoreClusters,
+        // it interprets that output as a StoreCluster that belongs to the user.
         const string script = """
             printf '#!/bin/sh\necho kind-here https://127.0.0.1:1\n' | tee "$0/kubectl" >"$0/helm"
             chmod +x "$0/kubectl" "$0/helm"
             PATH=$0:$PATH
-            marker=$DEMO_FOLDER.kubernetes
+            marker=$DEMO_DIR.kubernetes
             has() { type -P "$1" >/dev/null; }
             . .ci/demo-kubernetes
             obstacle
@@ -73,7 +82,7 @@ public sealed class LoopbackDemoTests
             ["-ec", script, programs.FullName],
             new Dictionary<string, string>(StringComparer.Ordinal)
             {
-                ["DEMO_FOLDER"] = demo,
+                ["DEMO_DIR"] = demo,
                 ["KUBECONFIG"] = "/dev/null",
             },
             TimeSpan.FromMinutes(1),

@@ -1,47 +1,57 @@
 namespace LocalCluster;
 
-/// <summary>One, three or five members of one product on loopback, bootstrapped together, in a folder that goes away
-/// with them.</summary>
+/// <summary>
+/// A cluster of one, three or five members on the loopback interface. All members run the same product and bootstrap
+/// together. The cluster's directory is deleted when the cluster is disposed.
+/// </summary>
 public sealed class LoopbackCluster : IAsyncDisposable
 {
     readonly List<MemberProcess> members = [];
     readonly IReadOnlyList<string> extraFlags;
 
-    LoopbackCluster(Product product, string folder, ClusterCertificates? certificates, IReadOnlyList<string> extraFlags)
+    LoopbackCluster(
+        Product product,
+        string directory,
+        ClusterCertificates? certificates,
+        IReadOnlyList<string> extraFlags
+    )
     {
         Product = product;
-        Folder = folder;
+        DirectoryPath = directory;
         Certificates = certificates;
         this.extraFlags = extraFlags;
     }
 
     public Product Product { get; }
-    public string Folder { get; }
+    public string DirectoryPath { get; }
 
-    /// <summary>Null: in clear.</summary>
+    /// <summary>The TLS certificates, or <c>null</c> for plaintext.</summary>
     public ClusterCertificates? Certificates { get; }
 
-    /// <summary>What makes the cluster's ids its own (--initial-cluster-token).</summary>
+    /// <summary>The value of --initial-cluster-token, which makes the cluster and member IDs unique.</summary>
     public string Token { get; } = $"token-{Guid.NewGuid():N}";
 
-    /// <summary>The members as --initial-cluster names them.</summary>
+    /// <summary>The value of --initial-cluster.</summary>
     public string InitialCluster => string.Join(',', members.Select(m => $"{m.Name}={m.PeerUrl}"));
     public IReadOnlyList<MemberProcess> Members => members;
     public MemberProcess this[int index] => members[index];
     public string Endpoints => string.Join(',', members.Select(m => m.Endpoint));
 
-    /// <param name="folder">Where the members' data goes; a fresh folder below it is made and removed again. Default:
-    /// the system's temporary folder.</param>
-    /// <param name="flags">Added to each member's command line.</param>
+    /// <summary>Starts a cluster and waits until it is ready.</summary>
+    /// <param name="directory">
+    /// The parent of the cluster's temporary directory. The default is the system's temporary directory.
+    /// </param>
+    /// <param name="flags">Additional flags for each member.</param>
     public static Task<LoopbackCluster> StartAsync(
         Product product,
         int size,
         CancellationToken cancellationToken,
-        string? folder = null,
+        string? directory = null,
         params string[] flags
-    ) => StartAsync(Create(product, size, folder, flags), cancellationToken);
+    ) => StartAsync(Create(product, size, directory, flags), cancellationToken);
 
-    /// <param name="certificates">The caller's; null is in clear.</param>
+    /// <summary>Starts a cluster and waits until it is ready.</summary>
+    /// <param name="certificates">The TLS certificates, which the caller owns, or <c>null</c> for plaintext.</param>
     public static Task<LoopbackCluster> StartAsync(
         Product product,
         int size,
@@ -66,11 +76,12 @@ public sealed class LoopbackCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Lays the members out without starting them.</summary>
-    public static LoopbackCluster Create(Product product, int size, string? folder = null, params string[] flags) =>
-        Create(product, size, folder, null, flags);
+    /// <summary>Configures the members without starting them.</summary>
+    public static LoopbackCluster Create(Product product, int size, string? directory = null, params string[] flags) =>
+        Create(product, size, directory, null, flags);
 
-    /// <param name="certificates">The caller's; null is in clear.</param>
+    /// <summary>Configures the members without starting them.</summary>
+    /// <param name="certificates">The TLS certificates, which the caller owns, or <c>null</c> for plaintext.</param>
     public static LoopbackCluster Create(
         Product product,
         int size,
@@ -81,29 +92,34 @@ public sealed class LoopbackCluster : IAsyncDisposable
     static LoopbackCluster Create(
         Product product,
         int size,
-        string? folder,
+        string? directory,
         ClusterCertificates? certificates,
         string[] flags
     )
     {
-        var root = Path.Combine(folder ?? Path.GetTempPath(), $"{product}-{Guid.NewGuid():N}"[..18].ToLowerInvariant());
+        var root = Path.Combine(
+            directory ?? Path.GetTempPath(),
+            $"{product}-{Guid.NewGuid():N}"[..18].ToLowerInvariant()
+        );
         var cluster = new LoopbackCluster(product, root, certificates, flags);
-        var places = Enumerable
+        var addresses = Enumerable
             .Range(0, size)
-            .Select(n => (Name: $"m{n}", Client: Ports.Take(), Peer: Ports.Take()))
+            .Select(n => (Name: $"m{n}", Client: Ports.Allocate(), Peer: Ports.Allocate()))
             .ToArray();
-        var initial = string.Join(',', places.Select(p => $"{p.Name}={cluster.Scheme}://127.0.0.1:{p.Peer}"));
-        foreach (var (name, client, peer) in places)
-            cluster.members.Add(cluster.Lay(name, client, peer, initial, "new"));
+        var initial = string.Join(',', addresses.Select(p => $"{p.Name}={cluster.Scheme}://127.0.0.1:{p.Peer}"));
+        foreach (var (name, client, peer) in addresses)
+            cluster.members.Add(cluster.CreateMember(name, client, peer, initial, "new"));
         return cluster;
     }
 
-    /// <summary>Lays out one more member that joins this running cluster; MemberAdd with its peer URL must have been
-    /// answered before it is started.</summary>
+    /// <summary>
+    /// Configures an additional member that joins this running cluster. MemberAdd with its peer URL must succeed before
+    /// the member is started.
+    /// </summary>
     public MemberProcess Join(string name, int clientPort, int peerPort)
     {
         var initial = $"{InitialCluster},{name}={Scheme}://127.0.0.1:{peerPort}";
-        var member = Lay(name, clientPort, peerPort, initial, "existing");
+        var member = CreateMember(name, clientPort, peerPort, initial, "existing");
         members.Add(member);
         return member;
     }
@@ -114,7 +130,7 @@ public sealed class LoopbackCluster : IAsyncDisposable
             await member.WaitUntilReadyAsync(cancellationToken);
     }
 
-    /// <summary>Asks the members until one says that it leads.</summary>
+    /// <summary>Polls the members until one reports that it is the leader.</summary>
     public async Task<MemberProcess> LeaderAsync(CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < 2_400; attempt++)
@@ -129,15 +145,15 @@ public sealed class LoopbackCluster : IAsyncDisposable
                 }
                 catch (Grpc.Core.RpcException) when (!cancellationToken.IsCancellationRequested)
                 {
-                    // Starting, paused or gone: the next one is asked.
+                    // The member is starting, paused or stopped, so try the next one.
                 }
             }
             await Task.Delay(50, cancellationToken);
         }
-        throw new TimeoutException($"No member of {Folder} leads:\n{Logs()}");
+        throw new TimeoutException($"The cluster in {DirectoryPath} has no leader:\n{Logs()}");
     }
 
-    /// <summary>The end of every member's log, for a failure's message.</summary>
+    /// <summary>Returns the last lines of every member's log, for use in failure messages.</summary>
     public string Logs() =>
         string.Join("\n\n", members.Select(m => $"--- {m.Product} {m.Name} (running: {m.IsRunning})\n{m.LogTail()}"));
 
@@ -147,25 +163,26 @@ public sealed class LoopbackCluster : IAsyncDisposable
             await member.DisposeAsync();
         try
         {
-            Directory.Delete(Folder, recursive: true);
+            Directory.Delete(DirectoryPath, recursive: true);
         }
         catch (IOException)
         {
-            // A test made it unwritable or it never came to be; the folder is temporary anyway.
+            // A test made the directory read-only, or the directory was never created. It is safe to leave a temporary
+            // directory behind.
         }
     }
 
     string Scheme => Certificates is null ? "http" : "https";
 
-    MemberProcess Lay(string name, int clientPort, int peerPort, string initialCluster, string state)
+    MemberProcess CreateMember(string name, int clientPort, int peerPort, string initialCluster, string state)
     {
-        var folder = Path.Combine(Folder, name);
+        var directory = Path.Combine(DirectoryPath, name);
         string[] flags =
         [
             "--name",
             name,
             "--data-dir",
-            Path.Combine(folder, "data"),
+            Path.Combine(directory, "data"),
             "--listen-client-urls",
             $"{Scheme}://127.0.0.1:{clientPort}",
             "--advertise-client-urls",
@@ -183,6 +200,6 @@ public sealed class LoopbackCluster : IAsyncDisposable
             .. Certificates?.MemberFlags ?? [],
             .. extraFlags,
         ];
-        return new MemberProcess(Product, name, folder, clientPort, peerPort, flags, Certificates);
+        return new MemberProcess(Product, name, directory, clientPort, peerPort, flags, Certificates);
     }
 }

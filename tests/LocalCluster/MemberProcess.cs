@@ -9,8 +9,8 @@ using Store.Protocol.Etcdserverpb;
 namespace LocalCluster;
 
 /// <summary>
-/// One member as a process of its own: start, kill, pause, stop, restart on the same data directory and ports; what it
-/// wrote to its log is kept in a file beside the data and shown when something fails.
+/// Runs one member as a separate process that can be killed, paused, stopped and restarted with the same data directory
+/// and ports. Its output is written to a log file next to the data directory and included in failure messages.
 /// </summary>
 public sealed partial class MemberProcess : IAsyncDisposable
 {
@@ -23,7 +23,7 @@ public sealed partial class MemberProcess : IAsyncDisposable
     public MemberProcess(
         Product product,
         string name,
-        string folder,
+        string directory,
         int clientPort,
         int peerPort,
         IReadOnlyList<string> arguments,
@@ -32,38 +32,38 @@ public sealed partial class MemberProcess : IAsyncDisposable
     {
         Product = product;
         Name = name;
-        Folder = folder;
+        DirectoryPath = directory;
         ClientPort = clientPort;
         PeerPort = peerPort;
         this.arguments = arguments;
         this.certificates = certificates;
         Program = Binaries.Of(product);
-        Directory.CreateDirectory(folder);
+        Directory.CreateDirectory(directory);
     }
 
     public Product Product { get; }
     public string Name { get; }
 
-    /// <summary>What the next start runs.</summary>
+    /// <summary>The executable to run the next time the member starts.</summary>
     public string Program { get; set; }
 
-    /// <summary>Holds `data` (the data directory) and `log`.</summary>
-    public string Folder { get; }
+    /// <summary>The directory that contains <c>data</c> (the data directory) and <c>log</c>.</summary>
+    public string DirectoryPath { get; }
     public int ClientPort { get; }
     public int PeerPort { get; }
     public string ClientUrl => $"{Scheme}://127.0.0.1:{ClientPort}";
     public string PeerUrl => $"{Scheme}://127.0.0.1:{PeerPort}";
     public string Endpoint => $"127.0.0.1:{ClientPort}";
-    public string DataDirectory => Path.Combine(Folder, "data");
-    public string LogFile => Path.Combine(Folder, "log");
+    public string DataDirectory => Path.Combine(DirectoryPath, "data");
+    public string LogFile => Path.Combine(DirectoryPath, "log");
     public bool IsRunning => process is { HasExited: false };
     public int ProcessId => process?.Id ?? throw new InvalidOperationException($"{Name} was never started.");
     public int ExitCode => process!.ExitCode;
 
-    /// <summary>A channel to this member alone; survives its restarts.</summary>
+    /// <summary>A gRPC channel that connects only to this member. The channel remains usable across restarts.</summary>
     public GrpcChannel Channel => channel ??= NewChannel();
 
-    /// <summary>Another connection to this member; the caller disposes of it.</summary>
+    /// <summary>Opens another channel to this member. The caller must dispose it.</summary>
     public GrpcChannel NewChannel() =>
         GrpcChannel.ForAddress(
             ClientUrl,
@@ -90,10 +90,11 @@ public sealed partial class MemberProcess : IAsyncDisposable
         return handler;
     }
 
-    /// <param name="more">Flags for this start alone.</param>
-    public void Start(params IReadOnlyList<string> more)
+    /// <summary>Starts the process.</summary>
+    /// <param name="extraFlags">Additional flags for this start only.</param>
+    public void Start(params IReadOnlyList<string> extraFlags)
     {
-        var start = new ProcessStartInfo(Program, [.. arguments, .. more])
+        var start = new ProcessStartInfo(Program, [.. arguments, .. extraFlags])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -105,11 +106,13 @@ public sealed partial class MemberProcess : IAsyncDisposable
         started.BeginOutputReadLine();
         started.BeginErrorReadLine();
         process = started;
-        Orphans.Watch(started);
+        ChildProcessCleanup.Register(started);
     }
 
-    /// <summary>Waits until a linearizable read through this member succeeds: it is up, and its cluster has a
-    /// leader.</summary>
+    /// <summary>
+    /// Waits until a linearizable read through this member succeeds, which means that the member is up and its cluster
+    /// has a leader.
+    /// </summary>
     public async Task WaitUntilReadyAsync(CancellationToken cancellationToken, TimeSpan? within = null)
     {
         var deadline =
@@ -128,18 +131,19 @@ public sealed partial class MemberProcess : IAsyncDisposable
             }
             catch (RpcException e) when (e.Status.Detail == "etcdserver: user name is empty")
             {
-                // Authentication is on: it serves, though not us.
+                // The member is serving, but rejects this request because authentication is enabled.
                 return;
             }
             catch (RpcException e) when (!cancellationToken.IsCancellationRequested)
             {
                 if (!IsRunning)
                     throw new InvalidOperationException(
-                        $"{Product} member {Name} ended with exit code {ExitCode} instead of getting"
-                            + $" ready:\n{LogTail()}"
+                        $"{Product} member {Name} exited with code {ExitCode} before it became ready:\n{LogTail()}"
                     );
                 if (Stopwatch.GetTimestamp() > deadline)
-                    throw new TimeoutException($"{Product} member {Name} did not get ready: {e.Status}\n{LogTail()}");
+                    throw new TimeoutException(
+                        $"{Product} member {Name} did not become ready: {e.Status}\n{LogTail()}"
+                    );
             }
             await Task.Delay(50, cancellationToken);
         }
@@ -154,7 +158,9 @@ public sealed partial class MemberProcess : IAsyncDisposable
             )
             .ResponseAsync;
 
-    /// <summary>kill -9: no goodbye, whatever was not synced by the process is the kernel's.</summary>
+    /// <summary>
+    /// Kills the process with SIGKILL. Data that it wrote but did not sync remains in the kernel's page cache.
+    /// </summary>
     public void Kill()
     {
         if (process is { HasExited: false })
@@ -164,7 +170,7 @@ public sealed partial class MemberProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>SIGTERM, then waits for the end.</summary>
+    /// <summary>Sends SIGTERM, waits for the process to exit, and returns its exit code.</summary>
     public async Task<int> StopAsync(TimeSpan? within = null)
     {
         Signal(SigTerm);
@@ -182,7 +188,7 @@ public sealed partial class MemberProcess : IAsyncDisposable
         catch (OperationCanceledException)
         {
             throw new TimeoutException(
-                $"{Product} member {Name} did not end within {within.TotalSeconds} s:\n{LogTail()}"
+                $"{Product} member {Name} did not exit within {within.TotalSeconds} s:\n{LogTail()}"
             );
         }
     }
@@ -191,11 +197,12 @@ public sealed partial class MemberProcess : IAsyncDisposable
 
     public void Resume() => Signal(SigCont);
 
-    /// <summary>User and system time since the process started.</summary>
+    /// <summary>Returns the user and system CPU time since the process started.</summary>
     public TimeSpan Cpu()
     {
         var stat = File.ReadAllText($"/proc/{ProcessId}/stat");
-        // The second field is the program's name in brackets and may hold spaces; utime and stime are fields 14 and 15.
+        // The second field of the stat file is the program name in parentheses, which may contain spaces. The utime and
+        // stime values are fields 14 and 15.
         var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         var ticks =
             long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);
@@ -203,7 +210,7 @@ public sealed partial class MemberProcess : IAsyncDisposable
         return TimeSpan.FromSeconds((double)ticks / TicksPerSecond);
     }
 
-    /// <summary>Resident bytes now (VmRSS).</summary>
+    /// <summary>Returns the current resident set size (VmRSS) in bytes.</summary>
     public long ResidentBytes()
     {
         var line = File.ReadLines($"/proc/{ProcessId}/status")
@@ -239,7 +246,7 @@ public sealed partial class MemberProcess : IAsyncDisposable
             return;
         lock (logGate)
         {
-            if (Directory.Exists(Folder))
+            if (Directory.Exists(DirectoryPath))
                 File.AppendAllText(LogFile, line + "\n", Encoding.UTF8);
         }
     }

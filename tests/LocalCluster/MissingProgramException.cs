@@ -1,12 +1,11 @@
 namespace LocalCluster;
 
-/// <summary>A program that a test needs is not on this machine. xunit reports the test as skipped, with the
-/// reason.</summary>
-/// <param name="reason">What is missing, and how to get it.</param>
-public sealed class MissingProgramException(string reason) : IOException(SkipMark + reason)
+/// <summary>Indicates that a required program is not installed. xunit reports the test as skipped.</summary>
+/// <param name="reason">The skip reason, which names the program and explains how to install it.</param>
+public sealed class MissingProgramException(string reason) : IOException(SkipPrefix + reason)
 {
-    /// <summary>With these words xunit begins the message of an exception that skips a test.</summary>
-    const string SkipMark = "$XunitDynamicSkip$";
+    /// <summary>xunit skips a test that throws an exception whose message starts with this prefix.</summary>
+    const string SkipPrefix = "$XunitDynamicSkip$";
 
     public string Reason { get; } = reason;
 }

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace LocalCluster;
 
 /// <summary>
-/// Hands out loopback ports that nothing listens on. They come from below the ephemeral range: a port from inside it
-/// could be taken by an outgoing connection between our look and the server's bind, and a restarted member wants its
-/// old port back. TEST_PORTS="25000-25999" moves the range.
+/// Allocates unused loopback ports below the ephemeral range. Ephemeral ports are avoided, because an outgoing
+/// connection could occupy one before the server binds it or while a member restarts. Set TEST_PORTS to change the
+/// range (default: 25000-25999).
 /// </summary>
 public static class Ports
 {
@@ -17,14 +17,14 @@ public static class Ports
         Environment.GetEnvironmentVariable("TEST_PORTS") ?? "25000-25999"
     );
 
-    // Test programs that run at the same time start at different places.
+    // Test processes that run concurrently start at different offsets.
     static int next = Range.First + (int)((uint)Environment.ProcessId * 20 % (uint)(Range.Last - Range.First));
 
-    public static int Take()
+    public static int Allocate()
     {
         lock (Gate)
         {
-            for (var tried = Range.First; tried <= Range.Last; tried++)
+            for (var attempt = Range.First; attempt <= Range.Last; attempt++)
             {
                 var port = next;
                 next = next >= Range.Last ? Range.First : next + 1;
@@ -33,7 +33,8 @@ public static class Ports
             }
         }
         throw new InvalidOperationException(
-            $"No free port in {Range.First}-{Range.Last}: end what listens there or set TEST_PORTS."
+            $"No port in {Range.First}-{Range.Last} is free; stop the processes that use these ports, or set"
+                + $" TEST_PORTS."
         );
     }
 
@@ -61,7 +62,7 @@ public static class Ports
         return last < ephemeral
             ? (first, last)
             : throw new InvalidOperationException(
-                $"TEST_PORTS is {range}, and outgoing connections take ports from {ephemeral}: use a range below"
+                $"TEST_PORTS is {range}, but ephemeral ports start at {ephemeral}; use a lower range"
             );
     }
 }

@@ -1,6 +1,6 @@
 namespace LocalCluster;
 
-/// <summary>Which server a member runs: etcd itself, or ours under the same flags.</summary>
+/// <summary>The server implementation that a member runs. etcd and the store accept the same flags.</summary>
 public enum Product
 {
     Etcd,
@@ -8,19 +8,22 @@ public enum Product
 }
 
 /// <summary>
-/// Finds the programs that tests start. A store that is not built is an error. Without etcd, the tests that need it are
-/// skipped.
+/// Locates the programs that tests run. A missing store binary is an error. If etcd is missing, the tests that require
+/// it are skipped.
 /// </summary>
 public static class Binaries
 {
-    /// <summary>The folder with Operator.sln, found upwards from the running program.</summary>
+    /// <summary>The closest parent directory of the running program that contains Operator.sln.</summary>
     public static string RepositoryRoot { get; } = FindRepositoryRoot();
 
     public static string Of(Product product) => product == Product.Store ? Store : Etcd;
 
-    /// <summary>STORE_BIN, else whichever was built last: by `make build`, or by an ordinary `dotnet build`.</summary>
+    /// <summary>
+    /// The store binary: STORE_BIN if it is set, and otherwise the most recent output of <c>make build</c> or <c>dotnet
+    /// build</c>.
+    /// </summary>
     public static string Store =>
-        Existing(
+        RequireFile(
             Environment.GetEnvironmentVariable("STORE_BIN")
                 ?? new[]
                 {
@@ -30,61 +33,74 @@ public static class Binaries
                 }
                     .Select(path => Path.Combine(RepositoryRoot, path))
                     .MaxBy(File.GetLastWriteTimeUtc)!,
-            "run `make build`, or set STORE_BIN to a built store"
+            "run `make build`, or set STORE_BIN to the path of a store binary"
         );
 
-    /// <summary>The next version of the store, as far as its format on disk goes.</summary>
+    /// <summary>A build of the store that uses the next version of the on-disk format.</summary>
     public static string NextStore =>
-        Existing(Path.Combine(RepositoryRoot, "out/store-next/store"), "run `make next-format`");
+        RequireFile(Path.Combine(RepositoryRoot, "out/store-next/store"), "run `make next-format`");
 
-    public static string Etcd => Path.Combine(EtcdFolder, "etcd");
+    public static string Etcd => Path.Combine(EtcdDirectory, "etcd");
 
-    public static string Etcdctl => Path.Combine(EtcdFolder, "etcdctl");
+    public static string Etcdctl => Path.Combine(EtcdDirectory, "etcdctl");
 
-    public static string Etcdutl => Path.Combine(EtcdFolder, "etcdutl");
+    public static string Etcdutl => Path.Combine(EtcdDirectory, "etcdutl");
 
-    /// <param name="version">3.5, or 3.4, which many machines still have.</param>
+    /// <summary>Returns the path of etcdctl.</summary>
+    /// <param name="version">The etcdctl version, either 3.5 or 3.4. Version 3.4 is still widely installed.</param>
     public static string EtcdctlOf(string version) =>
         version == "3.4" ? Path.Combine(Etcd34.Value, "etcdctl") : Etcdctl;
 
-    /// <summary>The server of such a machine.</summary>
+    /// <summary>The etcd 3.4 server binary.</summary>
     public static string Etcd34Server => Path.Combine(Etcd34.Value, "etcd");
 
-    /// <summary>The folder of the scripts that bring up a real Kubernetes from packages, beside the repository; null
-    /// where they are not.</summary>
+    /// <summary>
+    /// The directory of the scripts that start a real Kubernetes cluster from packages, or <c>null</c> if that
+    /// directory does not exist. It is expected next to the repository.
+    /// </summary>
     public static string? KubeScripts =>
-        Path.GetFullPath(Path.Combine(RepositoryRoot, "..", "shared", "kube")) is var folder && Directory.Exists(folder)
-            ? folder
+        Path.GetFullPath(Path.Combine(RepositoryRoot, "..", "shared", "kube")) is var directory
+        && Directory.Exists(directory)
+            ? directory
             : null;
 
-    static readonly Lazy<string> Etcd35 = new(() => Unpacked("sid"));
-    static readonly Lazy<string> Etcd34 = new(() => Unpacked("bookworm"));
+    static readonly Lazy<string> Etcd35 = new(() => UnpackRelease("sid"));
+    static readonly Lazy<string> Etcd34 = new(() => UnpackRelease("bookworm"));
 
-    /// <summary>Where etcd, etcdctl and etcdutl 3.5 are: the folder of ETCD_BIN, or Debian's packages,
-    /// unpacked.</summary>
-    static string EtcdFolder =>
+    /// <summary>
+    /// The directory that contains etcd, etcdctl and etcdutl 3.5. If ETCD_BIN is set, its directory is used. Otherwise,
+    /// the unpacked Debian packages are used.
+    /// </summary>
+    static string EtcdDirectory =>
         Environment.GetEnvironmentVariable("ETCD_BIN") is { Length: > 0 } etcd
-            ? Path.GetDirectoryName(Existing(Path.GetFullPath(etcd), "set ETCD_BIN to etcd 3.5"))!
+            ? Path.GetDirectoryName(
+                RequireFile(Path.GetFullPath(etcd), "set ETCD_BIN to the path of an etcd 3.5 binary")
+            )!
             : Etcd35.Value;
 
-    static string Unpacked(string release)
+    static string UnpackRelease(string release)
     {
         var result = Shell.Run(Path.Combine(RepositoryRoot, ".ci/etcd"), release);
         return result.ExitCode == 0 ? result.Output.Trim() : throw new MissingProgramException(result.Error.Trim());
     }
 
-    static string Existing(string path, string hint) =>
-        File.Exists(path) ? path : throw new FileNotFoundException($"{path} is not there: {hint}.");
+    static string RequireFile(string path, string hint) =>
+        File.Exists(path) ? path : throw new FileNotFoundException($"{path} does not exist; {hint}.");
 
     static string FindRepositoryRoot()
     {
-        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
+        for (
+            var directory = AppContext.BaseDirectory;
+            directory is not null;
+            directory = Path.GetDirectoryName(directory)
+        )
         {
-            if (File.Exists(Path.Combine(folder, "Operator.sln")))
-                return folder;
+            if (File.Exists(Path.Combine(directory, "Operator.sln")))
+                return directory;
         }
         throw new DirectoryNotFoundException(
-            $"No Operator.sln above {AppContext.BaseDirectory}: run from a checkout of the repository."
+            $"Operator.sln was not found in any parent directory of {AppContext.BaseDirectory}; run from a checkout of"
+                + $" the repository."
         );
     }
 }

@@ -3,13 +3,18 @@ using System.Text.RegularExpressions;
 
 namespace LocalCluster;
 
-/// <summary>A page that is made from the code: headings, and names with what they mean, wrapped for people who read it
-/// as text.</summary>
+/// <summary>
+/// Builds a Markdown reference page from the code. The page consists of headings, paragraphs and lists of names with
+/// descriptions, and is wrapped so that it is also readable as plain text.
+/// </summary>
 public sealed partial class ReferencePage(string title, string command)
 {
     const int Width = 120;
 
-    readonly StringBuilder text = new($"# {title}\n\nMade from the code by `{command}`.\n");
+    readonly StringBuilder text = new(
+        $"# {title}\n\nThis page is generated from the source code. Do not edit it manually. To regenerate it,"
+            + $" run:\n\n```sh\n{command}\n```\n"
+    );
 
     bool inList;
 
@@ -21,17 +26,21 @@ public sealed partial class ReferencePage(string title, string command)
         text.Append('\n').Append(Wrapped(paragraph, "")).Append('\n');
     }
 
-    /// <param name="more">After the name, such as type and default.</param>
-    public void Entry(string name, string more, string meaning)
+    /// <summary>Adds a list entry.</summary>
+    /// <param name="details">The text that follows the name, such as the type and default value.</param>
+    public void Entry(string name, string details, string description)
     {
         if (!inList)
             text.Append('\n');
         inList = true;
-        text.Append(Wrapped($"- `{name}`{more}{(meaning.Length > 0 ? ": " : "")}{Markdown(meaning)}", "  "))
+        text.Append(Wrapped($"- `{name}`{details}{(description.Length > 0 ? ": " : "")}{Markdown(description)}", "  "))
             .Append('\n');
     }
 
-    /// <summary>What a program says to --help: names in a column, or on a line, of their own.</summary>
+    /// <summary>
+    /// Converts a program's --help output to Markdown. In the input, each name is indented, and its description follows
+    /// in a second column or on the next lines.
+    /// </summary>
     public void Help(string help)
     {
         var lines = help.Split('\n').Select(line => line.TrimEnd()).ToArray();
@@ -42,22 +51,24 @@ public sealed partial class ReferencePage(string title, string command)
             if (lines[i][0] != ' ')
             {
                 var paragraph = lines[i];
-                // A line that begins with a small letter goes on with the sentence before it.
-                for (; i + 1 < lines.Length && lines[i + 1] is [>= 'a' and <= 'z', ..]; i++)
+                // A line that starts with a lowercase letter or a flag continues the previous sentence.
+                for (; i + 1 < lines.Length && lines[i + 1] is [(>= 'a' and <= 'z') or '-', ..]; i++)
                     paragraph += " " + lines[i + 1];
                 Paragraph(Markdown(paragraph));
                 continue;
             }
             var columns = Columns().Match(lines[i]);
-            var meaning = columns.Groups[2].Value;
+            var description = columns.Groups[2].Value;
             for (; i + 1 < lines.Length && Continuation().IsMatch(lines[i + 1]); i++)
-                meaning += " " + lines[i + 1].Trim();
-            Entry(columns.Groups[1].Value, "", meaning.Trim());
+                description += " " + lines[i + 1].Trim();
+            Entry(columns.Groups[1].Value, "", description.Trim());
         }
     }
 
-    /// <returns>Whether the file says the same. With UPDATE_GOLDEN=1 it does from now on.</returns>
-    public bool IsWrittenTo(string file)
+    /// <summary>
+    /// Returns whether the file matches this page. If UPDATE_GOLDEN=1 is set, the file is overwritten first.
+    /// </summary>
+    public bool MatchesFile(string file)
     {
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
             File.WriteAllText(file, text.ToString());

@@ -3,9 +3,10 @@ using System.Diagnostics;
 
 namespace LocalCluster;
 
-/// <param name="CommandLine">What was run, for messages.</param>
-/// <param name="Output">Standard output.</param>
-/// <param name="Error">Standard error.</param>
+/// <summary>The result of running a program.</summary>
+/// <param name="CommandLine">The command line, for use in messages.</param>
+/// <param name="Output">The standard output.</param>
+/// <param name="Error">The standard error.</param>
 public sealed record ShellResult(string CommandLine, int ExitCode, string Output, string Error)
 {
     public ShellResult Succeeded() =>
@@ -14,7 +15,7 @@ public sealed record ShellResult(string CommandLine, int ExitCode, string Output
     public override string ToString() => $"exit {ExitCode}\n{Output}{Error}";
 }
 
-/// <summary>Runs a program to its end, in the repository's root as a user would, and keeps what it said.</summary>
+/// <summary>Runs programs in the repository root, as a user would, and captures their output.</summary>
 public static class Shell
 {
     const int NoSuchFile = 2;
@@ -22,7 +23,8 @@ public static class Shell
     public static ShellResult Run(string program, params string[] arguments) =>
         RunAsync(program, arguments, null, TimeSpan.FromSeconds(120)).GetAwaiter().GetResult();
 
-    /// <exception cref="MissingProgramException">It is not on the PATH.</exception>
+    /// <summary>Starts a program without waiting for it.</summary>
+    /// <exception cref="MissingProgramException">The program is not on the PATH.</exception>
     public static Process Start(ProcessStartInfo program)
     {
         try
@@ -31,13 +33,14 @@ public static class Shell
         }
         catch (Win32Exception e) when (e.NativeErrorCode == NoSuchFile)
         {
-            throw new MissingProgramException($"{program.FileName} is missing: install it");
+            throw new MissingProgramException($"{program.FileName} was not found; install it");
         }
     }
 
-    /// <param name="environment">Added to the inherited environment.</param>
-    /// <exception cref="TimeoutException">It did not end in time and was killed.</exception>
-    /// <exception cref="MissingProgramException">It is not on the PATH.</exception>
+    /// <summary>Runs a program to completion.</summary>
+    /// <param name="environment">Variables to add to the inherited environment.</param>
+    /// <exception cref="TimeoutException">The program did not exit in time and was killed.</exception>
+    /// <exception cref="MissingProgramException">The program is not on the PATH.</exception>
     public static async Task<ShellResult> RunAsync(
         string program,
         IEnumerable<string> arguments,
@@ -72,7 +75,9 @@ public static class Shell
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{line} did not end in {timeout.TotalSeconds} s\n{await output}{await error}");
+            throw new TimeoutException(
+                $"{line} did not exit within {timeout.TotalSeconds} s\n{await output}{await error}"
+            );
         }
         return new ShellResult(line, process.ExitCode, await output, await error);
     }

@@ -4,7 +4,9 @@ namespace Operator.Tests;
 
 static class InvalidSpecs
 {
-    /// <summary>The spec with an error that passes admission: an update window on February 30.</summary>
+    /// <summary>
+    /// Returns the spec with an error that admission does not detect: an update window on February 30.
+    /// </summary>
     public static StoreClusterSpec Of(StoreClusterSpec spec) =>
         spec with
         {

@@ -6,7 +6,9 @@ using Operator.Core.Workload;
 
 namespace Operator.Tests;
 
-/// <summary>One member of a <see cref="World"/>; as made it serves, votes and is sealed.</summary>
+/// <summary>
+/// Builds one member of a <see cref="World"/>. By default, the member is a ready voter in the Existing bootstrap mode.
+/// </summary>
 sealed class MemberBuilder(int number)
 {
     public int Number { get; } = number;
@@ -16,7 +18,7 @@ sealed class MemberBuilder(int number)
     public bool IsListed { get; set; } = true;
     public bool IsLearner { get; set; }
     public bool IsStarted { get; set; } = true;
-    public bool Answers { get; set; } = true;
+    public bool IsResponsive { get; set; } = true;
     public bool PodReady { get; set; } = true;
     public bool PodDeleting { get; set; }
     public BootstrapKind BootstrapMode { get; set; } = BootstrapKind.Existing;
@@ -31,9 +33,11 @@ sealed class MemberBuilder(int number)
     public bool? Started { get; set; }
     public bool? ContainerReady { get; set; }
 
-    /// <summary>The condition for which the kubelet calls the pod unready, though its store is ready:
-    /// ContainersReady, or a readiness gate.</summary>
-    public string? WaitsFor { get; set; }
+    /// <summary>
+    /// The pod condition that keeps the pod unready even though the store container is ready. It is either
+    /// ContainersReady or a readiness gate.
+    /// </summary>
+    public string? UnmetCondition { get; set; }
     public TimeSpan? UnreadyFor { get; set; }
     public TimeSpan? ReadyFor { get; set; }
     public TimeSpan? DeletingFor { get; set; }
@@ -43,10 +47,10 @@ sealed class MemberBuilder(int number)
     public SimulatedExit? LastExit { get; set; }
     public string? ClaimPhase { get; set; }
 
-    /// <summary>What its claim says is to become of it.</summary>
+    /// <summary>The value of the removal annotation on the member's PVC.</summary>
     public string? Removed { get; set; }
 
-    /// <summary>Of the cluster whose data its volume holds; null when that is the present one.</summary>
+    /// <summary>The token of the cluster whose data is on the volume, or <c>null</c> for the current cluster.</summary>
     public string? Token { get; set; }
     public TimeSpan? ClaimAge { get; set; }
     public string? ClaimSize { get; set; }
@@ -54,36 +58,42 @@ sealed class MemberBuilder(int number)
     public string? ClaimCapacity { get; set; }
     public V1PodCondition? Scheduled { get; set; }
 
-    /// <summary>The member has a StatefulSet and a pod that is on its way.</summary>
+    /// <summary>Gives the member a StatefulSet and a pod that is still starting.</summary>
     public void Starting()
     {
         PodReady = false;
-        Answers = false;
+        IsResponsive = false;
     }
 
-    /// <summary>Only a place in the member list, as right after MemberAdd.</summary>
-    public void OnlyAdded()
+    /// <summary>
+    /// Simulates the state immediately after MemberAdd, in which the member exists only in the member list.
+    /// </summary>
+    public void AddedToMemberListOnly()
     {
-        (HasSet, HasPod, HasClaim, IsLearner, IsStarted, Answers) = (false, false, false, true, false, false);
+        (HasSet, HasPod, HasClaim, IsLearner, IsStarted, IsResponsive) = (false, false, false, true, false, false);
     }
 
-    /// <summary>Sealed, and its disk is empty: the store says so and ends.</summary>
-    public void LosesItsDisk()
+    /// <summary>
+    /// Simulates an empty disk on a member that has already joined: the store reports the missing data and exits.
+    /// </summary>
+    public void LoseDisk()
     {
-        WaitsWith("CrashLoopBackOff", "back-off");
+        WaitingWithReason("CrashLoopBackOff", "back-off");
         LastExit = SimulatedExit.DataMissing;
         UnreadyFor = TimeSpan.FromSeconds(3);
     }
 
-    /// <summary>The kubelet is silent: the last it said was that the container was ready; that the pod is not any more
-    /// says the node controller.</summary>
-    public void LosesItsNode(int seconds)
+    /// <summary>
+    /// Simulates an unreachable node. The kubelet last reported the container as ready, and the node controller has
+    /// since marked the pod as not ready.
+    /// </summary>
+    public void LoseNode(int seconds)
     {
         Starting();
         (Started, ContainerReady, UnreadyFor) = (true, true, TimeSpan.FromSeconds(seconds));
     }
 
-    public void WaitsWith(string reason, string message)
+    public void WaitingWithReason(string reason, string message)
     {
         Starting();
         Container = new V1ContainerState
@@ -92,7 +102,7 @@ sealed class MemberBuilder(int number)
         };
     }
 
-    public ListedMember Listed(string cluster)
+    public ListedMember ToListedMember(string cluster)
     {
         var name = new MemberName(cluster, Number);
         return new ListedMember(name, (ulong)Number, [name.PeerUrl(World.Namespace)], IsLearner, IsStarted);
@@ -107,9 +117,9 @@ sealed class MemberBuilder(int number)
             Planner.Features,
             cluster,
             Name(cluster),
-            Held(cluster, membership),
+            BootstrapModeFor(cluster, membership),
             token,
-            SetImage ?? StoreImage.Of(cluster.Spec, defaultImage)
+            SetImage ?? StoreImage.Resolve(cluster.Spec, defaultImage)
         );
         set.Metadata.Uid = $"set-{Number}";
         set.Metadata.CreationTimestamp = World.Now - SetAge;
@@ -119,11 +129,11 @@ sealed class MemberBuilder(int number)
 
     public V1Pod Pod(StoreCluster cluster, MemberList? membership, string token, string defaultImage)
     {
-        var image = PodImage ?? SetImage ?? StoreImage.Of(cluster.Spec, defaultImage);
+        var image = PodImage ?? SetImage ?? StoreImage.Resolve(cluster.Spec, defaultImage);
         var template = MemberStatefulSet
-            .Build(Planner.Features, cluster, Name(cluster), Held(cluster, membership), token, image)
+            .Build(Planner.Features, cluster, Name(cluster), BootstrapModeFor(cluster, membership), token, image)
             .Spec.Template;
-        if (WaitsFor is { } gate and not "ContainersReady")
+        if (UnmetCondition is { } gate and not "ContainersReady")
             template.Spec.ReadinessGates = [new V1PodReadinessGate { ConditionType = gate }];
         return new V1Pod
         {
@@ -150,7 +160,7 @@ sealed class MemberBuilder(int number)
                         Status = PodReady ? "True" : "False",
                         LastTransitionTime = World.Now - (UnreadyFor ?? ReadyFor),
                     },
-                    .. WaitsFor is { } awaited
+                    .. UnmetCondition is { } awaited
                         ? [new V1PodCondition { Type = awaited, Status = "False" }]
                         : Array.Empty<V1PodCondition>(),
                 ],
@@ -187,7 +197,7 @@ sealed class MemberBuilder(int number)
                 Name = Name(cluster).Claim,
                 Uid = $"claim-{Number}",
                 ResourceVersion = "7",
-                Labels = Labels.OfClaim(Name(cluster)),
+                Labels = Labels.ForClaim(Name(cluster)),
                 CreationTimestamp = World.Now - ClaimAge,
                 Annotations = (
                     VolumeIdentity.Of(cluster, Token ?? cluster.Status?.ClusterToken ?? "token") with
@@ -218,10 +228,10 @@ sealed class MemberBuilder(int number)
 
     MemberName Name(StoreCluster cluster) => new(cluster.Metadata.Name, Number);
 
-    BootstrapMode Held(StoreCluster cluster, MemberList? membership) =>
+    BootstrapMode BootstrapModeFor(StoreCluster cluster, MemberList? membership) =>
         BootstrapMode switch
         {
-            BootstrapKind.Form => Core.Model.BootstrapMode.Form(Name(cluster), World.Namespace),
+            BootstrapKind.Seed => Core.Model.BootstrapMode.Seed(Name(cluster), World.Namespace),
             BootstrapKind.Join when membership is not null => Core.Model.BootstrapMode.Join(
                 membership,
                 World.Namespace

@@ -4,12 +4,12 @@ namespace Operator.Tests;
 static class RuleId
 {
     public const string Certificates = nameof(Certificates);
-    public const string Form = nameof(Form);
+    public const string Bootstrap = nameof(Bootstrap);
     public const string LeftoverCertificates = nameof(LeftoverCertificates);
     public const string Release = nameof(Release);
     public const string Repair = nameof(Repair);
     public const string Restore = nameof(Restore);
-    public const string Roll = nameof(Roll);
+    public const string RollingUpdate = nameof(RollingUpdate);
     public const string Scale = nameof(Scale);
     public const string Secrets = nameof(Secrets);
     public const string Services = nameof(Services);

@@ -12,8 +12,10 @@ using Operator.Core.Workload;
 
 namespace Operator.Tests;
 
-/// <summary>A cluster in any state that a test wants to ask the planner about: members are made whole and then broken
-/// one thing at a time.</summary>
+/// <summary>
+/// Builds a cluster in any state for planner tests. Members start out healthy, and tests then introduce one fault at a
+/// time.
+/// </summary>
 sealed class World
 {
     public const string Namespace = "shop";
@@ -34,8 +36,8 @@ sealed class World
     readonly List<V1Secret> secrets = [];
     readonly Dictionary<(MemberName, TlsSide), Handshake> handshakes = [];
     readonly Dictionary<MemberName, AgentReport> agents = [];
-    readonly Dictionary<string, V1Secret> given = [];
-    string? secretsRefused;
+    readonly Dictionary<string, V1Secret> providedSecrets = [];
+    string? secretsRejected;
     bool certificates = true;
     StoreBackup? restoreBackup;
     StoreRestore? approved;
@@ -48,17 +50,17 @@ sealed class World
 
     public World Agent(int member, AgentReport report) => With(() => agents[new MemberName(name, member)] = report);
 
-    /// <summary>The one that spec.bootstrap.restore names.</summary>
+    /// <summary>Sets the StoreBackup that spec.bootstrap.restore references.</summary>
     public World RestoreBackup(StoreBackup? backup) => With(() => restoreBackup = backup);
 
-    public World Approved(StoreRestore? restore) => With(() => approved = restore);
+    public World ApprovedRestore(StoreRestore? restore) => With(() => approved = restore);
 
-    /// <summary>Stores the spec of another world, or of this one as it is now, for status to refer to.</summary>
+    /// <summary>Stores the current spec of the given world as a ControllerRevision that status can refer to.</summary>
     public World Revision(World of) => With(() => revisions.Add(SpecRevisions.Build(of.Cluster())));
 
     public World NoStatus() => With(() => status = null);
 
-    public World Named(string name) => With(() => this.name = name);
+    public World WithName(string name) => With(() => this.name = name);
 
     public World Deleting() => With(() => deleting = true);
 
@@ -68,15 +70,17 @@ sealed class World
 
     public World DefaultImage(string image) => With(() => this.image = image);
 
-    /// <summary>By default, the self-signed CAs and certificates exist, and members present them.</summary>
+    /// <summary>
+    /// Omits the self-signed CAs and certificates, which by default exist and are presented by the members.
+    /// </summary>
     public World NoCertificates() => With(() => certificates = false);
 
     public World Secret(V1Secret secret) => With(() => secrets.Add(secret));
 
-    /// <summary>One that somebody else keeps, and that the spec names.</summary>
-    public World Given(V1Secret secret) => With(() => given[secret.Metadata.Name] = secret);
+    /// <summary>Adds a user-provided Secret that the spec references.</summary>
+    public World ProvidedSecret(V1Secret secret) => With(() => providedSecrets[secret.Metadata.Name] = secret);
 
-    public World SecretsRefused(string why) => With(() => secretsRefused = why);
+    public World SecretsRejected(string rejectionReason) => With(() => secretsRejected = rejectionReason);
 
     public World Handshake(int member, TlsSide side, Handshake handshake) =>
         With(() => handshakes[(new MemberName(name, member), side)] = handshake);
@@ -93,16 +97,20 @@ sealed class World
             )
         );
 
-    /// <param name="uid">set-1, pod-1 or claim-1 of member 1.</param>
+    /// <summary>Adds a Warning event about an object.</summary>
+    /// <param name="uid">The UID of the object, such as set-1, pod-1 or claim-1 for member 1.</param>
     public World WarningEvent(string uid, string reason, string message) =>
         With(() => warnings.Add(new WarningEvent(uid, reason, message)));
 
-    /// <summary>Token given, nothing else: what a cluster is between its first and second pass.</summary>
-    public World Named() =>
+    /// <summary>Assigns only the cluster token, which is the state of a cluster after its first reconcile.</summary>
+    public World TokenAssigned() =>
         Status(status => status with { ClusterToken = "token", MemberHighWater = status.MemberHighWater });
 
-    /// <summary>Members 1..n serve, the first leads, all are sealed, as after an undisturbed start.</summary>
-    public World Formed(int members)
+    /// <summary>
+    /// Creates the state after a normal bootstrap: members 1 to n are ready and in the Existing bootstrap mode, and
+    /// member 1 is the leader.
+    /// </summary>
+    public World Bootstrapped(int members)
     {
         spec = spec with { Replicas = members };
         Status(status =>
@@ -110,7 +118,7 @@ sealed class World
             {
                 ClusterToken = "token",
                 ClusterId = "cafe",
-                FormedAt = Now.AddHours(-1),
+                BootstrappedAt = Now.AddHours(-1),
                 MemberHighWater = members,
             }
         );
@@ -154,7 +162,10 @@ sealed class World
     public ClusterView View()
     {
         var cluster = Cluster();
-        var listed = members.Values.Where(member => member.IsListed).Select(member => member.Listed(name)).ToList();
+        var listed = members
+            .Values.Where(member => member.IsListed)
+            .Select(member => member.ToListedMember(name))
+            .ToList();
         var membership = quorum && listed.Count > 0 ? new MemberList("cafe", listed) : null;
         var token = status?.ClusterToken ?? "token";
         var view = new ClusterView
@@ -168,7 +179,7 @@ sealed class World
                 .. services ? [PeerService.Build(cluster), ClientService.Build(cluster)] : Array.Empty<V1Service>(),
                 .. extraServices,
             ],
-            Budgets = status?.FormedAt is null
+            Budgets = status?.BootstrappedAt is null
                 ? []
                 :
                 [
@@ -199,14 +210,14 @@ sealed class World
             Secrets = secrets,
             Membership = membership,
             Reports = members
-                .Values.Where(member => member.Answers)
+                .Values.Where(member => member.IsResponsive)
                 .ToDictionary(member => new MemberName(name, member.Number), member => member.Report()),
         }
             .With(
                 new TlsObservation
                 {
-                    ExternalSecrets = given,
-                    SecretsError = secretsRefused,
+                    ExternalSecrets = providedSecrets,
+                    SecretsError = secretsRejected,
                     Handshakes = handshakes,
                 }
             )
@@ -215,9 +226,10 @@ sealed class World
             .With(new RestoreObservation { Approved = approved, VolumeAcceptedAt = Now });
         if (certificates && status?.ClusterToken is not null)
             view = IssuedCertificates.AddTo(view);
-        // Kubernetes would make the wanted pods. An invalid spec has none.
+        // Simulate a successful pod dry run. The dry run is skipped for an invalid spec, because no pods can be built
+        // from it.
         return SpecValidation.Check(Planner.Features, cluster) is null
-            ? view.With(new PodDryRun(EffectiveSpec.Render(view), Refusal: null, Now))
+            ? view.With(new PodDryRun(EffectiveSpec.EffectiveFingerprint(view), Rejection: null, Now))
             : view;
     }
 

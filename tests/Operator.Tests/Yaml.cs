@@ -5,7 +5,7 @@ namespace Operator.Tests;
 
 static class Yaml
 {
-    /// <summary>Reads one document the way the API server would: by way of JSON.</summary>
+    /// <summary>Deserializes one YAML document by converting it to JSON first, as the API server does.</summary>
     public static T Read<T>(string yaml)
     {
         var value = new DeserializerBuilder()

@@ -12,16 +12,17 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A state machine whose state is backed up into a folder, or into what a test gives, with the time told by
-/// the test.</summary>
+/// <summary>
+/// A state machine that is backed up to a temporary directory or to a given backup target. The test controls the clock.
+/// </summary>
 sealed class BackedUpMachine : IDisposable
 {
     public const string ClusterId = "00000000000000aa",
         Incarnation = "0000000000000011",
-        Folder = $"{ClusterId}-{Incarnation}";
+        DirectoryPath = $"{ClusterId}-{Incarnation}";
     static readonly DateTimeOffset Start = new(2026, 11, 27, 20, 0, 0, TimeSpan.Zero);
 
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("backup-test-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("backup-test-");
     readonly KeyFiles? keys;
     BackupKey? key;
     uint ids;
@@ -29,12 +30,14 @@ sealed class BackedUpMachine : IDisposable
     public BackedUpMachine(KeyFiles? keys = null, IBackupTarget? target = null)
     {
         this.keys = keys;
-        Scratch = new(folder.CreateSubdirectory("scratch").FullName);
-        Connect(target ?? new DirectoryTarget(folder.CreateSubdirectory("target").FullName));
+        Scratch = new(directory.CreateSubdirectory("scratch").FullName);
+        Connect(target ?? new DirectoryTarget(directory.CreateSubdirectory("target").FullName));
     }
 
-    /// <summary>With so few events in memory that most of what is backed up comes from there in part, and from the
-    /// engine in part.</summary>
+    /// <summary>
+    /// The state machine. It keeps only a few recent events in memory, so most backups read from both memory and the
+    /// storage engine.
+    /// </summary>
     public Machine Machine { get; } = new(new() { EventTailBytes = 2_000 });
 
     public ScratchSpace Scratch { get; }
@@ -45,13 +48,16 @@ sealed class BackedUpMachine : IDisposable
 
     public BackupWriter Writer { get; private set; }
 
-    /// <summary>Moves on with each backup.</summary>
+    /// <summary>The current time, which advances with each backup.</summary>
     public DateTimeOffset Now { get; private set; } = Start;
 
-    /// <summary>Longer runs of deltas are put together as they are.</summary>
-    public long ShortBytesMax { get; init; } = MergePolicy.ShortBytesMax;
+    /// <summary>
+    /// The maximum total size, in bytes, of incremental backups that a merge rewrites. Above this size, the merge packs
+    /// the backups together without rewriting them.
+    /// </summary>
+    public long MaxRewriteBytes { get; init; } = MergePolicy.MaxRewriteBytes;
 
-    /// <summary>What the agent's keys grow old by.</summary>
+    /// <summary>The clock that determines when the agent's data keys expire.</summary>
     public FakeTimeProvider Clock { get; } = new(Start);
 
     public void Advance(TimeSpan time)
@@ -60,20 +66,24 @@ sealed class BackedUpMachine : IDisposable
         Clock.Advance(time);
     }
 
-    /// <summary>As an agent does that starts: it knows nothing but what is there.</summary>
+    /// <summary>
+    /// Simulates an agent start: discards all cached state and connects to <paramref name="target"/>.
+    /// </summary>
     [MemberNotNull(nameof(Target), nameof(Catalog), nameof(Writer))]
     public void Connect(IBackupTarget target)
     {
         Target = target;
-        key = keys is null ? null : BackupKey.Of(keys.OfAgents, Clock);
+        key = keys is null ? null : BackupKey.TryParse(keys.AgentFile, Clock);
         Catalog = new(target, key);
         Writer = new(target, Catalog, key, Scratch);
     }
 
-    /// <summary>What the other backups lack, or everything when they cannot be gone on from.</summary>
+    /// <summary>Takes an incremental backup, or a full backup if no existing chain can be continued.</summary>
     public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken)
     {
-        var newest = RecoveryPlan.Newest((await Catalog.ReadAsync(Folder, cancellationToken)).Backups)?.Chain[^1];
+        var newest = RecoveryPlan
+            .Newest((await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups)
+            ?.Chain[^1];
         return await TakeAsync(
             newest is null || newest.To < Machine.View.Compacted.Value ? null : newest,
             cancellationToken
@@ -85,14 +95,14 @@ sealed class BackedUpMachine : IDisposable
     async Task<Manifest> TakeAsync(Manifest? after, CancellationToken cancellationToken)
     {
         using var view = Machine.View.Pin();
-        using var image = new SnapshotImage(EtcdBackend.Of(view, new(after?.To ?? 0)), cancellationToken);
+        using var image = new SnapshotImage(EtcdBackend.Buckets(view, new(after?.To ?? 0)), cancellationToken);
         Advance(TimeSpan.FromSeconds(2));
         var draft = new Manifest
         {
             Format = Manifest.CurrentFormat,
             Id = BackupName.NewId(Now, ids++),
             History = "history",
-            Kind = after is null ? BackupKind.Full : BackupKind.Delta,
+            Kind = after is null ? BackupKind.Full : BackupKind.Incremental,
             ClusterId = ClusterId,
             Incarnation = Incarnation,
             MemberId = "0000000000000001",
@@ -100,7 +110,7 @@ sealed class BackedUpMachine : IDisposable
             To = view.View.Revision.Value,
             Compacted = view.View.Compacted.Value,
             AppliedIndex = view.View.Applied.Value,
-            Mark = view.MarkOf(view.View.Revision),
+            RevisionChecksum = view.RevisionChecksum(view.View.Revision),
             KvHash = view.HashKv(),
             Points = [new(view.View.Revision.Value, Now)],
             PlainBytes = image.Bytes,
@@ -110,12 +120,18 @@ sealed class BackedUpMachine : IDisposable
         return await Writer.WriteAsync(draft, image.ReadAsync(), TokenBucket.Unlimited, cancellationToken);
     }
 
-    /// <summary>One run of deltas that waits for it; false when there is none.</summary>
+    /// <summary>
+    /// Merges the next eligible sequence of incremental backups. Returns <c>false</c> if there is nothing to merge.
+    /// </summary>
     public async Task<bool> MergeAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(Target, key);
         if (
-            MergePolicy.Next((await Catalog.ReadAsync(Folder, cancellationToken)).Backups, reader.Opens, ShortBytesMax)
+            MergePolicy.Next(
+                (await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups,
+                reader.CanDecrypt,
+                MaxRewriteBytes
+            )
             is not { } run
         )
             return false;
@@ -129,11 +145,11 @@ sealed class BackedUpMachine : IDisposable
     }
 
     /// <summary>
-    /// As a process does that knows nothing but the folder, and the owner's key. The revision stays, so that states can
-    /// be compared.
+    /// Restores the state as a new process would, using only the backup target and the owner's key. The revision is not
+    /// bumped, so the restored state can be compared with the original.
     /// </summary>
     public Task<Machine> RestoreAsync(RecoveryTarget target, CancellationToken cancellationToken) =>
-        RestoreAsync(target, keys is null ? null : BackupKey.Of(keys.OfOwner), cancellationToken);
+        RestoreAsync(target, keys is null ? null : BackupKey.TryParse(keys.OwnerFile), cancellationToken);
 
     public async Task<Machine> RestoreAsync(RecoveryTarget target, BackupKey? key, CancellationToken cancellationToken)
     {
@@ -152,6 +168,6 @@ sealed class BackedUpMachine : IDisposable
     public void Dispose()
     {
         Target.Dispose();
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
     }
 }

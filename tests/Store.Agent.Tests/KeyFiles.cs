@@ -4,26 +4,31 @@ using System.Text;
 namespace Store.Agent.Tests;
 
 /// <summary>
-/// What the agents' key file holds, and that of who restores: the same, unless there is a public key.
+/// The contents of two key files: the file that the agents use and the file that is used for restores. The files are
+/// identical unless a key pair is used.
 /// </summary>
-sealed record KeyFiles(byte[] OfAgents, byte[] OfOwner)
+sealed record KeyFiles(byte[] AgentFile, byte[] OwnerFile)
 {
-    /// <summary>As openssl prints 32 bytes that nobody guesses.</summary>
-    public static readonly string Line = string.Concat(Enumerable.Range(7, 32).Select(number => $"{number:x2}"));
+    /// <summary>
+    /// A 32-byte secret in the hexadecimal format that openssl prints. The value is varied enough not to be rejected as
+    /// a weak key.
+    /// </summary>
+    public static readonly string Secret = string.Concat(Enumerable.Range(7, 32).Select(number => $"{number:x2}"));
 
-    public static readonly KeyFiles Symmetric = new(Encoding.ASCII.GetBytes(Line), Encoding.ASCII.GetBytes(Line));
+    public static readonly KeyFiles Symmetric = new(Encoding.ASCII.GetBytes(Secret), Encoding.ASCII.GetBytes(Secret));
 
     /// <summary>
-    /// With the same line, so that the owner reads what was written before there was a public key, too.
+    /// A key pair with the same secret as <see cref="Symmetric"/>, so the owner can also read backups from before the
+    /// public key was added.
     /// </summary>
-    public static readonly KeyFiles Pair = Make();
+    public static readonly KeyFiles Pair = CreatePair();
 
-    public static KeyFiles Make()
+    public static KeyFiles CreatePair()
     {
         using var rsa = RSA.Create(2048);
         return new(
-            Encoding.ASCII.GetBytes($"{Line}\n{rsa.ExportSubjectPublicKeyInfoPem()}\n"),
-            Encoding.ASCII.GetBytes($"{Line}\n{rsa.ExportPkcs8PrivateKeyPem()}\n")
+            Encoding.ASCII.GetBytes($"{Secret}\n{rsa.ExportSubjectPublicKeyInfoPem()}\n"),
+            Encoding.ASCII.GetBytes($"{Secret}\n{rsa.ExportPkcs8PrivateKeyPem()}\n")
         );
     }
 }

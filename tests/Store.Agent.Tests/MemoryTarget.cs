@@ -3,26 +3,29 @@ using Store.Agent.Targets;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Objects in memory, which can be copied, counted, damaged, and cut off from the process that uses
-/// them.</summary>
+/// <summary>
+/// An in-memory backup target. Tests can copy or damage its objects, count its operations and simulate a process crash.
+/// </summary>
 sealed class MemoryTarget : IBackupTarget
 {
     public MemoryTarget(MemoryTarget? copied = null) => Objects = new(copied?.Objects ?? [], StringComparer.Ordinal);
 
     public ConcurrentDictionary<string, byte[]> Objects { get; }
 
-    /// <summary>What is listed and cannot be read.</summary>
+    /// <summary>The names of objects that are listed but cannot be read.</summary>
     public HashSet<string> Lost { get; } = new(StringComparer.Ordinal);
 
     public string Location => "memory";
 
     public int Operations { get; private set; }
 
-    /// <summary>The operation at which the process dies, counted from 1; null for none.</summary>
-    public int? DiesAt { get; init; }
+    /// <summary>
+    /// The 1-based number of the operation at which the process crashes, or <c>null</c> for no crash.
+    /// </summary>
+    public int? CrashesAt { get; init; }
 
-    /// <summary>Whether that operation is done before it dies.</summary>
-    public bool DiesAfter { get; init; }
+    /// <summary>Whether the operation at <see cref="CrashesAt"/> completes before the crash.</summary>
+    public bool CrashesAfter { get; init; }
 
     public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() =>
@@ -34,10 +37,10 @@ sealed class MemoryTarget : IBackupTarget
     public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() => Objects.TryAdd(name, content.ToArray()));
 
-    public async Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken)
+    public async Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
     {
         var content = await Run(() => Lost.Contains(name) ? null : Objects.GetValueOrDefault(name));
-        return content?.Length > bytesMax ? throw IBackupTarget.TooLarge(Location, name, bytesMax) : content;
+        return content?.Length > maxBytes ? throw IBackupTarget.TooLarge(Location, name, maxBytes) : content;
     }
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
@@ -57,12 +60,12 @@ sealed class MemoryTarget : IBackupTarget
     Task<T> Run<T>(Func<T> operation)
     {
         Operations++;
-        if (Operations < DiesAt || DiesAt is null)
+        if (Operations < CrashesAt || CrashesAt is null)
             return Task.FromResult(operation());
-        if (Operations == DiesAt && DiesAfter)
+        if (Operations == CrashesAt && CrashesAfter)
             operation();
-        return Task.FromException<T>(new ProcessDied());
+        return Task.FromException<T>(new SimulatedCrashException());
     }
 
-    public sealed class ProcessDied : Exception;
+    public sealed class SimulatedCrashException : Exception;
 }

@@ -6,7 +6,7 @@ namespace Store.Fuzz.Tests;
 public sealed class ReplayTests
 {
     [Fact]
-    public async Task Every_seed_and_every_input_that_once_found_a_bug_is_handled()
+    public async Task All_seeds_and_regression_inputs_replay_without_findings()
     {
         var token = TestContext.Current.CancellationToken;
         // Both projects build into tests/PROJECT/bin/CONFIGURATION/FRAMEWORK.

@@ -2,29 +2,39 @@ using System.Text;
 
 namespace Store.Fuzz;
 
-/// <summary>Passes untrusted bytes to one parser of the store, and its result to the code that relies on it.</summary>
+/// <summary>
+/// Passes untrusted bytes to one of the store's parsers, and passes the result to the code that consumes it.
+/// </summary>
 abstract class Parser
 {
-    /// <summary>Valid inputs from which the mutations start.</summary>
+    /// <summary>Returns the valid inputs that the fuzzer mutates.</summary>
     public abstract IEnumerable<byte[]> Seeds();
 
-    /// <summary>Catches only the errors that the parser declares. Any exception that escapes is a finding.</summary>
+    /// <summary>
+    /// Parses one input. Implementations catch only the exceptions that the parser documents. Any other exception is
+    /// reported as a bug.
+    /// </summary>
     public abstract void Run(byte[] input);
 
-    /// <summary>Tokens that mutations insert. The coverage counters do not reveal what a comparison expects.</summary>
-    public virtual IEnumerable<string> Words => [];
+    /// <summary>
+    /// The dictionary tokens that the fuzzer inserts into inputs. Coverage counters alone do not reveal which values
+    /// the parser compares its input with.
+    /// </summary>
+    public virtual IEnumerable<string> Tokens => [];
 
-    /// <summary>The total that one input may allocate, including garbage.</summary>
-    public virtual long AllocatedBytesMax(int inputBytes) => (4 << 20) + 1024L * inputBytes;
+    /// <summary>
+    /// Returns the maximum number of bytes that parsing one input may allocate, including short-lived objects.
+    /// </summary>
+    public virtual long MaxAllocatedBytes(int inputBytes) => (4 << 20) + 1024L * inputBytes;
 
     protected static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 
     protected static string Text(byte[] bytes) => Encoding.UTF8.GetString(bytes);
 
-    /// <summary>Reports a finding if a property of the result does not hold.</summary>
+    /// <summary>Reports a finding if an expected property of the result does not hold.</summary>
     protected static void Require(bool condition, string property)
     {
         if (!condition)
-            throw new InvalidOperationException($"violated: {property}");
+            throw new InvalidOperationException($"property violated: {property}");
     }
 }

@@ -9,7 +9,7 @@ switch (args)
         Coverage.Instrument(directory);
         return 0;
     case ["fuzz", var name, var directory, var seconds]:
-        // Instrumented code needs the counters, even in static constructors.
+        // Create the counters first, because instrumented code uses them even in static constructors.
         var coverage = new Coverage();
         return new Campaign(
             FuzzTarget.Named(name),

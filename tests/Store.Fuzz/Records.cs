@@ -1,6 +1,9 @@
 namespace Store.Fuzz;
 
-/// <summary>Packs a list into one input. Unlike length prefixes, separators survive insertions and deletions.</summary>
+/// <summary>
+/// Packs a list of records into one input. Records are delimited by separators, because length prefixes would become
+/// invalid when a mutation inserts or deletes bytes.
+/// </summary>
 static class Records
 {
     public static ReadOnlySpan<byte> Separator => [0xF5, (byte)'|', 0xF5];
@@ -8,7 +11,7 @@ static class Records
     public static byte[] Join(params IEnumerable<byte[]> records) =>
         [.. records.SelectMany((record, index) => index == 0 ? record : [.. Separator, .. record])];
 
-    /// <summary>Returns at least one record.</summary>
+    /// <summary>Splits an input into records. The result contains at least one record.</summary>
     public static List<byte[]> Split(byte[] input)
     {
         List<byte[]> records = [];

@@ -1,13 +1,13 @@
 namespace Store.Fuzz;
 
-/// <summary>The temporary directory of this process, for parsers that read files.</summary>
+/// <summary>Provides a per-process temporary directory for parsers that read files.</summary>
 static class Scratch
 {
     static readonly string Root = Directory.CreateTempSubdirectory("fuzz-").FullName;
 
     public static string PathOf(string name) => Path.Combine(Root, name);
 
-    /// <returns>The path of the file.</returns>
+    /// <summary>Writes a file and returns its path.</summary>
     public static string Write(string name, ReadOnlySpan<byte> content)
     {
         var path = PathOf(name);

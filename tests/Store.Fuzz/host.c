@@ -9,7 +9,7 @@ int main(int argc, char **argv) {
     void *library = argc > 3 ? dlopen(argv[1], RTLD_NOW) : NULL;
     hostfxr_main run = library ? (hostfxr_main)dlsym(library, "hostfxr_main_startupinfo") : NULL;
     if (!run) {
-        fprintf(stderr, "cannot load .NET: %s\n", argc > 3 ? dlerror() : "arguments are missing");
+        fprintf(stderr, "cannot load .NET: %s\n", argc > 3 ? dlerror() : "missing arguments");
         return 2;
     }
     return run(argc - 3, argv + 3, argv[3], argv[2], argv[3]);

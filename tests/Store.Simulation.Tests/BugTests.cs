@@ -2,20 +2,22 @@ using Xunit;
 
 namespace Store.Simulation.Tests;
 
-/// <summary>The checks are worth what they catch: each deliberate mistake must be seen within a bounded number of
-/// seeds.</summary>
+/// <summary>
+/// Verifies that the simulator's checks are effective: each injected bug must be detected within a bounded number of
+/// seeds.
+/// </summary>
 [Trait("Length", "Long")]
 public sealed class BugTests
 {
-    const int SeedsMax = 600;
+    const int MaxSeeds = 600;
 
     public static TheoryData<Bug> Bugs => [.. Enum.GetValues<Bug>().Where(bug => bug != Bug.None)];
 
     [Theory]
     [MemberData(nameof(Bugs))]
-    public void A_deliberate_mistake_is_caught(Bug bug)
+    public void The_simulator_detects_an_injected_bug(Bug bug)
     {
-        for (var seed = 1; seed <= SeedsMax; seed++)
+        for (var seed = 1; seed <= MaxSeeds; seed++)
         {
             try
             {
@@ -23,10 +25,10 @@ public sealed class BugTests
             }
             catch (SimulationFailureException caught)
             {
-                TestContext.Current.SendDiagnosticMessage($"{bug} is caught by seed {seed}: {caught.Message}");
+                TestContext.Current.SendDiagnosticMessage($"{bug} was detected with seed {seed}: {caught.Message}");
                 return;
             }
         }
-        Assert.Fail($"{SeedsMax} seeds did not see {bug}");
+        Assert.Fail($"{bug} was not detected within {MaxSeeds} seeds");
     }
 }

@@ -3,19 +3,22 @@ using Xunit;
 
 namespace Store.Simulation.Tests;
 
-/// <summary>Whole clusters under every fault, one seed after the other. SIMULATION_SEEDS runs more of them,
-/// SIMULATION_FIRST_SEED others.</summary>
+/// <summary>
+/// Simulates whole clusters under all fault types for a range of seeds. SIMULATION_SEEDS sets the number of seeds, and
+/// SIMULATION_FIRST_SEED sets the first seed.
+/// </summary>
 public sealed class SeedTests
 {
-    static readonly int First = Number("SIMULATION_FIRST_SEED", 1);
-    static readonly int Count = Number("SIMULATION_SEEDS", 400);
+    static readonly int First = GetEnvironmentInt("SIMULATION_FIRST_SEED", 1);
+    static readonly int Count = GetEnvironmentInt("SIMULATION_SEEDS", 400);
 
     [Fact]
-    public void Three_members_keep_every_guarantee_under_every_fault() => AllHold(First, Count * 7 / 10, members: 3);
+    public void A_three_member_cluster_maintains_all_guarantees_under_faults() =>
+        AssertSeedsPass(First, Count * 7 / 10, members: 3);
 
     [Fact]
-    public void Five_members_keep_every_guarantee_under_every_fault() =>
-        AllHold(First + 1_000_000, Count * 3 / 10, members: 5);
+    public void A_five_member_cluster_maintains_all_guarantees_under_faults() =>
+        AssertSeedsPass(First + 1_000_000, Count * 3 / 10, members: 5);
 
     [Theory]
     [InlineData(1354, 3)]
@@ -29,18 +32,18 @@ public sealed class SeedTests
     [InlineData(1_000_262, 5)]
     [InlineData(1_001_842, 5)]
     [InlineData(1_002_494, 5)]
-    public void A_seed_that_once_failed_keeps_every_guarantee(int seed, int members) =>
+    public void A_seed_that_failed_in_the_past_maintains_all_guarantees(int seed, int members) =>
         World.Run(new() { Seed = seed, Members = members });
 
     [Fact]
-    public void A_seed_always_tells_the_same_story()
+    public void The_simulation_is_deterministic_for_a_given_seed()
     {
         var options = new SimulationOptions { Seed = First };
         Assert.Equal(World.Run(options), World.Run(options));
     }
 
     [Fact]
-    public void The_faults_really_happen()
+    public void The_simulation_injects_faults_and_makes_progress()
     {
         var reports = Enumerable.Range(First, 20).Select(seed => World.Run(new() { Seed = seed })).ToList();
         Assert.True(reports.Sum(report => report.Crashes) > 20);
@@ -52,7 +55,7 @@ public sealed class SeedTests
         Assert.True(reports.Sum(report => report.Events) > 500);
     }
 
-    static void AllHold(int from, int seeds, int members)
+    static void AssertSeedsPass(int from, int seeds, int members)
     {
         var failures = new ConcurrentBag<string>();
         Parallel.For(from, from + seeds, (seed, loop) =>
@@ -71,6 +74,6 @@ public sealed class SeedTests
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
     }
 
-    static int Number(string name, int otherwise) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), out var number) ? number : otherwise;
+    static int GetEnvironmentInt(string name, int defaultValue) =>
+        int.TryParse(Environment.GetEnvironmentVariable(name), out var number) ? number : defaultValue;
 }

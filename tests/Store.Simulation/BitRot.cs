@@ -4,26 +4,34 @@ using Store.State.Tests;
 
 namespace Store.Simulation;
 
-/// <summary>Corruption in the files of one state: the rows of some revisions fail their checksum. It stays with the
-/// state across restarts, until a snapshot replaces it.</summary>
+/// <summary>
+/// Simulates corruption in the files of one member's state: the rows of some revisions fail their checksum. The
+/// corruption persists across restarts until a snapshot replaces the state.
+/// </summary>
 sealed class BitRot
 {
     (long First, long Last)? block;
 
     public bool IsPresent => block is not null;
 
-    /// <summary>The engine knows. Like the real marker file, this survives a restart.</summary>
+    /// <summary>
+    /// Whether the engine has detected the corruption. Like the real marker file, this flag survives a restart.
+    /// </summary>
     public bool IsDetected { get; private set; }
 
     public void Corrupt(long firstRevision, long lastRevision) => block = (firstRevision, lastRevision);
 
-    /// <summary>Checks whole files, as the scrubber and the snapshot sender do. False if they are corrupt.</summary>
+    /// <summary>
+    /// Verifies whole files, as the scrubber and the snapshot sender do. Returns <c>false</c> if they are corrupt.
+    /// </summary>
     public bool Verify() => !(IsDetected = IsPresent);
 
-    /// <summary>A crash came before the marker file was written.</summary>
-    public void Forget() => IsDetected = false;
+    /// <summary>Simulates a crash before the marker file was written.</summary>
+    public void LoseMarker() => IsDetected = false;
 
-    /// <summary>Opens the state. The start itself reads no corrupt row, as if the saved index were current.</summary>
+    /// <summary>
+    /// Opens the state. The corrupt rows are not read during startup, which simulates an up-to-date saved index.
+    /// </summary>
     public StateMachine Open(MemoryEngine engine, StateOptions options)
     {
         var checkedEngine = new CheckedEngine(engine, this);
@@ -60,9 +68,9 @@ sealed class BitRot
 
         public IEngineSnapshot Snapshot() => engine.Snapshot();
 
-        public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => engine.Save(pieces);
+        public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks) => engine.Save(chunks);
 
-        public IEnumerable<byte[]> Saved() => engine.Saved();
+        public IEnumerable<byte[]> ReadSaved() => engine.ReadSaved();
 
         void Check(Table table, ReadOnlySpan<byte> key)
         {

@@ -3,43 +3,48 @@ using Store.Raft;
 
 namespace Store.Simulation;
 
-/// <summary>Bad luck: what goes wrong next, and when it is mended.</summary>
+/// <summary>Injects random faults and schedules their recovery.</summary>
 sealed class Faults(World world)
 {
-    const ulong FirstNewcomer = 100;
+    const ulong FirstAddedMemberId = 100;
 
-    /// <summary>In every third story bad luck comes in quick succession: what needs two accidents within one election
-    /// only shows there.</summary>
-    readonly bool frantic = world.Options.Seed % 3 == 0;
+    /// <summary>
+    /// Whether faults occur in rapid succession, as they do in every third run. Some bugs appear only when two faults
+    /// occur within one election.
+    /// </summary>
+    readonly bool isHighFaultRate = world.Options.Seed % 3 == 0;
     bool stopped;
-    bool rotten;
+    bool hasDiverged;
     bool hasBitRot;
     bool hasLostLog;
     readonly HashSet<NodeId> removed = [];
-    ulong nextMember = FirstNewcomer;
+    ulong nextMember = FirstAddedMemberId;
 
     public int Crashes { get; private set; }
 
     public void Start()
     {
-        if (!world.Nemesis.IsAlone && !world.Scenarios.IsActive)
-            Plan();
+        if (!world.Nemesis.IsExclusive && !world.Scenarios.IsActive)
+            ScheduleNextFault();
     }
 
     public void Stop() => stopped = true;
 
-    void Plan() =>
-        world.Schedule.After(frantic ? world.Random.Next(10_000, 300_000) : world.Random.Next(100_000, 2_500_000), () =>
-        {
-            if (stopped)
-                return;
-            Strike();
-            Plan();
-        });
+    void ScheduleNextFault() =>
+        world.Schedule.After(
+            isHighFaultRate ? world.Random.Next(10_000, 300_000) : world.Random.Next(100_000, 2_500_000),
+            () =>
+            {
+                if (stopped)
+                    return;
+                InjectFault();
+                ScheduleNextFault();
+            }
+        );
 
-    void Strike()
+    void InjectFault()
     {
-        var members = world.Members.Where(member => !member.IsGone).ToList();
+        var members = world.Members.Where(member => !member.IsRemoved).ToList();
         var kinds = Enum.GetValues<Fault>()
             .Where(kind =>
                 kind is not (Fault.None or Fault.All or Fault.OneWay or Fault.WallClock)
@@ -52,12 +57,12 @@ sealed class Faults(World world)
         switch (kinds[world.Random.Next(kinds.Length)])
         {
             case Fault.Network:
-                world.Network.Shake(world.Random);
-                After(5_000_000, world.Network.Heal);
+                world.Network.Degrade(world.Random);
+                ScheduleRecovery(5_000_000, world.Network.Heal);
                 break;
             case Fault.Partition:
                 world.Network.Partition([.. members.Select(member => member.Id)], world.Random);
-                After(6_000_000, world.Network.Heal);
+                ScheduleRecovery(6_000_000, world.Network.Heal);
                 break;
             case Fault.Crash:
                 var victims = world.Random.Next(6) == 0 ? members : [victim];
@@ -66,40 +71,45 @@ sealed class Faults(World world)
                 break;
             case Fault.Pause:
                 victim.Pause(busy: world.Random.Next(2) == 0);
-                After(5_000_000, victim.Resume);
+                ScheduleRecovery(5_000_000, victim.Resume);
                 break;
             case Fault.Transfer:
                 world.UpMembers.FirstOrDefault(member => member.Replica.IsLeader)?.TransferLeadership();
                 break;
-            case Fault.Membership when !rotten:
+            case Fault.Membership when !hasDiverged:
                 ChangeMembership();
                 break;
-            case Fault.BitRot when !rotten && !hasLostLog && victim.IsUp && MayRot():
+            case Fault.BitRot when !hasDiverged && !hasLostLog && victim.IsUp && CanInjectBitRot():
                 hasBitRot = true;
-                // The leader's files are the ones that could spread.
+                // Prefer to corrupt the leader, because a leader could spread the corruption through snapshots.
                 if (world.Random.Next(2) == 0)
                     victim = world.UpMembers.FirstOrDefault(member => member.Replica.IsLeader) ?? victim;
                 var newest = victim.Replica.State.View.Revision.Value;
                 var first = newest - world.Random.Next(40);
                 victim.Disk.BitRot.Corrupt(first, Math.Min(newest, first + world.Random.Next(40)));
                 break;
-            case Fault.LogLoss when !rotten && !hasBitRot && victim.IsUp && MayLoseLog(victim):
+            case Fault.LogLoss when !hasDiverged && !hasBitRot && victim.IsUp && CanLoseLog(victim):
                 hasLostLog = true;
                 Crash(victim);
                 victim.Disk.LoseLog(withState: world.Random.Next(4) == 0);
                 break;
-            case Fault.Rot when !rotten && !hasBitRot && !hasLostLog && victim.IsUp && nextMember == FirstNewcomer:
-                // One in a story, of three or five: of two or four that differ, nobody could tell who is right.
-                rotten = true;
+            case Fault.Rot
+                when !hasDiverged && !hasBitRot && !hasLostLog && victim.IsUp && nextMember == FirstAddedMemberId:
+                // At most one member diverges per run, and only in a cluster of three or five members. This ensures
+                // that a majority has the correct state.
+                hasDiverged = true;
                 Crash(victim);
-                victim.Disk.Rot();
+                victim.Disk.Diverge();
                 break;
         }
     }
 
-    /// <summary>Recovery needs a quorum of intact voters. A member that is being removed may be gone before the others
-    /// know it, so it does not count.</summary>
-    bool MayLoseLog(SimMember victim)
+    /// <summary>
+    /// Returns whether a quorum of intact voters would remain if the member lost its log. Recovery requires such a
+    /// quorum. A member that is being removed does not count, because it may stop before the other members learn of the
+    /// removal.
+    /// </summary>
+    bool CanLoseLog(SimMember victim)
     {
         var unavailable = world.Members.Count(member =>
             member == victim || member.Disk.HardState.Recovering || IsLeaving(member)
@@ -109,9 +119,9 @@ sealed class Faults(World world)
 
     bool IsLeaving(SimMember member) =>
         removed.Contains(member.Id)
-        && !world.Members.All(other => other.IsGone || (other.IsUp && other.Cluster.Removed.Contains(member.Id)));
+        && !world.Members.All(other => other.IsRemoved || (other.IsUp && other.Cluster.Removed.Contains(member.Id)));
 
-    /// <summary>Aims a fault at every fourth pause between two rounds of a snapshot.</summary>
+    /// <summary>Injects a fault between two rounds of a snapshot transfer with a probability of 1 in 4.</summary>
     public void BetweenRounds(SimTransfer transfer)
     {
         if (stopped || !world.Options.Faults.HasFlag(Fault.Transfer) || world.Random.Next(4) != 0)
@@ -124,13 +134,13 @@ sealed class Faults(World world)
                 break;
             case 1:
                 victim.Pause(busy: false);
-                After(8_000_000, victim.Resume);
+                ScheduleRecovery(8_000_000, victim.Resume);
                 break;
             case 2:
                 transfer.BlackHole();
                 break;
             case 3:
-                transfer.Cut();
+                transfer.Reset();
                 break;
             default:
                 if (transfer.Sender.IsUp)
@@ -139,27 +149,33 @@ sealed class Faults(World world)
         }
     }
 
-    /// <summary>Only a minority at a time, so that every committed entry is on a member with a healthy state.</summary>
-    bool MayRot() =>
-        world.Members.Count(member => !member.IsGone && member.Disk.BitRot.IsPresent) < (world.Options.Members - 1) / 2;
+    /// <summary>
+    /// Returns whether the corrupt members would still be a minority after another member is corrupted. This ensures
+    /// that every committed entry remains on a healthy member.
+    /// </summary>
+    bool CanInjectBitRot() =>
+        world.Members.Count(member => !member.IsRemoved && member.Disk.BitRot.IsPresent)
+        < (world.Options.Members - 1) / 2;
 
     void Crash(SimMember member)
     {
         if (member.IsUp)
             Crashes++;
         member.Crash();
-        After(4_000_000, member.Start);
+        ScheduleRecovery(4_000_000, member.Start);
     }
 
-    /// <summary>Mends what was broken after a while, at most; healing everything at the end does it too.</summary>
-    void After(int microsecondsMax, Action mend) =>
-        world.Schedule.After(world.Random.Next(10_000, frantic ? microsecondsMax / 8 : microsecondsMax), () =>
+    /// <summary>
+    /// Schedules the recovery from a fault after a random delay. The end of the fault period also heals all faults.
+    /// </summary>
+    void ScheduleRecovery(int maxMicroseconds, Action recover) =>
+        world.Schedule.After(world.Random.Next(10_000, isHighFaultRate ? maxMicroseconds / 8 : maxMicroseconds), () =>
         {
             if (!stopped)
-                mend();
+                recover();
         });
 
-    /// <summary>Adds a learner, promotes one, or takes a member away: whichever the present list invites to.</summary>
+    /// <summary>Adds a learner, promotes a learner or removes a member, depending on the current membership.</summary>
     void ChangeMembership()
     {
         var leader = world.UpMembers.FirstOrDefault(member => !member.IsPaused && member.Replica.IsLeader);
@@ -181,7 +197,8 @@ sealed class Faults(World world)
         var id = new NodeId(nextMember++);
         world.AddMember(id);
         Change(leader, ConfigChangeKind.AddLearner, id);
-        // It may start before the change is committed, or be added in vain: both happen.
+        // The new member may start before the membership change is committed, and the change may never be committed.
+        // Both situations occur in practice.
         world.Schedule.After(world.Random.Next(1_000_000), () => world.Member(id)!.Start());
     }
 
@@ -192,8 +209,8 @@ sealed class Faults(World world)
         var change = new MemberChange
         {
             RequestId = world.History.NewRequestId(),
-            Member = World.MemberOf(id, kind == ConfigChangeKind.AddLearner),
+            Member = World.CreateMember(id, kind == ConfigChangeKind.AddLearner),
         };
-        leader.Do(() => leader.Replica.ChangeMembership(kind, change));
+        leader.Process(() => leader.Replica.ChangeMembership(kind, change));
     }
 }

@@ -6,26 +6,26 @@ using Store.State;
 
 namespace Store.Simulation;
 
-/// <summary>One request of a client, from asking to answer.</summary>
-sealed record Operation(ulong Id, long Asked, Command? Command, RangeRequest? Range)
+/// <summary>One client request, from invocation to response.</summary>
+sealed record Operation(ulong Id, long StartedAt, Command? Command, RangeRequest? Range)
 {
-    /// <summary>When the answer came; null while its fate is unknown.</summary>
-    public long? Answered { get; set; }
+    /// <summary>The step at which the response arrived, or <c>null</c> while the outcome is unknown.</summary>
+    public long? CompletedAt { get; set; }
 
     public Reply Reply { get; set; }
 
     public RangeResult? Read { get; set; }
 
-    /// <summary>The state that a read saw stood for the log up to here.</summary>
+    /// <summary>The applied index of the state that the read observed.</summary>
     public LogIndex ReadAt { get; set; }
 
     public Action? Finished { get; set; }
 }
 
 /// <summary>
-/// What clients asked and were told. It is linearizable when the order of the committed log explains it: each answer is
-/// what the model says at the request's place in the log, and of two requests of which one ended before the other
-/// began, the first has the earlier place.
+/// Records client requests and responses, and checks that they are linearizable in the order of the committed log. Each
+/// response must match the model at the request's log position. If one request completed before another started, the
+/// first request must have the earlier position.
 /// </summary>
 sealed class History
 {
@@ -34,19 +34,19 @@ sealed class History
     ulong lastId;
 
     public int Acknowledged =>
-        operations.Count(operation => operation.Answered is not null && operation.Command is not null);
+        operations.Count(operation => operation.CompletedAt is not null && operation.Command is not null);
 
     public int Reads => operations.Count(operation => operation.Read is not null);
 
     public ulong NewRequestId() => ++lastId;
 
-    public Operation Ask(long step, Command command)
+    public Operation Begin(long step, Command command)
     {
         command.RequestId = NewRequestId();
         return Open(new(command.RequestId, step, command, null));
     }
 
-    public Operation Ask(long step, RangeRequest range) => Open(new(NewRequestId(), step, null, range));
+    public Operation Begin(long step, RangeRequest range) => Open(new(NewRequestId(), step, null, range));
 
     Operation Open(Operation operation)
     {
@@ -55,17 +55,17 @@ sealed class History
         return operation;
     }
 
-    /// <summary>The client waits no longer; an answer that still comes is not heard.</summary>
-    public void GiveUp(Operation operation) => open.Remove(operation.Id);
+    /// <summary>Abandons the operation after a client timeout. A late response is ignored.</summary>
+    public void Abandon(Operation operation) => open.Remove(operation.Id);
 
-    public void Answered(long step, SimMember member, Reply reply)
+    public void RecordResponse(long step, SimMember member, Reply reply)
     {
         if (!open.Remove(reply.RequestId, out var operation))
             return;
         operation.Reply = reply;
-        // An error without a result leaves open what became of the request.
+        // An error without a result leaves the outcome of the request unknown.
         if (reply.Result is not null)
-            operation.Answered = step;
+            operation.CompletedAt = step;
         operation.Finished?.Invoke();
     }
 
@@ -78,14 +78,18 @@ sealed class History
         operation.Finished?.Invoke();
     }
 
-    /// <summary>The read is answered from what the member has now.</summary>
+    /// <summary>Serves the read from the member's current state.</summary>
     public void Read(long step, SimMember member, Operation operation)
     {
         open.Remove(operation.Id);
         var view = member.Replica.State.View;
         try
         {
-            (operation.Answered, operation.Read, operation.ReadAt) = (step, view.Range(operation.Range!), view.Applied);
+            (operation.CompletedAt, operation.Read, operation.ReadAt) = (
+                step,
+                view.Range(operation.Range!),
+                view.Applied
+            );
         }
         catch (EngineException)
         {
@@ -107,11 +111,11 @@ sealed class History
 
     static void CheckWrite(Operation operation, CommittedLog log)
     {
-        if (operation.Answered is null)
+        if (operation.CompletedAt is null)
             return;
         var expected = log.Model.Result(operation.Id)
             ?? throw new SimulationFailureException(
-                $"request {operation.Id} was acknowledged and is not in the log: {operation.Command}"
+                $"request {operation.Id} was acknowledged but is not in the log: {operation.Command}"
             );
         var result = operation.Reply.Result!;
         if (result.Error == StoreError.ResponseCorrupt && expected.Error == StoreError.None)
@@ -125,8 +129,8 @@ sealed class History
         )
         {
             throw new SimulationFailureException(
-                $"request {operation.Id} {operation.Command} was answered {result.Error} {result.Revision}"
-                    + $" {result.Response}; the model says {expected.Error} {expected.Revision} {expected.Response}"
+                $"request {operation.Id} {operation.Command} returned {result.Error} {result.Revision}"
+                    + $" {result.Response}; the model expects {expected.Error} {expected.Revision} {expected.Response}"
             );
         }
     }
@@ -139,33 +143,34 @@ sealed class History
         var seen = read.KeyValues.Select(row => KeyValue.Parser.ParseFrom(row.Span)).SingleOrDefault();
         if (!Equals(expected, seen))
             throw new SimulationFailureException(
-                $"a read of {key} at revision {read.Revision} saw {seen}; the model says {expected}"
+                $"a read of {key} at revision {read.Revision} returned {seen}; the model expects {expected}"
             );
     }
 
-    /// <summary>Sweeps through time: whoever asks now must come behind everybody who has been answered
-    /// already.</summary>
+    /// <summary>
+    /// Checks real-time order: a request must take effect after every request that completed before it started.
+    /// </summary>
     void CheckOrder(CommittedLog log)
     {
-        var moments = new List<(long Step, bool Ends, Operation Operation)>();
+        var times = new List<(long Step, bool Ends, Operation Operation)>();
         foreach (var operation in operations)
         {
-            moments.Add((operation.Asked, false, operation));
-            if (operation.Answered is { } answered)
-                moments.Add((answered, true, operation));
+            times.Add((operation.StartedAt, false, operation));
+            if (operation.CompletedAt is { } responded)
+                times.Add((responded, true, operation));
         }
-        moments.Sort((a, b) => a.Step != b.Step ? a.Step.CompareTo(b.Step) : a.Ends.CompareTo(b.Ends));
+        times.Sort((a, b) => a.Step != b.Step ? a.Step.CompareTo(b.Step) : a.Ends.CompareTo(b.Ends));
         var newest = LogIndex.Zero;
-        foreach (var (_, ends, operation) in moments)
+        foreach (var (_, ends, operation) in times)
         {
-            var place = operation.Command is null ? operation.ReadAt : log.IndexOf(operation.Id) ?? LogIndex.Zero;
+            var position = operation.Command is null ? operation.ReadAt : log.IndexOf(operation.Id) ?? LogIndex.Zero;
             if (ends)
-                newest = LogIndex.Max(newest, place);
-            else if (place != LogIndex.Zero && (operation.Command is null ? place < newest : place <= newest))
+                newest = LogIndex.Max(newest, position);
+            else if (position != LogIndex.Zero && (operation.Command is null ? position < newest : position <= newest))
             {
                 throw new SimulationFailureException(
-                    $"request {operation.Id} {(object?)operation.Command ?? operation.Range} took effect at"
-                        + $" {place}, though {newest} was answered before it was asked"
+                    $"request {operation.Id} {(object?)operation.Command ?? operation.Range} took effect at index"
+                        + $" {position}, but a request at index {newest} completed before it started"
                 );
             }
         }

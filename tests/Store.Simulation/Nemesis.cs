@@ -3,43 +3,43 @@ using Store.Raft;
 namespace Store.Simulation;
 
 /// <summary>
-/// Bad luck that aims. Some mistakes need several accidents in the same moment, which chance alone hardly ever brings
-/// together:
+/// Injects targeted faults. Some bugs require several faults at the same time, which random injection rarely produces:
 /// <list type="bullet">
-/// <item>Leaders that are cut off right after they were elected, again and again, leave entries of many terms behind
-/// (Raft, figure 8).</item>
-/// <item>Members that die right after they have given their vote, and are back at once, while another asks for the same
-/// term's vote.</item>
+/// <item>Leaders are repeatedly isolated right after their election, which leaves uncommitted entries from many terms
+/// (Raft, Figure 8).</item>
+/// <item>Members crash right after granting a vote and restart immediately, while another candidate requests a vote in
+/// the same term.</item>
 /// </list>
-/// Every fifth story has the one, every fifth the other; half of them nothing else.
+/// Each strategy is used in one run out of five, and half of those runs have no other faults.
 /// </summary>
 sealed class Nemesis(World world)
 {
-    readonly bool huntsLeaders = world.Options.Seed % 5 == 1 && world.Options.Faults.HasFlag(Fault.Partition);
-    readonly bool huntsVoters = world.Options.Seed % 5 == 2 && world.Options.Faults.HasFlag(Fault.Crash);
+    readonly bool targetsLeaders = world.Options.Seed % 5 == 1 && world.Options.Faults.HasFlag(Fault.Partition);
+    readonly bool targetsVoters = world.Options.Seed % 5 == 2 && world.Options.Faults.HasFlag(Fault.Crash);
     bool stopped;
 
-    /// <summary>No other bad luck in this story.</summary>
-    public bool IsAlone => (huntsLeaders || huntsVoters) && world.Options.Seed / 5 % 2 == 0;
+    /// <summary>Whether this run has no other faults.</summary>
+    public bool IsExclusive => (targetsLeaders || targetsVoters) && world.Options.Seed / 5 % 2 == 0;
 
     public void Start()
     {
-        // So slow that two candidates of one term are nothing rare.
-        if (huntsVoters)
-            world.Network.Slowest = 300_000;
+        // Slow the network down so that two candidates in one term are common.
+        if (targetsVoters)
+            world.Network.MaxDelayMicroseconds = 300_000;
     }
 
     public void Stop() => stopped = true;
 
-    public void Elected(NodeId leader)
+    public void OnLeaderElected(NodeId leader)
     {
         if (stopped)
             return;
-        if (huntsVoters)
+        if (targetsVoters)
             Restart(leader, world.Random.Next(1_000_000));
-        if (!huntsLeaders)
+        if (!targetsLeaders)
             return;
-        // At once: nobody hears of its first entry. A little later: somebody has part of what it says.
+        // If the leader is isolated immediately, no member receives the leader's first entry. If the leader is isolated
+        // slightly later, some members receive some of its entries.
         if (world.Random.Next(2) == 0)
             world.Network.Isolate(leader);
         else
@@ -50,9 +50,9 @@ sealed class Nemesis(World world)
             });
     }
 
-    public void Sent(Message message)
+    public void OnMessageSent(Message message)
     {
-        if (huntsVoters && !stopped && message is Message.VoteReply { Granted: true } && world.Random.Next(2) == 0)
+        if (targetsVoters && !stopped && message is Message.VoteReply { Granted: true } && world.Random.Next(2) == 0)
             Restart(message.From, world.Random.Next(2_000));
     }
 

@@ -4,16 +4,16 @@ using Store.Raft;
 namespace Store.Simulation;
 
 /// <summary>
-/// One seed in twenty has a single asymmetric network fault that lasts for the whole faulty period. Once the cluster
-/// has settled, every connected member must commit writes, and no member may force an election.
+/// Injects a single asymmetric network fault for the whole fault period, in one run out of twenty. Once the cluster has
+/// settled, every connected member must commit writes, and no member may force an election.
 /// </summary>
 sealed class OneWayLinks(World world)
 {
     const long SettleMicroseconds = 8_000_000;
-    const long CommitMicrosecondsMax = 1_000_000;
+    const long MaxCommitMicroseconds = 1_000_000;
     const long AdmissionRetryMicroseconds = 1_000;
 
-    /// <summary>Members that lose messages, and therefore need not serve.</summary>
+    /// <summary>The members that lose messages and are therefore not required to serve requests.</summary>
     readonly HashSet<NodeId> impaired = [];
     readonly HashSet<(NodeId From, NodeId To)> blockedDials = [];
     int? elections;
@@ -32,11 +32,13 @@ sealed class OneWayLinks(World world)
     public void Start()
     {
         if (IsActive)
-            world.Schedule.After(world.Random.Next(2) == 0 ? 0 : world.Random.Next(2_000_000, 4_000_000), Strike);
+            world.Schedule.After(world.Random.Next(2) == 0 ? 0 : world.Random.Next(2_000_000, 4_000_000), InjectFault);
     }
 
-    /// <summary>A member that cannot dial a peer uses the connection that the peer has dialed, so it loses
-    /// nothing.</summary>
+    /// <summary>
+    /// Returns <c>true</c> if the injected bug drops the message. Without the bug, no message is lost, because a member
+    /// that cannot connect to a peer uses the connection that the peer opened.
+    /// </summary>
     public bool Drops(Message message) =>
         world.Options.Bug == Bug.OnlyResponsesInReverse
         && world.IsFaultyPeriod
@@ -50,7 +52,7 @@ sealed class OneWayLinks(World world)
                 or Message.VoteReply
             );
 
-    void Strike()
+    void InjectFault()
     {
         var members = world.UpMembers.ToArray();
         world.Random.Shuffle(members);
@@ -79,16 +81,18 @@ sealed class OneWayLinks(World world)
     {
         elections ??= world.Leaders.Count;
         var writes = world.UpMembers.Where(member => !impaired.Contains(member.Id)).Select(Write).ToList();
-        world.Schedule.After(CommitMicrosecondsMax, () =>
+        world.Schedule.After(MaxCommitMicroseconds, () =>
         {
             if (!world.IsFaultyPeriod)
                 return;
             if (world.Leaders.Count != elections)
-                throw new SimulationFailureException($"with {fault}, elections do not stop");
+                throw new SimulationFailureException($"elections continue under the fault {fault}");
             foreach (var (member, request) in writes)
             {
                 if (world.Committed.IndexOf(request) is not { } index || member.Replica.Status.Applied < index)
-                    throw new SimulationFailureException($"with {fault}, {member.Id} does not serve a write");
+                    throw new SimulationFailureException(
+                        $"under the fault {fault}, {member.Id} did not apply a write in time"
+                    );
             }
             Probe(fault);
         });
@@ -101,13 +105,15 @@ sealed class OneWayLinks(World world)
         return (member, id);
     }
 
-    /// <summary>Waits for room among the pending proposals, as a server's flow control does. The wait counts toward the
-    /// write's deadline.</summary>
+    /// <summary>
+    /// Waits until the member can accept another pending proposal, as the server's flow control does. The wait counts
+    /// toward the write's deadline.
+    /// </summary>
     void ProposeWhenAdmitted(SimMember member, ulong id)
     {
         if (MemoryCheck.IsFull(member.Replica, world.Options))
         {
-            member.Later(AdmissionRetryMicroseconds, () => ProposeWhenAdmitted(member, id));
+            member.RunAfter(AdmissionRetryMicroseconds, () => ProposeWhenAdmitted(member, id));
             return;
         }
         member.Propose(

@@ -1,15 +1,17 @@
 using System.Diagnostics;
 using Store.Simulation;
 
-// store simulation: runs seeds until one breaks a guarantee.
-//   --seed N       the first seed (default 1)         --count N    how many (default 1)
-//   --members N    founding members (default 3)       --bug B      a deliberate mistake, to see it caught
-//   --faults F     of Network, Partition, Crash, Pause, Clock, SlowDisk, Membership
-var seed = Number("--seed", 1);
-var count = Number("--count", 1);
-var members = Number("--members", 3);
-var faults = Text("--faults") is { } wanted ? Enum.Parse<Fault>(wanted) : Fault.All;
-var bug = Text("--bug") is { } name ? Enum.Parse<Bug>(name) : Bug.None;
+// Runs the cluster simulation for a range of seeds and reports violated guarantees.
+//   --seed N       The first seed (default 1).
+//   --count N      The number of seeds (default 1).
+//   --members N    The initial number of members (default 3).
+//   --bug B        A bug to inject, to verify that the checks detect it.
+//   --faults F     The faults to inject, such as Network, Partition, Crash, Pause, Clock, SlowDisk or Membership.
+var seed = GetIntOption("--seed", 1);
+var count = GetIntOption("--count", 1);
+var members = GetIntOption("--members", 3);
+var faults = GetOption("--faults") is { } wanted ? Enum.Parse<Fault>(wanted) : Fault.All;
+var bug = GetOption("--bug") is { } name ? Enum.Parse<Bug>(name) : Bug.None;
 
 var watch = Stopwatch.StartNew();
 var failures = 0;
@@ -35,12 +37,12 @@ Parallel.For(seed, seed + count, current =>
             Console.WriteLine(count == 1 ? failure.ToString() : failure.Message);
     }
 });
-Console.WriteLine($"{count} seeds from {seed}, {failures} failed, {watch.Elapsed.TotalSeconds:0.0} s");
+Console.WriteLine($"Ran {count} seeds starting at {seed}: {failures} failed, {watch.Elapsed.TotalSeconds:0.0} s");
 return failures == 0 ? 0 : 1;
 
-int Number(string option, int otherwise) => Text(option) is { } text ? int.Parse(text) : otherwise;
+int GetIntOption(string option, int defaultValue) => GetOption(option) is { } text ? int.Parse(text) : defaultValue;
 
-string? Text(string option)
+string? GetOption(string option)
 {
     var at = Array.IndexOf(args, option);
     return at >= 0 && at + 1 < args.Length ? args[at + 1] : null;

@@ -4,17 +4,19 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// Runs with a single kind of event and no other fault, so that progress can be checked and not only safety. One seed
-/// in twenty runs each:
-/// <list type="bullet">
-/// <item>Planned leader transfers, some of which abort. No request may fail.</item>
-/// <item>A leader is stopped between two rounds of a snapshot. Its successor's snapshot must not wait for it.</item>
+/// Runs scenarios with a single kind of event and no other faults, so that liveness can be checked in addition to
+/// safety. Each scenario is used in one run out of twenty: <list type="bullet">
+/// <item>Planned leadership transfers, some of which are aborted. No request may fail.</item>
+/// <item>A leader is paused between two rounds of a snapshot. The next leader's snapshot must not wait for it.</item>
 /// </list>
 /// </summary>
 sealed class Scenarios(World world)
 {
-    /// <summary>From the successor's election to its installed snapshot, with the longest possible rounds.</summary>
-    const long CatchUpMicrosecondsMax = 3_800_000;
+    /// <summary>
+    /// The maximum time from the election of a new leader until the snapshot that it sends is installed. The value
+    /// assumes that every transfer round takes the maximum time.
+    /// </summary>
+    const long MaxCatchUpMicroseconds = 3_800_000;
 
     readonly bool transfersLeader = world.Options.Seed % 20 == 3 && world.Options.Faults.HasFlag(Fault.Transfer);
     readonly bool stopsSender = world.Options.Seed % 20 == 4 && world.Options.Faults.HasFlag(Fault.Transfer);
@@ -23,7 +25,7 @@ sealed class Scenarios(World world)
 
     public bool IsActive => transfersLeader || stopsSender || world.OneWayLinks.IsActive;
 
-    /// <summary>Unlike the requests of clients, these may fail.</summary>
+    /// <summary>The IDs of leadership transfer requests. Unlike client requests, they are allowed to fail.</summary>
     public HashSet<ulong> TransferRequests { get; } = [];
 
     SimMember? Leader => world.UpMembers.FirstOrDefault(member => member.Replica.IsLeader);
@@ -36,10 +38,10 @@ sealed class Scenarios(World world)
             world.Schedule.After(2_000_000, LetFollowerFallBehind);
     }
 
-    /// <summary>Whether the network loses the message, which aborts the transfer.</summary>
+    /// <summary>Returns <c>true</c> if the network drops the message in order to abort the transfer.</summary>
     public bool Drops(Message message) => abortsTransfer && message is Message.TimeoutNow;
 
-    public void Answered(SimMember member, Reply reply)
+    public void OnResponse(SimMember member, Reply reply)
     {
         if (reply.Result is null && !TransferRequests.Contains(reply.RequestId))
             RequireSuccess(member, reply.RequestId, reply.Error);
@@ -47,11 +49,12 @@ sealed class Scenarios(World world)
 
     public void RequireSuccess(SimMember member, ulong request, StoreError error)
     {
-        // A server's flow control makes clients wait before this bound. Simulated clients have none.
+        // On a real server, flow control delays clients before they reach the proposal limit. Simulated clients have no
+        // flow control, so this error is expected.
         var isBackpressure = error == StoreError.TooManyRequests && MemoryCheck.IsFull(member.Replica, world.Options);
         if (transfersLeader && error != StoreError.None && !isBackpressure)
             throw new SimulationFailureException(
-                $"a planned transfer failed request {request} at {member.Id}: {error}"
+                $"request {request} on {member.Id} failed during a planned leadership transfer: {error}"
             );
     }
 
@@ -63,15 +66,17 @@ sealed class Scenarios(World world)
         transfer.Sender.Pause(busy: false);
     }
 
-    public void Elected()
+    public void OnLeaderElected()
     {
         if (stalled?.Receiver is not { } receiver)
             return;
         var needed = stalled.Sender.Replica.State.Applied;
-        world.Schedule.After(CatchUpMicrosecondsMax, () =>
+        world.Schedule.After(MaxCatchUpMicroseconds, () =>
         {
             if (world.IsFaultyPeriod && receiver.Replica.State.Applied < needed)
-                throw new SimulationFailureException($"{receiver.Id} still waits for the snapshot of a stopped leader");
+                throw new SimulationFailureException(
+                    $"{receiver.Id} is still waiting for the snapshot of a paused leader"
+                );
         });
     }
 

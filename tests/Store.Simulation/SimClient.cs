@@ -4,7 +4,9 @@ using Store.Protocol.Replicated;
 
 namespace Store.Simulation;
 
-/// <summary>A client: one request at a time, at any member, and no longer than its patience lasts.</summary>
+/// <summary>
+/// A simulated client that sends one request at a time to a random member and abandons it after a timeout.
+/// </summary>
 sealed class SimClient(World world, int number)
 {
     static readonly string[] Keys = ["a", "b", "c", "d"];
@@ -12,45 +14,45 @@ sealed class SimClient(World world, int number)
     readonly Dictionary<string, long> lastSeen = new(StringComparer.Ordinal);
     readonly List<long> leases = [];
     bool stopped;
-    int asked;
+    int requestCount;
 
-    public void Start() => world.Schedule.After(world.Random.Next(500_000), Ask);
+    public void Start() => world.Schedule.After(world.Random.Next(500_000), SendRequest);
 
     public void Stop() => stopped = true;
 
-    void Ask()
+    void SendRequest()
     {
         if (stopped)
             return;
         var up = world.UpMembers;
         if (up.Count == 0)
         {
-            world.Schedule.After(100_000, Ask);
+            world.Schedule.After(100_000, SendRequest);
             return;
         }
-        asked++;
+        requestCount++;
         var member = up[world.Random.Next(up.Count)];
         var operation = world.Random.Next(3) == 0 ? Read(member) : Write(member);
-        if (operation.Answered is not null)
-            Think();
+        if (operation.CompletedAt is not null)
+            ScheduleNextRequest();
     }
 
     Operation Read(SimMember member)
     {
-        var operation = world.History.Ask(world.Schedule.Step, new RangeRequest { Key = Key() });
+        var operation = world.History.Begin(world.Schedule.Step, new RangeRequest { Key = Key() });
         if (world.Options.Bug == Bug.ReadWithoutQuorum && member.Replica.IsLeader)
         {
             world.History.Read(world.Schedule.Step, member, operation);
             return operation;
         }
         Wait(operation);
-        member.Do(() => member.Replica.Read(operation.Id));
+        member.Process(() => member.Replica.Read(operation.Id));
         return operation;
     }
 
     Operation Write(SimMember member)
     {
-        var operation = world.History.Ask(world.Schedule.Step, NextCommand());
+        var operation = world.History.Begin(world.Schedule.Step, NextCommand());
         Wait(operation);
         member.Propose(operation.Command!);
         return operation;
@@ -58,24 +60,25 @@ sealed class SimClient(World world, int number)
 
     void Wait(Operation operation)
     {
-        var over = false;
+        var isFinished = false;
         void Finish()
         {
-            if (over)
+            if (isFinished)
                 return;
-            over = true;
-            world.History.GiveUp(operation);
-            Learn(operation);
-            // Not within the member's turn: that one is still busy with its answers.
-            world.Schedule.After(0, Think);
+            isFinished = true;
+            world.History.Abandon(operation);
+            RecordResult(operation);
+            // Continue in a separate event, because the member is still processing its responses.
+            world.Schedule.After(0, ScheduleNextRequest);
         }
         operation.Finished = Finish;
         world.Schedule.After(world.Random.Next(1_000_000, 8_000_000), Finish);
     }
 
-    void Think() => world.Schedule.After(world.Random.Next(world.Random.Next(4) == 0 ? 300_000 : 20_000), Ask);
+    void ScheduleNextRequest() =>
+        world.Schedule.After(world.Random.Next(world.Random.Next(4) == 0 ? 300_000 : 20_000), SendRequest);
 
-    void Learn(Operation operation)
+    void RecordResult(Operation operation)
     {
         if (operation.Reply.Result is not { Response: { } response } || operation.Command is null)
             return;
@@ -97,17 +100,19 @@ sealed class SimClient(World world, int number)
     }
 
     Command NextCommand() =>
-        MemoryCheck.IsTight(world.Options) && world.Random.Next(3) == 0 ? LargePut() : OrdinaryCommand();
+        MemoryCheck.IsLowMemory(world.Options) && world.Random.Next(3) == 0 ? LargePut() : OrdinaryCommand();
 
-    /// <summary>Every other one names a lease that does not exist: it fills the log and leaves the state as it
-    /// is.</summary>
+    /// <summary>
+    /// Creates a large put. Half of these puts reference a nonexistent lease, so they fill the log without changing the
+    /// state.
+    /// </summary>
     Command LargePut() =>
         new()
         {
             Put = new()
             {
                 Key = Key(),
-                Value = Value(paddingMax: MemoryCheck.ValueBytesMax),
+                Value = Value(maxPadding: MemoryCheck.MaxValueBytes),
                 Lease = world.Random.Next(2) * -1,
             },
         };
@@ -144,7 +149,7 @@ sealed class SimClient(World world, int number)
             },
             17 or 18 => new()
             {
-                LeaseGrant = new() { ID = number * 1000 + asked + 1, TTL = world.Random.Next(1, 8) },
+                LeaseGrant = new() { ID = number * 1000 + requestCount + 1, TTL = world.Random.Next(1, 8) },
             },
             _ => new() { LeaseRevoke = new() { ID = Lease() } },
         };
@@ -178,6 +183,6 @@ sealed class SimClient(World world, int number)
 
     ByteString Key() => ByteString.CopyFromUtf8(Keys[world.Random.Next(Keys.Length)]);
 
-    ByteString Value(int paddingMax = 40) =>
-        ByteString.CopyFromUtf8($"{number}-{asked}-{new string('x', world.Random.Next(paddingMax))}");
+    ByteString Value(int maxPadding = 40) =>
+        ByteString.CopyFromUtf8($"{number}-{requestCount}-{new string('x', world.Random.Next(maxPadding))}");
 }

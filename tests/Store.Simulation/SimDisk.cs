@@ -6,13 +6,13 @@ using Store.State.Tests;
 namespace Store.Simulation;
 
 /// <summary>
-/// One member's disk: the log with writes on their way to it, and the engine. Writes become durable in their order,
-/// some time after they were asked for. A crash keeps some prefix of the writes on their way, and of the first that is
-/// not complete some prefix of its records: hard state, then entry by entry.
+/// Simulates one member's disk, which contains the Raft log, the pending log writes and the storage engine. Writes
+/// become durable in order after a delay. After a crash, only the oldest pending writes survive. The first incomplete
+/// write may keep some of its records, which are written in order: the hard state first, and then each entry.
 /// </summary>
 sealed class SimDisk(World world)
 {
-    readonly Queue<PersistRequest> underWay = new();
+    readonly Queue<PersistRequest> pendingWrites = new();
     List<Entry> entries = [];
     HardState hardState;
     SnapshotMetadata start = new(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
@@ -23,16 +23,20 @@ sealed class SimDisk(World world)
 
     public BitRot BitRot { get; set; } = new();
 
-    /// <summary>Set while a snapshot is being installed: the log may only restart after it once it is there.</summary>
-    public bool Held { get; set; }
+    /// <summary>
+    /// Whether log writes are suspended for a snapshot installation. The log must not be reset to the snapshot index
+    /// until the snapshot is installed.
+    /// </summary>
+    public bool IsSuspended { get; set; }
 
     public LogIndex LastIndex => entries.Count > 0 ? entries[^1].Index : start.Index;
 
     public HardState HardState => hardState;
 
-    /// <summary>What a member that is founded with others finds: the first members as entries of term one, as etcd
-    /// writes them.</summary>
-    public void Found(IReadOnlyList<Entry> bootstrap)
+    /// <summary>
+    /// Bootstraps the log of an initial member. As in etcd, the initial members are recorded as entries of term 1.
+    /// </summary>
+    public void Bootstrap(IReadOnlyList<Entry> bootstrap)
     {
         entries = [.. bootstrap];
         hardState = new(new(1), NodeId.None, bootstrap[^1].Index);
@@ -40,38 +44,38 @@ sealed class SimDisk(World world)
 
     public void Write(PersistRequest request, Action<ulong> persisted)
     {
-        underWay.Enqueue(request);
-        if (world.Options.Bug == Bug.AnswerBeforePersist)
-            world.Schedule.After(1, WhileUp(() => persisted(request.Sequence)));
+        pendingWrites.Enqueue(request);
+        if (world.Options.Bug == Bug.ResponseBeforePersist)
+            world.Schedule.After(1, UnlessCrashed(() => persisted(request.Sequence)));
         WriteNext(persisted);
     }
 
     public void Release(Action<ulong> persisted)
     {
-        Held = false;
+        IsSuspended = false;
         WriteNext(persisted);
     }
 
     void WriteNext(Action<ulong> persisted)
     {
-        if (writing || Held || underWay.Count == 0)
+        if (writing || IsSuspended || pendingWrites.Count == 0)
             return;
         writing = true;
         world.Schedule.After(
             world.DiskDelay(),
-            WhileUp(() =>
+            UnlessCrashed(() =>
             {
                 writing = false;
-                var done = underWay.Dequeue();
+                var done = pendingWrites.Dequeue();
                 Put(done, int.MaxValue);
-                if (world.Options.Bug != Bug.AnswerBeforePersist)
+                if (world.Options.Bug != Bug.ResponseBeforePersist)
                     persisted(done.Sequence);
                 WriteNext(persisted);
             })
         );
     }
 
-    Action WhileUp(Action action)
+    Action UnlessCrashed(Action action)
     {
         var current = incarnation;
         return () =>
@@ -81,12 +85,12 @@ sealed class SimDisk(World world)
         };
     }
 
-    /// <summary>The member is gone: what was under way is there in part.</summary>
+    /// <summary>Simulates a crash, which persists only part of the pending writes.</summary>
     public void Crash(Random random)
     {
         incarnation++;
         writing = false;
-        while (!Held && underWay.TryDequeue(out var request))
+        while (!IsSuspended && pendingWrites.TryDequeue(out var request))
         {
             if (random.Next(2) == 0)
             {
@@ -97,11 +101,11 @@ sealed class SimDisk(World world)
                 Put(request, random.Next(request.Entries.Count + 2));
             break;
         }
-        underWay.Clear();
-        Held = false;
+        pendingWrites.Clear();
+        IsSuspended = false;
         CrashEngine(random);
         if (BitRot.IsDetected && random.Next(4) == 0)
-            BitRot.Forget();
+            BitRot.LoseMarker();
     }
 
     void CrashEngine(Random random)
@@ -111,29 +115,30 @@ sealed class SimDisk(World world)
         if (world.Options.Bug == Bug.ApplyTwice)
             ForgetApplied(before);
         if (world.Options.Bug == Bug.TornBatch)
-            Mix(meta: before, revisions: Engine);
+            CombineTables(meta: before, revisions: Engine);
     }
 
     /// <summary>
-    /// The state becomes another: it holds a lease that nobody was granted, and says of itself that this is what came
-    /// of the log. Clients do not see that lease, so that nothing they are told before the difference is found is
-    /// wrong.
+    /// Makes the state diverge silently by adding a lease that was never granted and changing the state hash. Clients
+    /// cannot see the lease, so their responses remain correct until the divergence is detected.
     /// </summary>
-    public void Rot()
+    public void Diverge()
     {
         if (Engine.Get(Table.Meta, MetaKeys.Applied) is not { } applied)
             return;
         var edited = new EngineBatch();
         byte[] lease = [1, .. Enumerable.Repeat((byte)0, 4), 0x7f, 0, 0, 0, .. Enumerable.Repeat((byte)0, 8)];
         edited.Put(Table.Meta, MetaKeys.Lease(new(long.MaxValue)), lease);
-        // Its last number is the hash.
+        // The last field of the row is the state hash.
         applied = [.. applied[..^1], (byte)(applied[^1] ^ 1)];
         edited.Put(Table.Meta, MetaKeys.Applied, applied);
         Engine.Write(edited);
         Engine.Flush();
     }
 
-    /// <summary>Replaces the log as the server does when it is corrupt: by an empty one after the state.</summary>
+    /// <summary>
+    /// Replaces the log with an empty one that starts after the applied index, as the server does with a corrupt log.
+    /// </summary>
     public void LoseLog(bool withState)
     {
         if (withState)
@@ -146,16 +151,19 @@ sealed class SimDisk(World world)
 
     public void SaveIndex(StateView view)
     {
-        var before = Engine.Saved().ToList();
-        Engine.Save(view.Index());
+        var before = Engine.ReadSaved().ToList();
+        Engine.Save(view.SerializeIndex());
         if (world.Options.Bug != Bug.SavedIndexAhead || before.Count == 0)
             return;
-        // The first piece names the revision behind its format.
-        Engine.Saved().First().AsSpan(8, 8).CopyTo(before[0].AsSpan(8));
-        Engine.Save(before.Select(piece => new ReadOnlyMemory<byte>(piece)));
+        // The first chunk stores the revision after the format number.
+        Engine.ReadSaved().First().AsSpan(8, 8).CopyTo(before[0].AsSpan(8));
+        Engine.Save(before.Select(chunk => new ReadOnlyMemory<byte>(chunk)));
     }
 
-    /// <summary>The first change of the revision, or of the next that is there.</summary>
+    /// <summary>
+    /// Deletes the first row of the given revision. If that revision has no rows, the first row of a later revision is
+    /// deleted instead.
+    /// </summary>
     public void DeleteRow(Revision revision)
     {
         var from = new byte[8];
@@ -167,11 +175,13 @@ sealed class SimDisk(World world)
             Engine.Write(edited);
     }
 
-    /// <summary>All effects are there, and the applied index is that of the crash.</summary>
+    /// <summary>
+    /// Keeps all applied changes but rolls the applied index back to the value that survived the crash.
+    /// </summary>
     void ForgetApplied(MemoryEngine before)
     {
         var applied = Engine.Get(Table.Meta, MetaKeys.Applied);
-        Mix(meta: before, revisions: before);
+        CombineTables(meta: before, revisions: before);
         var edited = new EngineBatch();
         if (applied is null)
             edited.Delete(Table.Meta, MetaKeys.Applied);
@@ -181,8 +191,10 @@ sealed class SimDisk(World world)
         Engine.Flush();
     }
 
-    /// <summary>What an engine without atomic flushes leaves: one table older than the other.</summary>
-    void Mix(MemoryEngine meta, MemoryEngine revisions)
+    /// <summary>
+    /// Simulates an engine without atomic flushes, in which one table can be older than the other after a crash.
+    /// </summary>
+    void CombineTables(MemoryEngine meta, MemoryEngine revisions)
     {
         var mixed = new EngineBatch();
         foreach (var row in meta.Scan(Table.Meta, ReadOnlyMemory<byte>.Empty, null))
@@ -217,14 +229,14 @@ sealed class SimDisk(World world)
     void Append(Entry entry)
     {
         var position = (int)(entry.Index.Value - start.Index.Value) - 1;
-        Invariant.Require(position >= 0 && position <= entries.Count, "the log on disk has no holes");
+        Invariant.Require(position >= 0 && position <= entries.Count, "the log on disk must have no gaps");
         if (world.Options.Bug == Bug.KeepOverwritten && position < entries.Count)
             return;
         entries.RemoveRange(position, entries.Count - position);
         entries.Add(entry);
     }
 
-    public void Cut(LogIndex upTo)
+    public void CompactLog(LogIndex upTo)
     {
         var count = (int)(upTo.Value - start.Index.Value);
         if (upTo <= start.Index)
@@ -234,11 +246,16 @@ sealed class SimDisk(World world)
         entries.RemoveRange(0, count);
     }
 
-    /// <summary>What the member starts with. An engine ahead of its log was left by a snapshot that was installed just
-    /// before a crash: the log starts anew after it.</summary>
+    /// <summary>
+    /// Returns the member's initial Raft state. If the engine is ahead of the log, the member crashed just after
+    /// installing a snapshot, and the log is reset to start after that snapshot.
+    /// </summary>
     public RaftStart Boot(StateMachine state)
     {
-        Invariant.Require(state.Applied >= start.Index, "the engine has everything that was cut from the log");
+        Invariant.Require(
+            state.Applied >= start.Index,
+            "the engine must contain every entry that was compacted from the log"
+        );
         if (state.Applied > LastIndex || TermAt(state.Applied) != state.AppliedTerm)
         {
             entries = [];

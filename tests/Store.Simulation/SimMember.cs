@@ -6,7 +6,7 @@ using Store.State.Tests;
 
 namespace Store.Simulation;
 
-/// <summary>One member: what the server's shell does around a <see cref="Replica"/>, in virtual time.</summary>
+/// <summary>Simulates the server that hosts a <see cref="Replica"/>, in virtual time.</summary>
 sealed class SimMember(World world, NodeId id)
 {
     public const int TickMicroseconds = 100_000;
@@ -16,15 +16,18 @@ sealed class SimMember(World world, NodeId id)
     readonly Dictionary<LogIndex, MemoryEngine> received = [];
     int flushes;
 
-    /// <summary>To whom a snapshot is on its way, and whether the member has been heard all the time since.</summary>
-    readonly Dictionary<NodeId, bool> takingSnapshots = [];
+    /// <summary>
+    /// The members that are receiving a snapshot. The value is <c>true</c> if the member has been reachable throughout
+    /// the transfer.
+    /// </summary>
+    readonly Dictionary<NodeId, bool> snapshotReceivers = [];
 
-    /// <summary>What these stand for, once they are made.</summary>
-    readonly Dictionary<NodeId, LogIndex> madeSnapshots = [];
+    /// <summary>The log index of each outgoing snapshot that has been created.</summary>
+    readonly Dictionary<NodeId, LogIndex> snapshotIndexes = [];
     Replica? replica;
     int incarnation;
     bool paused;
-    bool showsLife;
+    bool sendsKeepAlives;
     bool installing;
     LogIndex checkedApplied;
 
@@ -34,21 +37,23 @@ sealed class SimMember(World world, NodeId id)
 
     public WatchHub? Hub { get; private set; }
 
-    /// <summary>The one snapshot that this member is receiving.</summary>
+    /// <summary>
+    /// The snapshot transfer that this member is receiving, if any. A member receives at most one snapshot at a time.
+    /// </summary>
     public SimTransfer? Incoming { get; set; }
 
     public bool IsUp => replica is not null;
 
     public bool IsPaused => paused;
 
-    /// <summary>Removed from the cluster: never starts again.</summary>
-    public bool IsGone { get; private set; }
+    /// <summary>Whether the member has been removed from the cluster. A removed member never restarts.</summary>
+    public bool IsRemoved { get; private set; }
 
     public Replica Replica => replica ?? throw new InvalidOperationException($"{id} is down");
 
     public void Start()
     {
-        if (IsUp || IsGone)
+        if (IsUp || IsRemoved)
             return;
         incarnation++;
         var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
@@ -63,8 +68,8 @@ sealed class SimMember(World world, NodeId id)
             state,
             new Random(world.Random.Next())
         );
-        Later(world.Random.Next(TickMicroseconds), Tick);
-        Later(world.Random.Next(1_000_000), Flush);
+        RunAfter(world.Random.Next(TickMicroseconds), Tick);
+        RunAfter(world.Random.Next(1_000_000), Flush);
         Pump();
     }
 
@@ -77,14 +82,18 @@ sealed class SimMember(World world, NodeId id)
         whilePaused.Clear();
         Incoming = null;
         received.Clear();
-        takingSnapshots.Clear();
-        madeSnapshots.Clear();
+        snapshotReceivers.Clear();
+        snapshotIndexes.Clear();
         issued.Clear();
         Disk.Crash(world.Random);
     }
 
-    /// <param name="busy">With one long apply: it takes nothing in, but others are told that it is there.</param>
-    public void Pause(bool busy) => (paused, showsLife) = (IsUp, busy);
+    /// <summary>Pauses the member.</summary>
+    /// <param name="busy">
+    /// Whether to simulate a long-running apply operation, during which the member processes no input but still sends
+    /// keepalives.
+    /// </param>
+    public void Pause(bool busy) => (paused, sendsKeepAlives) = (IsUp, busy);
 
     public void Resume()
     {
@@ -94,11 +103,11 @@ sealed class SimMember(World world, NodeId id)
         var waiting = whilePaused.ToArray();
         whilePaused.Clear();
         foreach (var action in waiting)
-            Do(action);
+            Process(action);
     }
 
     public void Receive(Message message) =>
-        Do(() =>
+        Process(() =>
             Replica.Receive(
                 world.Options.Bug == Bug.ProposeInLaterTerm && message is Message.Propose
                     ? message with
@@ -110,23 +119,25 @@ sealed class SimMember(World world, NodeId id)
         );
 
     public void ReceiveSnapshot(Message.InstallSnapshot message, MemoryEngine content) =>
-        Do(() =>
+        Process(() =>
         {
             received[message.Snapshot.Index] = content;
             Replica.Receive(message);
         });
 
     public void ReportUnreachable(NodeId other) =>
-        Do(() =>
+        Process(() =>
         {
-            if (takingSnapshots.ContainsKey(other))
-                takingSnapshots[other] = false;
+            if (snapshotReceivers.ContainsKey(other))
+                snapshotReceivers[other] = false;
             Replica.ReportUnreachable(other);
         });
 
-    /// <summary>Gives the replica an input, then carries out all that follows. A member that is paused does so when it
-    /// goes on.</summary>
-    public void Do(Action input)
+    /// <summary>
+    /// Passes an input to the replica and executes the resulting effects. A paused member defers the input until it
+    /// resumes.
+    /// </summary>
+    public void Process(Action input)
     {
         if (!IsUp)
             return;
@@ -139,8 +150,8 @@ sealed class SimMember(World world, NodeId id)
         Pump();
     }
 
-    /// <summary>Runs later unless this life of the member has ended by then.</summary>
-    public void Later(long microseconds, Action action)
+    /// <summary>Schedules an action that is skipped if the member crashes first.</summary>
+    public void RunAfter(long microseconds, Action action)
     {
         var current = incarnation;
         world.Schedule.After(microseconds, () =>
@@ -152,28 +163,28 @@ sealed class SimMember(World world, NodeId id)
 
     void Tick()
     {
-        // A stopped process hears of the ticks it missed as one.
+        // When a paused process resumes, it receives a single tick in place of all the ticks that it missed.
         if (!paused)
         {
             foreach (var other in world.Members.Where(other => other.IsUp && other.Id != id))
                 Replica.ReportConnected(other.Id);
-            for (var i = world.TicksAtOnce(); i > 0 && IsUp; i--)
-                Do(() =>
+            for (var i = world.NextTickCount(); i > 0 && IsUp; i--)
+                Process(() =>
                 {
                     Replica.Clock = world.WallClocks.Read(id);
                     Replica.Tick();
                     foreach (var other in Replica.Status.Followers)
-                        if (other.Away && takingSnapshots.ContainsKey(other.Id))
-                            takingSnapshots[other.Id] = false;
+                        if (other.Unreachable && snapshotReceivers.ContainsKey(other.Id))
+                            snapshotReceivers[other.Id] = false;
                 });
         }
-        else if (showsLife)
+        else if (sendsKeepAlives)
         {
             foreach (var message in Replica.Status.KeepAlives())
                 world.Network.Send(message);
         }
         if (IsUp)
-            Later(world.TickDelay(id), Tick);
+            RunAfter(world.TickDelay(id), Tick);
     }
 
     void Flush()
@@ -182,33 +193,35 @@ sealed class SimMember(World world, NodeId id)
         {
             if (world.Options.Bug != Bug.CutUnflushedLog)
                 FlushEngine();
-            Do(() => Replica.EngineFlushed(Replica.State.View.Applied));
-            CompactSome(1 + world.Random.Next(20));
+            Process(() => Replica.EngineFlushed(Replica.State.View.Applied));
+            CompactBatch(1 + world.Random.Next(20));
             if (flushes % 4 == 0 && world.Options.Bug != Bug.NeverScrub)
                 Disk.BitRot.Verify();
         }
-        Later(world.Random.Next(200_000, 3_000_000), Flush);
+        RunAfter(world.Random.Next(200_000, 3_000_000), Flush);
     }
 
     void FlushAsRequested()
     {
-        MemoryCheck.CheckCount(Replica, issued.Values);
+        MemoryCheck.CheckAccounting(Replica, issued.Values);
         FlushEngine();
         Replica.EngineFlushed(Replica.State.Applied);
     }
 
-    void CompactSome(int rows)
+    void CompactBatch(int rows)
     {
         if (installing)
             return;
         var before = Replica.State.CompactedRows;
-        Replica.CompactSome(rows);
+        Replica.CompactBatch(rows);
         if (world.Options.Bug == Bug.CompactTooFar && Replica.State.CompactedRows > before)
             Disk.DeleteRow(Replica.State.View.Compacted.Next);
     }
 
-    /// <summary>The index is not saved each time: some starts then find one from before other flushes and
-    /// compactions.</summary>
+    /// <summary>
+    /// Flushes the engine. The index is saved only on every third flush, so that some restarts load an index that
+    /// predates later flushes and compactions.
+    /// </summary>
     void FlushEngine()
     {
         Disk.Engine.Flush();
@@ -218,16 +231,16 @@ sealed class SimMember(World world, NodeId id)
 
     void Pump()
     {
-        for (var turns = 0; IsUp && Replica.HasEffects; turns++)
+        for (var iterations = 0; IsUp && Replica.HasEffects; iterations++)
         {
-            Invariant.Require(turns < 10_000, "a replica comes to rest without inputs");
-            Carry(Replica.TakeEffects());
+            Invariant.Require(iterations < 10_000, "a replica without input must stop producing effects");
+            ExecuteEffects(Replica.TakeEffects());
             if (IsUp)
                 CheckProgress();
         }
     }
 
-    void Carry(Effects effects)
+    void ExecuteEffects(Effects effects)
     {
         if (effects.Restore is { } restore)
             Install(restore);
@@ -235,25 +248,25 @@ sealed class SimMember(World world, NodeId id)
         {
             foreach (var entry in persist.Entries)
                 issued[entry.Index] = entry;
-            Disk.Write(persist, sequence => Do(() => Replica.Persisted(sequence)));
+            Disk.Write(persist, sequence => Process(() => Replica.Persisted(sequence)));
         }
         foreach (var message in effects.Send)
             world.Network.Send(message);
         foreach (var to in effects.SnapshotsNeeded)
             SendSnapshot(to);
-        if (effects.CutLog is { } upTo)
-            Disk.Cut(upTo);
+        if (effects.CompactLog is { } upTo)
+            Disk.CompactLog(upTo);
         if (effects.FlushEngine)
-            Later(world.DiskDelay(), () => Do(FlushAsRequested));
+            RunAfter(world.DiskDelay(), () => Process(FlushAsRequested));
         if (effects.Published is { } view)
             Publish(view);
         foreach (var reply in effects.Replies)
-            world.Answered(this, reply);
+            world.OnResponse(this, reply);
         foreach (var read in effects.Reads)
             world.ReadReady(this, read);
         if (!effects.Removed)
             return;
-        IsGone = true;
+        IsRemoved = true;
         Crash();
     }
 
@@ -265,19 +278,24 @@ sealed class SimMember(World world, NodeId id)
             Hub!.Publish(view.Revision, view.Events);
     }
 
-    /// <summary>One at a time for each member, as the server does it.</summary>
+    /// <summary>
+    /// Starts a snapshot transfer. As in the server, there is at most one transfer per member at a time.
+    /// </summary>
     void SendSnapshot(NodeId to)
     {
-        if (!takingSnapshots.TryAdd(to, true))
+        if (!snapshotReceivers.TryAdd(to, true))
         {
-            if (madeSnapshots.TryGetValue(to, out var made))
-                Replica.ReportSnapshotMade(to, made);
+            if (snapshotIndexes.TryGetValue(to, out var createdIndex))
+                Replica.ReportSnapshotCreated(to, createdIndex);
             return;
         }
         new SimTransfer(world, this, world.Member(to)!).Start();
     }
 
-    /// <summary>Begins a round of a snapshot. The log is kept from here on, and released up to here.</summary>
+    /// <summary>
+    /// Starts one round of a snapshot transfer. Log entries after the snapshot index are retained, and earlier entries
+    /// may be compacted.
+    /// </summary>
     public Message.InstallSnapshot Checkpoint(NodeId to)
     {
         var state = Replica.State;
@@ -288,87 +306,94 @@ sealed class SimMember(World world, NodeId id)
             Replica.Status.Term,
             new(index, state.AppliedTerm, state.Config)
         );
-        madeSnapshots[to] = index;
-        Do(() => Replica.ReportSnapshotMade(to, index));
+        snapshotIndexes[to] = index;
+        Process(() => Replica.ReportSnapshotCreated(to, index));
         return message;
     }
 
-    /// <param name="message">Of the latest round; null if none was begun.</param>
+    /// <summary>Reports the end of a snapshot transfer to the replica.</summary>
+    /// <param name="to">The receiving member.</param>
+    /// <param name="message">The message of the latest round, or <c>null</c> if no round was started.</param>
+    /// <param name="delivered">Whether the receiver accepted the snapshot.</param>
     public void EndSnapshot(NodeId to, Message.InstallSnapshot? message, bool delivered) =>
-        Do(() =>
+        Process(() =>
         {
-            takingSnapshots.Remove(to, out var wasHeard);
-            madeSnapshots.Remove(to);
+            snapshotReceivers.Remove(to, out var wasReachable);
+            snapshotIndexes.Remove(to);
             Replica.ReportSnapshot(to, message?.Snapshot.Index ?? LogIndex.Zero, delivered);
-            if (delivered && wasHeard && Replica.Status.Term == message!.Term)
-                CheckKept(to);
+            if (delivered && wasReachable && Replica.Status.Term == message!.Term)
+                CheckLogRetained(to);
         });
 
-    /// <summary>Requests a transfer to a random voter.</summary>
+    /// <summary>Requests a leadership transfer to a random voter.</summary>
     public void TransferLeadership()
     {
         var (request, voters) = (world.History.NewRequestId(), Replica.Status.Config.Voters);
         world.Scenarios.TransferRequests.Add(request);
         if (!voters.IsEmpty && voters[world.Random.Next(voters.Count)] is var target)
-            Do(() => Replica.TransferLeadership(request, target));
+            Process(() => Replica.TransferLeadership(request, target));
     }
 
-    /// <summary>Whoever has taken a snapshot finds in the log what was written since; else he would need another, and
-    /// under load again and again.</summary>
-    void CheckKept(NodeId to)
+    /// <summary>
+    /// Checks that the log still contains the entries written since the snapshot. Otherwise the follower would need
+    /// another snapshot and, under load, might never catch up.
+    /// </summary>
+    void CheckLogRetained(NodeId to)
     {
         var status = Replica.Status;
         if (status.Followers.FirstOrDefault(other => other.Id == to) is not { } follower)
             return;
         var bytes = issued.Values.Where(entry => entry.Index >= follower.Next).Sum(entry => (long)entry.SizeBytes);
-        if (follower.Next < status.FirstIndex && bytes <= world.AwaitedLogBytes)
+        if (follower.Next < status.FirstIndex && bytes <= world.LaggingFollowerLogBytes)
             throw new SimulationFailureException(
-                $"{id} has cut its log up to {status.FirstIndex} while {to}, which needs {follower.Next}, took"
-                    + " a snapshot"
+                $"{id} compacted its log up to index {status.FirstIndex} while {to}, which needs index {follower.Next},"
+                    + $" was receiving a snapshot"
             );
     }
 
-    /// <summary>First the engine is replaced, then the log restarts after it; a crash between finds an engine ahead of
-    /// its log. The replaced engine is closed a while after the replica has the new state.</summary>
+    /// <summary>
+    /// Installs a snapshot by replacing the engine and then resetting the log. A crash between the two steps leaves the
+    /// engine ahead of the log. The old engine is closed shortly after the replica switches to the new state.
+    /// </summary>
     void Install(SnapshotMetadata snapshot)
     {
-        (Disk.Held, installing) = (true, true);
+        (Disk.IsSuspended, installing) = (true, true);
         var replaced = Disk.Engine;
         world.SlowReaders.Begin(this);
         if (world.Options.Bug == Bug.CloseBeforeInstalled)
             replaced.Close();
-        Later(world.Random.Next(1_000, 30_000), () =>
+        RunAfter(world.Random.Next(1_000, 30_000), () =>
         {
             Disk.Engine = received[snapshot.Index].Fork();
             received.Clear();
             checkedApplied = snapshot.Index;
             Disk.BitRot = new();
             var state = Disk.BitRot.Open(Disk.Engine, world.StateOptions);
-            Do(() =>
+            Process(() =>
             {
                 installing = false;
                 Replica.Restored(state);
-                Later(world.SlowReaders.GraceMicroseconds(), replaced.Close);
+                RunAfter(world.SlowReaders.GraceMicroseconds(), replaced.Close);
             });
             if (IsUp)
-                Disk.Release(sequence => Do(() => Replica.Persisted(sequence)));
+                Disk.Release(sequence => Process(() => Replica.Persisted(sequence)));
         });
     }
 
     void CheckProgress()
     {
         var status = Replica.Status;
-        if (MemoryCheck.IsTight(world.Options))
+        if (MemoryCheck.IsLowMemory(world.Options))
             MemoryCheck.Check(Replica);
-        if (world.Leaders.SawNew(status))
+        if (world.Leaders.ObserveLeader(status))
         {
-            world.Nemesis.Elected(id);
-            world.Scenarios.Elected();
+            world.Nemesis.OnLeaderElected(id);
+            world.Scenarios.OnLeaderElected();
         }
         while (checkedApplied < status.Applied)
         {
             checkedApplied = checkedApplied.Next;
-            world.Committed.Applied(id, issued[checkedApplied]);
+            world.Committed.RecordApplied(id, issued[checkedApplied]);
         }
     }
 
@@ -377,15 +402,16 @@ sealed class SimMember(World world, NodeId id)
     public RangeResult Range(RangeRequest request) => Replica.State.View.Range(request);
 
     public void Propose(Command command) =>
-        Do(() =>
+        Process(() =>
         {
-            Replica.State.Seal(command, LeaseId.None);
+            Replica.State.PrepareProposal(command, LeaseId.None);
             Replica.Propose(command);
         });
 }
 
-/// <summary>The deliberate mistake of <see cref="Bug.WatchSkips"/>: of a batch of revisions only the last is shown to
-/// the hub.</summary>
+/// <summary>
+/// Implements <see cref="Bug.WatchSkips"/> by exposing only the last revision of each batch to the watch hub.
+/// </summary>
 sealed class LastRevisionOnly(StateView view) : IEventHistory
 {
     public Revision Compacted => view.Events.Compacted;

@@ -2,31 +2,33 @@ using Store.Raft;
 
 namespace Store.Simulation;
 
-/// <summary>Carries messages between members: late, out of order, twice or not at all, as the faults of the run
-/// allow.</summary>
+/// <summary>
+/// Delivers messages between members. Depending on the injected faults, messages are delayed, reordered, duplicated or
+/// lost.
+/// </summary>
 sealed class SimNetwork(World world)
 {
     readonly HashSet<(NodeId From, NodeId To)> cut = [];
     double loss;
     double duplication;
 
-    /// <summary>The longest that a message takes, in microseconds.</summary>
-    public long Slowest { get; set; } = 2_000;
+    /// <summary>The maximum message delay in microseconds.</summary>
+    public long MaxDelayMicroseconds { get; set; } = 2_000;
 
-    public void Shake(Random random)
+    public void Degrade(Random random)
     {
         loss = random.NextDouble() * 0.2;
         duplication = random.NextDouble() * 0.1;
-        Slowest = random.Next(1_000, 80_000);
+        MaxDelayMicroseconds = random.Next(1_000, 80_000);
     }
 
     public void Heal()
     {
         cut.Clear();
-        (loss, duplication, Slowest) = (0, 0, 2_000);
+        (loss, duplication, MaxDelayMicroseconds) = (0, 0, 2_000);
     }
 
-    /// <summary>Nothing reaches the member, and nothing comes from it; everybody else is connected.</summary>
+    /// <summary>Isolates the member in both directions and restores connectivity between all other members.</summary>
     public void Isolate(NodeId member)
     {
         cut.Clear();
@@ -37,10 +39,12 @@ sealed class SimNetwork(World world)
         }
     }
 
-    /// <summary>Loses all messages in this direction, until the network heals.</summary>
+    /// <summary>Drops all messages in this direction until the network heals.</summary>
     public void Cut((NodeId From, NodeId To) link) => cut.Add(link);
 
-    /// <summary>Cuts the members in two; or, one way only, lets one side's messages through.</summary>
+    /// <summary>
+    /// Splits the members into two groups. One partition in four drops messages in only one direction.
+    /// </summary>
     public void Partition(IReadOnlyList<NodeId> members, Random random)
     {
         cut.Clear();
@@ -64,9 +68,10 @@ sealed class SimNetwork(World world)
             return;
         if (world.Scenarios.Drops(message) || world.OneWayLinks.Drops(message))
             return;
-        message = Spoil(message);
-        world.Nemesis.Sent(message);
-        // A connection never says a thing twice; what the core repeats, it may receive twice. Requests are said once.
+        message = InjectBug(message);
+        world.Nemesis.OnMessageSent(message);
+        // Connections never duplicate messages, but Raft messages can arrive twice because the Raft core retransmits
+        // them. Proposals are sent only once.
         var copies = message is not Message.Propose && world.Random.NextDouble() < duplication ? 2 : 1;
         if (message is Message.Propose && world.Options.Bug == Bug.ProposeTwice && world.Random.Next(4) == 0)
             copies = 2;
@@ -95,10 +100,10 @@ sealed class SimNetwork(World world)
             world.Member(message.From)?.ReportUnreachable(message.To);
     }
 
-    long Delay() => 100 + world.Random.NextInt64(Slowest);
+    long Delay() => 100 + world.Random.NextInt64(MaxDelayMicroseconds);
 
-    Message Spoil(Message message) =>
-        world.Options.Bug == Bug.AcknowledgeRefused && message is Message.AppendRejected refused
-            ? new Message.AppendAccepted(refused.From, refused.To, refused.Term, refused.Rejected)
+    Message InjectBug(Message message) =>
+        world.Options.Bug == Bug.AcknowledgeRejected && message is Message.AppendRejected rejected
+            ? new Message.AppendAccepted(rejected.From, rejected.To, rejected.Term, rejected.Rejected)
             : message;
 }

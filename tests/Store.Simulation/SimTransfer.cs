@@ -5,42 +5,42 @@ using Store.State.Tests;
 namespace Store.Simulation;
 
 /// <summary>
-/// One snapshot transfer, with the rules of the server's SnapshotOutbox, SnapshotInbox and FrameChannel. It takes
-/// several rounds, and makes progress only while both members run and the connection works. Each end gives up on its
-/// own: when the term changes, the peer falls silent, or the connection closes.
+/// Simulates one snapshot transfer, following the rules of the server's SnapshotOutbox, SnapshotInbox and FrameChannel.
+/// A transfer has several rounds and makes progress only while both members are running and the connection works. Each
+/// side aborts independently when the term changes, the peer times out or the connection closes.
 /// </summary>
 sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
 {
     const int StepMicroseconds = 50_000;
-    const int RoundMicrosecondsMax = 500_000;
-    const int RoundsMax = 4;
-    const long SilenceMicrosecondsMax = 5_000_000;
+    const int MaxRoundMicroseconds = 500_000;
+    const int MaxRounds = 4;
+    const long MaxSilenceMicroseconds = 5_000_000;
 
     readonly Endpoint sending = new(sender, world.Schedule.Now);
     readonly Endpoint receiving = new(receiver, world.Schedule.Now);
     readonly (Term Term, NodeId Leader) leadership = (sender.Replica.Status.Term, sender.Replica.Status.Leader);
-    readonly int rounds = sender.Replica.IsLeader ? world.Random.Next(1, RoundsMax + 1) : 1;
+    readonly int rounds = sender.Replica.IsLeader ? world.Random.Next(1, MaxRounds + 1) : 1;
 
     int round;
-    long roundLeft;
+    long roundRemaining;
     Message.InstallSnapshot? message;
 
-    /// <summary>The checkpoint of the last round; null before it.</summary>
+    /// <summary>The checkpoint of the final round, or <c>null</c> until that round starts.</summary>
     MemoryEngine? content;
     bool carriesCorruption;
     bool hasArrived;
-    bool isTaken;
+    bool isAccepted;
     bool isBlackHoled;
 
     public SimMember Sender => sender;
 
     public SimMember Receiver => receiver;
 
-    /// <summary>The connection silently loses everything from now on. Other connections still work.</summary>
+    /// <summary>Makes the connection silently drop all further data. Other connections are not affected.</summary>
     public void BlackHole() => isBlackHoled = true;
 
-    /// <summary>The connection is reset.</summary>
-    public void Cut() => CloseReceiver();
+    /// <summary>Resets the connection.</summary>
+    public void Reset() => CloseReceiver();
 
     public void Start() => world.Schedule.After(world.Random.Next(1_000, StepMicroseconds), Step);
 
@@ -65,23 +65,26 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
             return;
         var hasTermEnded =
             receiver.Replica.Status.Term > leadership.Term && world.Options.Bug != Bug.SnapshotOutlivesTerm;
-        if (hasTermEnded || !receiving.Hears(sending, isReached, world.Schedule.Now))
+        if (hasTermEnded || !receiving.IsPeerAlive(sending, isReached, world.Schedule.Now))
             CloseReceiver();
         else if (receiver.Incoming is null)
         {
             receiver.Incoming = this;
-            receiver.Do(() => receiver.Replica.ReportReceiveStarted());
+            receiver.Process(() => receiver.Replica.ReportReceiveStarted());
         }
     }
 
     void StepSender(bool isReached)
     {
         var status = sender.Replica.Status;
-        if (isTaken && isReached)
+        if (isAccepted && isReached)
             CloseSender(delivered: true);
-        else if ((status.Term, status.Leader) != leadership || !sending.Hears(receiving, isReached, world.Schedule.Now))
+        else if (
+            (status.Term, status.Leader) != leadership
+            || !sending.IsPeerAlive(receiving, isReached, world.Schedule.Now)
+        )
             CloseSender(delivered: false);
-        else if (roundLeft <= 0 && content is null)
+        else if (roundRemaining <= 0 && content is null)
             BeginRound();
     }
 
@@ -93,7 +96,7 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
             return;
         }
         carriesCorruption |= sender.Disk.BitRot.IsPresent;
-        (round, roundLeft) = (round + 1, 1 + world.Random.Next(RoundMicrosecondsMax));
+        (round, roundRemaining) = (round + 1, 1 + world.Random.Next(MaxRoundMicroseconds));
         content = round == rounds ? sender.Disk.Engine.Fork() : null;
         message = sender.Checkpoint(receiver.Id);
         if (round > 1)
@@ -102,19 +105,19 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
 
     void Advance()
     {
-        roundLeft -= StepMicroseconds;
-        if (roundLeft > 0 || content is null)
+        roundRemaining -= StepMicroseconds;
+        if (roundRemaining > 0 || content is null)
             return;
         if (carriesCorruption)
-            throw new SimulationFailureException($"corruption has spread from {sender.Id} to {receiver.Id}");
+            throw new SimulationFailureException($"corruption spread from {sender.Id} to {receiver.Id}");
         hasArrived = true;
         world.SnapshotsSent++;
         world.MultiRoundSnapshots += rounds > 1 ? 1 : 0;
-        // Verification takes time, and is not canceled: a snapshot can reach the core after its term has ended.
-        receiver.Later(world.Random.Next(RoundMicrosecondsMax), () =>
+        // Verification takes time and is not canceled, so a snapshot can reach the Raft core after its term has ended.
+        receiver.RunAfter(world.Random.Next(MaxRoundMicroseconds), () =>
         {
             receiver.ReceiveSnapshot(message!, content);
-            isTaken = true;
+            isAccepted = true;
             CloseReceiver();
         });
     }
@@ -125,7 +128,7 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
         if (receiver.Incoming != this)
             return;
         receiver.Incoming = null;
-        receiver.Do(() => receiver.Replica.ReportReceiveEnded());
+        receiver.Process(() => receiver.Replica.ReportReceiveEnded());
     }
 
     void CloseSender(bool delivered)
@@ -134,11 +137,11 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
         sender.EndSnapshot(receiver.Id, message, delivered);
     }
 
-    /// <summary>One end of the connection. It does not survive a crash of its member.</summary>
+    /// <summary>One side of the connection. It is closed when its member crashes.</summary>
     sealed class Endpoint(SimMember member, long opened)
     {
         readonly Replica? replica = member.IsUp ? member.Replica : null;
-        long heard = opened;
+        long lastContact = opened;
         bool isClosed;
 
         public bool IsOpen => !isClosed && member.IsUp && member.Replica == replica;
@@ -147,12 +150,12 @@ sealed class SimTransfer(World world, SimMember sender, SimMember receiver)
 
         public void Close() => isClosed = true;
 
-        /// <summary>False once the peer has closed the connection or has been silent for too long.</summary>
-        public bool Hears(Endpoint peer, bool isReached, long now)
+        /// <summary>Returns <c>false</c> once the peer has closed the connection or timed out.</summary>
+        public bool IsPeerAlive(Endpoint peer, bool isReached, long now)
         {
             if (isReached && peer.IsRunning)
-                heard = now;
-            return (peer.IsOpen || !isReached) && now - heard <= SilenceMicrosecondsMax;
+                lastContact = now;
+            return (peer.IsOpen || !isReached) && now - lastContact <= MaxSilenceMicroseconds;
         }
     }
 }

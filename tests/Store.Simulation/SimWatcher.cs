@@ -5,17 +5,18 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// A watching client: follows one range from the beginning, on one member after the other, and resumes behind what it
-/// has seen. At the end what it saw must be what happened: the guarantees Bookmarkable, Ordered, Unique, Atomic,
-/// Reliable, Resumable, and previous values, creations and filters as they were.
+/// Simulates a client that watches one key range from the first revision. The client switches between members and
+/// resumes after the last event that it received. At the end of the run, the received events must match the model,
+/// including previous values, create events and filters. This verifies etcd's watch guarantees: Bookmarkable, Ordered,
+/// Unique, Atomic, Reliable and Resumable.
 /// </summary>
 sealed class SimWatcher(World world, int number)
 {
     readonly World world = world;
     readonly WatchRange range =
         number % 3 == 0
-            ? WatchRange.Of("a"u8, "z"u8)
-            : WatchRange.Of(Encoding.UTF8.GetBytes(number % 3 == 1 ? "a" : "b"), default);
+            ? WatchRange.Create("a"u8, "z"u8)
+            : WatchRange.Create(Encoding.UTF8.GetBytes(number % 3 == 1 ? "a" : "b"), default);
     readonly WatchFilter filter = number % 4 == 3 ? WatchFilter.NoDelete : WatchFilter.None;
     readonly List<(WatchEvent Event, long Header)> seen = [];
     readonly List<(long From, long To)> gaps = [];
@@ -29,8 +30,9 @@ sealed class SimWatcher(World world, int number)
 
     public bool HasSeen(Revision revision) => next > revision.Value;
 
-    /// <summary>To any member that runs, from where the watcher is. What the connection before still has planned comes
-    /// to nothing.</summary>
+    /// <summary>
+    /// Connects to a random running member and resumes the watch. Pending work of the previous connection is discarded.
+    /// </summary>
     void Connect()
     {
         connection?.Close();
@@ -52,7 +54,7 @@ sealed class SimWatcher(World world, int number)
                 ProgressNotify = true,
             }
         );
-        // Changes the member now and then, as clients do that lose their connection.
+        // Switch members occasionally, as a client does when it loses its connection.
         world.Schedule.After(world.Random.Next(1_000_000, 10_000_000), () =>
         {
             if (connection == opened)
@@ -66,12 +68,12 @@ sealed class SimWatcher(World world, int number)
         readonly SimMember member;
         readonly WatchHub hub;
         readonly WatchStream stream;
-        bool planned;
+        bool isScheduled;
 
         public Connection(SimWatcher watcher, SimMember member)
         {
             (this.watcher, this.member, hub) = (watcher, member, member.Hub!);
-            stream = new(hub, new() { PieceBytesMax = 200, PieceRevisionsMax = 5 }, Wake);
+            stream = new(hub, new() { MaxBatchBytes = 200, MaxBatchRevisions = 5 }, Wake);
         }
 
         World World => watcher.world;
@@ -90,18 +92,18 @@ sealed class SimWatcher(World world, int number)
 
         void Wake()
         {
-            if (planned)
+            if (isScheduled)
                 return;
-            planned = true;
+            isScheduled = true;
             World.Schedule.After(World.Random.Next(World.Random.Next(10) == 0 ? 500_000 : 5_000), () =>
             {
-                planned = false;
+                isScheduled = false;
                 if (watcher.connection == this)
-                    Turn();
+                    Poll();
             });
         }
 
-        void Turn()
+        void Poll()
         {
             if (member.Hub != hub)
             {
@@ -112,25 +114,25 @@ sealed class SimWatcher(World world, int number)
                 stream.RequestProgress();
             if (World.Random.Next(4) == 0)
                 stream.TickProgress();
-            stream.Take();
-            var answers = new List<WatchAnswer>();
+            stream.Advance();
+            var responses = new List<WatchReply>();
             bool more;
             try
             {
-                more = stream.Pull(member.Replica.State.View.Events, answers);
+                more = stream.Pull(member.Replica.State.View.Events, responses);
             }
             catch (EngineException)
             {
-                // The stream ends with an error, and the client resumes at another member.
+                // The stream fails, and the client resumes on another member.
                 watcher.Connect();
                 return;
             }
-            foreach (var answer in answers)
+            foreach (var response in responses)
             {
-                watcher.Hear(answer);
-                if (answer.Kind != WatchAnswerKind.Compacted)
+                watcher.OnResponse(response);
+                if (response.Kind != WatchReplyKind.Compacted)
                     continue;
-                // The watcher is gone, and what its stream still says is no word about it.
+                // The watch was canceled, so ignore any further responses on this stream and reconnect.
                 watcher.Connect();
                 return;
             }
@@ -139,26 +141,26 @@ sealed class SimWatcher(World world, int number)
         }
     }
 
-    void Hear(WatchAnswer answer)
+    void OnResponse(WatchReply response)
     {
-        if (answer.Revision.Value < header)
+        if (response.Revision.Value < header)
             throw new SimulationFailureException(
-                $"watcher {number} was told revision {answer.Revision} after {header}"
+                $"watcher {number} received revision {response.Revision} after revision {header}"
             );
-        header = answer.Revision.Value;
-        switch (answer.Kind)
+        header = response.Revision.Value;
+        switch (response.Kind)
         {
-            case WatchAnswerKind.Events:
-                foreach (var change in answer.Events!)
+            case WatchReplyKind.Events:
+                foreach (var change in response.Events!)
                     seen.Add((change, header));
-                next = answer.Events[^1].Stored.Id.Main.Value + 1;
+                next = response.Events[^1].Stored.Id.Main.Value + 1;
                 break;
-            case WatchAnswerKind.Progress:
+            case WatchReplyKind.Progress:
                 next = Math.Max(next, header + 1);
                 break;
-            case WatchAnswerKind.Compacted:
-                gaps.Add((next, answer.CompactRevision.Value));
-                next = answer.CompactRevision.Value;
+            case WatchReplyKind.Compacted:
+                gaps.Add((next, response.CompactRevision.Value));
+                next = response.CompactRevision.Value;
                 break;
         }
     }
@@ -175,16 +177,16 @@ sealed class SimWatcher(World world, int number)
             .ToList();
         if (seen.Count != expected.Count)
             throw new SimulationFailureException(
-                $"watcher {number} saw {seen.Count} events up to {next}, {expected.Count}"
-                    + $" happened{FirstDifference(expected)}"
+                $"watcher {number} received {seen.Count} events before revision {next}, but the model has"
+                    + $" {expected.Count}{FirstDifference(expected)}"
             );
         for (var i = 0; i < seen.Count; i++)
         {
             var (change, _) = seen[i];
-            var happened = expected[i];
-            if (!Matches(change, happened))
+            var modelEvent = expected[i];
+            if (!Matches(change, modelEvent))
                 throw new SimulationFailureException(
-                    $"watcher {number} saw {Shown(change)}; what happened is {happened}"
+                    $"watcher {number} received {Format(change)}; expected {modelEvent}"
                 );
         }
     }
@@ -194,28 +196,28 @@ sealed class SimWatcher(World world, int number)
         for (var i = 0; i < Math.Min(seen.Count, expected.Count); i++)
         {
             if (!Matches(seen[i].Event, expected[i]))
-                return $"; it saw {Shown(seen[i].Event)} where {expected[i]} happened; gaps {string.Join(' ', gaps)}";
+                return $"; received {Format(seen[i].Event)} instead of {expected[i]}; gaps: {string.Join(' ', gaps)}";
         }
-        return expected.Count > seen.Count ? $"; the first that is missing is {expected[seen.Count]}" : "";
+        return expected.Count > seen.Count ? $"; the first missing event is {expected[seen.Count]}" : "";
     }
 
-    static string Shown(WatchEvent change) =>
+    static string Format(WatchEvent change) =>
         $"{change.Stored.Id.Main}.{change.Stored.Id.Sub}"
         + $" {(change.Stored.IsDelete ? "delete" : change.Stored.IsCreate ? "create" : "put")}"
         + $" {KeyValue.Parser.ParseFrom(change.Stored.KeyValue.Span)} before"
         + $" {(change.Previous is { } previous ? KeyValue.Parser.ParseFrom(previous.Span) : null)}";
 
-    static bool Matches(WatchEvent change, ModelEvent happened)
+    static bool Matches(WatchEvent change, ModelEvent modelEvent)
     {
         if (
-            change.Stored.IsDelete != happened.IsDelete
-            || !KeyValue.Parser.ParseFrom(change.Stored.KeyValue.Span).Equals(happened.KeyValue)
+            change.Stored.IsDelete != modelEvent.IsDelete
+            || !KeyValue.Parser.ParseFrom(change.Stored.KeyValue.Span).Equals(modelEvent.KeyValue)
         )
             return false;
-        if (change.Stored.IsCreate != (!happened.IsDelete && happened.Previous is null))
+        if (change.Stored.IsCreate != (!modelEvent.IsDelete && modelEvent.Previous is null))
             return false;
-        // What was compacted in the meantime is not shown.
+        // The previous value is omitted if it has been compacted.
         return change.Previous is not { } previous
-            || KeyValue.Parser.ParseFrom(previous.Span).Equals(happened.Previous);
+            || KeyValue.Parser.ParseFrom(previous.Span).Equals(modelEvent.Previous);
     }
 }

@@ -1,4 +1,7 @@
 namespace Store.Simulation;
 
-/// <summary>A guarantee does not hold. The message says which, when, and how to see it again.</summary>
+/// <summary>
+/// Thrown when a simulation violates a guarantee. The message includes the violation, the time and the command to
+/// reproduce it.
+/// </summary>
 public sealed class SimulationFailureException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,7 +1,9 @@
 namespace Store.Simulation;
 
-/// <summary>What one run is made of. The seed decides everything else: the same options always tell the same
-/// story.</summary>
+/// <summary>
+/// The parameters of one simulation run. The seed determines all random choices, so the same options always produce the
+/// same run.
+/// </summary>
 public sealed record SimulationOptions
 {
     public required int Seed { get; init; }
@@ -12,15 +14,18 @@ public sealed record SimulationOptions
 
     public int Watchers { get; init; } = 3;
 
-    /// <summary>Virtual time during which faults happen; then everything heals and must come together.</summary>
+    /// <summary>
+    /// The virtual time during which faults are injected. Afterward, all faults are healed and the cluster must
+    /// converge.
+    /// </summary>
     public int FaultyMilliseconds { get; init; } = 20_000;
 
     public Fault Faults { get; init; } = Fault.All;
 
-    /// <summary>A deliberate mistake: proof that the checks see what they are there for.</summary>
+    /// <summary>The bug to inject, to verify that the checks detect it.</summary>
     public Bug Bug { get; init; }
 
-    /// <summary>The command that tells the same story again.</summary>
+    /// <summary>The command that reproduces this run.</summary>
     public string Replay =>
         $"dotnet run --project tests/Store.Simulation -c Release -- --seed {Seed} --members {Members}"
         + (Bug == Bug.None ? "" : $" --bug {Bug}")
@@ -32,39 +37,43 @@ public enum Fault
 {
     None = 0,
 
-    /// <summary>Messages are late, lost, reordered and doubled.</summary>
+    /// <summary>Messages are delayed, lost, reordered and duplicated.</summary>
     Network = 1,
     Partition = 2,
 
-    /// <summary>Members die; what was not synced is lost or torn.</summary>
+    /// <summary>Members crash, and unsynced writes are lost or torn.</summary>
     Crash = 4,
 
-    /// <summary>Members stop for a while and go on as if nothing had happened.</summary>
+    /// <summary>Members are paused for a while and then resume.</summary>
     Pause = 8,
 
-    /// <summary>Ticks come too fast, too slowly, or in bursts.</summary>
+    /// <summary>Ticks occur too fast, too slowly or in bursts.</summary>
     Clock = 16,
     SlowDisk = 32,
     Membership = 64,
 
-    /// <summary>A member comes back from a crash with another state than it had, and nothing on its disk
-    /// tells.</summary>
+    /// <summary>
+    /// A member restarts after a crash with a state that differs from the other members. No local check can detect the
+    /// difference.
+    /// </summary>
     Rot = 128,
 
-    /// <summary>A member finds its log corrupt after a crash and restarts without its entries and its vote. Sometimes
-    /// its state is lost as well.</summary>
+    /// <summary>
+    /// After a crash, a member finds that its Raft log is corrupt and restarts without its log entries and its
+    /// persisted vote. In some cases, the member also loses its key-value state.
+    /// </summary>
     LogLoss = 1 << 12,
 
-    /// <summary>Planned leader transfers, and faults between the rounds of a snapshot transfer.</summary>
+    /// <summary>Planned leadership transfers, and faults between the rounds of a snapshot transfer.</summary>
     Transfer = 1 << 14,
 
     /// <summary>Stored rows of a running member fail their checksum.</summary>
     BitRot = 1 << 10,
 
-    /// <summary>One asymmetric network fault that lasts: see <see cref="OneWayLinks"/>.</summary>
+    /// <summary>A single persistent asymmetric network fault. See <see cref="OneWayLinks"/>.</summary>
     OneWay = 1 << 20,
 
-    /// <summary>Wall clocks jump ahead or back by an hour or a year, and return.</summary>
+    /// <summary>Wall clocks jump forward or backward by an hour or a year, and are later corrected.</summary>
     WallClock = 1 << 22,
     All =
         OneWay
@@ -82,88 +91,100 @@ public enum Fault
         | WallClock,
 }
 
-/// <summary>Deliberate mistakes, each in the place where a real one would be made.</summary>
+/// <summary>
+/// Specifies the bugs that can be injected. Each bug is injected at the place where it would occur in the real system.
+/// </summary>
 public enum Bug
 {
     None,
 
-    /// <summary>The disk says "done" before it is.</summary>
-    AnswerBeforePersist,
+    /// <summary>The disk reports a write as complete before it is durable.</summary>
+    ResponseBeforePersist,
 
-    /// <summary>A restarted member does not know whom it voted for.</summary>
+    /// <summary>A restarted member forgets its vote.</summary>
     ForgetVote,
 
-    /// <summary>A member that has lost its log votes and acknowledges immediately.</summary>
+    /// <summary>A member that has lost its log votes and acknowledges entries without recovering first.</summary>
     VoteAfterLogLoss,
 
-    /// <summary>The disk keeps an entry that another leader's should have replaced.</summary>
+    /// <summary>The disk keeps an entry that a later leader's entry should have overwritten.</summary>
     KeepOverwritten,
 
-    /// <summary>The applied index is not in the same write as what was applied: entries are applied twice after a
-    /// crash.</summary>
+    /// <summary>
+    /// The applied index is not written atomically with the applied changes, so entries are applied twice after a
+    /// crash.
+    /// </summary>
     ApplyTwice,
 
-    /// <summary>Elapsed time is measured with the wall clock, so that a jump is taken for an idle period.</summary>
+    /// <summary>Elapsed time is measured with the wall clock, so a clock jump is mistaken for an idle period.</summary>
     ElapsedByWallClock,
 
     /// <summary>A crash loses part of a batch.</summary>
     TornBatch,
 
-    /// <summary>The log is cut up to what was applied, though the engine has not flushed it.</summary>
+    /// <summary>The log is compacted up to the applied index before the engine has flushed those entries.</summary>
     CutUnflushedLog,
 
-    /// <summary>A follower acknowledges entries that it has refused.</summary>
-    AcknowledgeRefused,
+    /// <summary>A follower acknowledges entries that it has rejected.</summary>
+    AcknowledgeRejected,
 
-    /// <summary>A leader answers a linearizable read from what it has, without asking anyone.</summary>
+    /// <summary>A leader serves a linearizable read from its local state without confirming its leadership.</summary>
     ReadWithoutQuorum,
 
-    /// <summary>A proposal that may have been lost is sent again by itself.</summary>
+    /// <summary>A proposal that may have been lost is retried automatically.</summary>
     ProposeTwice,
 
-    /// <summary>A leader appends a proposal of an earlier term, which has also been proposed again.</summary>
+    /// <summary>
+    /// A leader appends a proposal that was forwarded in an earlier term, even though the proposal has since been
+    /// retried.
+    /// </summary>
     ProposeInLaterTerm,
 
-    /// <summary>A leader drops the proposals that followers forward during a transfer.</summary>
+    /// <summary>A leader drops the proposals that followers forward during a leadership transfer.</summary>
     DropForwardedInTransfer,
 
-    /// <summary>A later term does not cancel an incoming snapshot, so the next one waits behind it.</summary>
+    /// <summary>A new term does not cancel an incoming snapshot, which blocks the next snapshot.</summary>
     SnapshotOutlivesTerm,
 
-    /// <summary>A member that cannot dial a peer sends it nothing but responses.</summary>
+    /// <summary>A member that cannot connect to a peer sends only responses to that peer, and no requests.</summary>
     OnlyResponsesInReverse,
 
-    /// <summary>A snapshot says that it stands for more than it holds.</summary>
+    /// <summary>A snapshot is labeled with a later log index than the data that it contains.</summary>
     SnapshotTooOld,
 
-    /// <summary>Watchers are told of a batch by its last revision alone.</summary>
+    /// <summary>Watchers receive only the last revision of each batch.</summary>
     WatchSkips,
 
-    /// <summary>Nobody compares states, so that a member whose state has rotted goes on with it.</summary>
+    /// <summary>Members never compare state hashes, so a diverged member is not detected.</summary>
     NeverCompare,
 
     /// <summary>A snapshot is sent without verifying its files.</summary>
     SendUnverified,
 
-    /// <summary>There is no scrubber, so corruption in rows that are not read stays.</summary>
+    /// <summary>The scrubber never runs, so a corrupt row is never repaired unless it is read.</summary>
     NeverScrub,
 
-    /// <summary>A leader counts members for entries of earlier terms (Raft, figure 8).</summary>
+    /// <summary>A leader commits entries from earlier terms by counting replicas (Raft, Figure 8).</summary>
     CommitOldTermByCounting,
 
-    /// <summary>The saved index of keys names a later revision than the one it was made of: a start does not read what
-    /// came between.</summary>
+    /// <summary>
+    /// The saved key index is labeled with a later revision than the data that it contains, so startup skips the
+    /// revisions in between.
+    /// </summary>
     SavedIndexAhead,
 
-    /// <summary>A step of compaction deletes a row behind the compacted revision.</summary>
+    /// <summary>A compaction step deletes a row that is newer than the compacted revision.</summary>
     CompactTooFar,
 
-    /// <summary>The log is cut although a member that takes a snapshot needs what was written since.</summary>
+    /// <summary>
+    /// The log is compacted during a snapshot transfer, although the receiving member still needs the entries that
+    /// follow the snapshot.
+    /// </summary>
     CutAwaitedLog,
 
-    /// <summary>While a snapshot is installed, the old state is closed before the new one is open.</summary>
+    /// <summary>During a snapshot installation, the old state is closed before the new state is open.</summary>
     CloseBeforeInstalled,
 
-    /// <summary>The log in memory is cut only when the engine happens to be flushed, however large it grows.</summary>
+    /// <summary>The in-memory log is compacted only on periodic engine flushes, regardless of its size.</summary>
     UnboundedLog,
 }

@@ -6,29 +6,33 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// Reads and watchers' turns that take a view while a snapshot is installed, and use it later: during the
-/// installation, after it, or after the replaced engine was closed. Each must get what the model says.
+/// Simulates reads and watches that acquire a state view during a snapshot installation and use the view later. The
+/// view may be used during the installation, after the installation, or after the old engine is closed. Every result
+/// must match the model.
 /// </summary>
 sealed class SlowReaders(World world)
 {
-    const int PerInstallation = 6;
-    const int DelayMicrosecondsMax = 80_000;
+    const int ReadsPerInstall = 6;
+    const int MaxDelayMicroseconds = 80_000;
 
-    /// <summary>Not the world's: readers change nothing, so they should not change a seed's story.</summary>
+    /// <summary>
+    /// A separate random number generator. Readers do not change any state, so they must not affect the random choices
+    /// in the rest of the run.
+    /// </summary>
     readonly Random random = new(world.Options.Seed);
 
-    /// <summary>Reads that a later view has answered.</summary>
-    public int Overtaken { get; private set; }
+    /// <summary>The number of reads that were served from a newer view.</summary>
+    public int OvertakenReads { get; private set; }
 
-    /// <summary>How long the shell leaves a replaced engine open. Many readers take longer.</summary>
-    public int GraceMicroseconds() => random.Next(DelayMicrosecondsMax / 4);
+    /// <summary>Returns how long the server keeps a replaced engine open. Many readers take longer than this.</summary>
+    public int GraceMicroseconds() => random.Next(MaxDelayMicroseconds / 4);
 
     public void Begin(SimMember member)
     {
         var view = member.Replica.State.View;
-        for (var i = 0; i < PerInstallation; i++)
+        for (var i = 0; i < ReadsPerInstall; i++)
         {
-            member.Later(random.Next(DelayMicrosecondsMax), () =>
+            member.RunAfter(random.Next(MaxDelayMicroseconds), () =>
             {
                 var revision = new Revision(
                     random.NextInt64(Math.Max(1, view.Compacted.Value), view.Revision.Next.Value)
@@ -57,12 +61,14 @@ sealed class SlowReaders(World world)
             }
         );
         if (read.Revision > view.Revision)
-            Overtaken++;
+            OvertakenReads++;
         if (read.Error == StoreError.Compacted && revision < view.Events.Compacted)
             return;
         var expected = world.Committed.Model.At(revision.Value).Values.ToHashSet();
         if (read.Error != StoreError.None || !expected.SetEquals(read.KeyValues.Select(Parse)))
-            throw new SimulationFailureException($"a slow read at revision {revision} is wrong: {read}");
+            throw new SimulationFailureException(
+                $"a slow read at revision {revision} does not match the model: {read}"
+            );
     }
 
     void ReadEvents(StateView view, Revision from)
@@ -79,16 +85,18 @@ sealed class SlowReaders(World world)
             changes?.Count != expected.Count
             || !changes.Zip(expected).All(pair => Matches(view, pair.First, pair.Second))
         )
-            throw new SimulationFailureException($"a slow watcher from revision {from} has not seen what happened");
+            throw new SimulationFailureException(
+                $"the events of a slow watcher from revision {from} do not match the model"
+            );
     }
 
-    /// <summary>A previous value may be missing only if it was compacted.</summary>
-    static bool Matches(StateView view, StoredEvent change, ModelEvent happened) =>
-        Parse(change.KeyValue).Equals(happened.KeyValue)
+    /// <summary>Compares an event with the model. The previous value may be missing only if it was compacted.</summary>
+    static bool Matches(StateView view, StoredEvent change, ModelEvent modelEvent) =>
+        Parse(change.KeyValue).Equals(modelEvent.KeyValue)
         && (
             view.Events.Previous(change) is { } previous
-                ? Parse(previous).Equals(happened.Previous)
-                : happened.Previous is null || change.Id.Main <= view.Events.Compacted
+                ? Parse(previous).Equals(modelEvent.Previous)
+                : modelEvent.Previous is null || change.Id.Main <= view.Events.Compacted
         );
 
     static KeyValue Parse(ReadOnlyMemory<byte> keyValue) => KeyValue.Parser.ParseFrom(keyValue.Span);

@@ -4,8 +4,9 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// The members' wall clocks, which jump by an hour or a year and return. At the end, every time must map to the
-/// revision that was really the newest then, or to candidates that include it.
+/// Simulates the members' wall clocks, which jump by an hour or a year and are later corrected. At the end of the run,
+/// looking up any point in time must return the revision that was current at that time. If the lookup is ambiguous,
+/// that revision must be among the candidates.
 /// </summary>
 sealed class WallClocks(World world)
 {
@@ -13,13 +14,13 @@ sealed class WallClocks(World world)
         Year = 365 * TimeSpan.MillisecondsPerDay,
         Start = 50 * Year;
 
-    /// <summary>The members' constant skew, and what the store adds by rounding.</summary>
+    /// <summary>The tolerance for the members' constant clock skew and the store's rounding.</summary>
     const long SlackMs = 600;
 
     readonly Random random = new(world.Options.Seed);
     readonly Dictionary<NodeId, long> errors = [];
-    readonly Dictionary<ClockReading, (long TrueMs, bool IsRight)> readings = [];
-    readonly SortedDictionary<long, (long TrueMs, bool IsRight)> pairs = [];
+    readonly Dictionary<ClockReading, (long TrueMs, bool IsCorrect)> readings = [];
+    readonly SortedDictionary<long, (long TrueMs, bool IsCorrect)> pairs = [];
     bool stopped;
 
     long NowMs => Start + world.Schedule.Now / 1000;
@@ -49,41 +50,43 @@ sealed class WallClocks(World world)
 
     public void Check(SimMember member)
     {
-        foreach (var (revision, clock) in world.Committed.Times)
+        foreach (var (revision, clock) in world.Committed.ClockReadings)
             pairs.TryAdd(revision, readings[clock]);
         var view = member.Replica.State.View;
         var kept = pairs.Where(pair => pair.Key >= view.Compacted.Value).ToList();
-        // A clock that was behind from the first kept time on cannot be told from an outage.
-        if (kept is not [{ Value: { IsRight: true, TrueMs: var first } }, ..])
+        // If the clock was already behind at the first retained timestamp, its later correction cannot be distinguished
+        // from an outage.
+        if (kept is not [{ Value: { IsCorrect: true, TrueMs: var first } }, ..])
             return;
-        var recovered = kept.SkipWhile((_, i) => kept.Skip(i).Any(pair => !pair.Value.IsRight))
+        var recovered = kept.SkipWhile((_, i) => kept.Skip(i).Any(pair => !pair.Value.IsCorrect))
             .Select(pair => pair.Value.TrueMs)
             .DefaultIfEmpty(long.MaxValue)
             .First();
         var now = Read(member.Id) with { Estimate = member.Replica.ClockEstimate };
         long NewestAt(long time) => kept.LastOrDefault(pair => pair.Value.TrueMs <= time).Key;
-        // A new leader's estimate of a jump is off by the delay with which it has applied earlier times.
+        // A new leader applied the earlier timestamps with some delay, and that delay adds an error to its estimate of
+        // a clock jump.
         var slack =
             SlackMs
             + 2
                 * kept.Max(pair =>
-                    (long)Math.Abs(Math.IEEERemainder(view.Times.From(new(pair.Key))?.OffsetMs ?? 0, Hour))
+                    (long)Math.Abs(Math.IEEERemainder(view.RevisionTimes.From(new(pair.Key))?.OffsetMs ?? 0, Hour))
                 );
         for (var time = first + slack; time < NowMs - slack; time += 500)
         {
-            var found = view.Times.At(time, isAge: false, view.Revision, now);
+            var found = view.RevisionTimes.At(time, isAge: false, view.Revision, now);
             var (low, high) = (NewestAt(time - slack), NewestAt(time + slack));
             if (!found.Any(range => range.First <= high && range.Last >= low))
-                throw Failure(view, time, found, $"it was revision {low} to {high}");
+                throw Failure(view, time, found, $"the actual revision was between {low} and {high}");
             if (Jump == Year && time - slack > recovered && found.Any(range => range.First < low || range.Last > high))
-                throw Failure(view, time, found, "the clock had recovered");
+                throw Failure(view, time, found, "the clock had already been corrected");
         }
     }
 
-    SimulationFailureException Failure(StateView view, long time, IReadOnlyList<PositionRange> found, string but)
+    SimulationFailureException Failure(StateView view, long time, IReadOnlyList<PositionRange> found, string reason)
     {
         var recorded = pairs
-            .Keys.Select(revision => view.Times.From(new(revision)))
+            .Keys.Select(revision => view.RevisionTimes.From(new(revision)))
             .OfType<TimedRevision>()
             .Distinct()
             .Select(pair =>
@@ -91,7 +94,7 @@ sealed class WallClocks(World world)
                 + $" time {pair.TimeMs - Start}, epoch {pair.Epoch}, offset {pair.OffsetMs}"
             );
         return new(
-            $"the time {time - Start} ms maps to {string.Join(", ", found)}, but {but}{string.Concat(recorded)}"
+            $"the time {time - Start} ms maps to {string.Join(", ", found)}, but {reason}{string.Concat(recorded)}"
         );
     }
 }

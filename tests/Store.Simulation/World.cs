@@ -6,7 +6,7 @@ using Store.State;
 
 namespace Store.Simulation;
 
-/// <summary>What a run came to, for those who want to know that it did something.</summary>
+/// <summary>The statistics of a run, which show that the simulation exercised the cluster.</summary>
 public sealed record SimulationReport(
     long Steps,
     int CommittedEntries,
@@ -20,8 +20,10 @@ public sealed record SimulationReport(
     int OvertakenReads
 );
 
-/// <summary>A whole cluster in one thread, with its clients, watchers and bad luck; everything in it follows from the
-/// seed.</summary>
+/// <summary>
+/// Simulates a whole cluster, including clients, watchers and faults, on a single thread. The run is fully determined
+/// by the seed.
+/// </summary>
 public sealed class World
 {
     readonly SortedDictionary<NodeId, SimMember> members = [];
@@ -29,7 +31,7 @@ public sealed class World
     readonly List<SimWatcher> watchers = [];
     readonly List<ulong> probes = [];
     readonly Faults faults;
-    bool calm;
+    bool timingFaultsDisabled;
 
     World(SimulationOptions options)
     {
@@ -42,7 +44,7 @@ public sealed class World
         faults = new(this);
         OneWayLinks = new(this);
         Scenarios = new(this);
-        calm = Scenarios.IsActive;
+        timingFaultsDisabled = Scenarios.IsActive;
     }
 
     internal int SnapshotsSent { get; set; }
@@ -80,28 +82,28 @@ public sealed class World
         {
             ValueCacheBytes = 2_000,
             EventTailBytes = 4_000,
-            BatchBytesMax = 500,
+            MaxBatchBytes = 500,
         };
 
     internal IEnumerable<SimMember> Members => members.Values;
 
     internal IReadOnlyList<SimMember> UpMembers => [.. members.Values.Where(member => member.IsUp)];
 
-    /// <summary>Runs the story to its end. Throws <see cref="SimulationFailureException"/> when a guarantee does not
-    /// hold.</summary>
+    /// <summary>Runs the simulation to completion.</summary>
+    /// <exception cref="SimulationFailureException">A guarantee was violated.</exception>
     public static SimulationReport Run(SimulationOptions options)
     {
         var world = new World(options);
         try
         {
-            world.Found();
+            world.BootstrapCluster();
             world.Schedule.RunUntil(options.FaultyMilliseconds * 1000L);
-            world.ComeTogether();
+            world.HealAndConverge();
             world.Check();
             return world.Report();
         }
-        catch (Exception broken)
-            when (broken
+        catch (Exception error)
+            when (error
                     is InvariantException
                         or SimulationFailureException
                         or EngineException
@@ -113,18 +115,20 @@ public sealed class World
         {
             throw new SimulationFailureException(
                 $"seed {options.Seed}, {world.Schedule.Now / 1000} ms, step {world.Schedule.Step}:"
-                    + $" {broken.Message}\n  replay: {options.Replay}",
-                broken
+                    + $" {error.Message}\n  replay: {options.Replay}",
+                error
             );
         }
     }
 
-    void Found()
+    void BootstrapCluster()
     {
-        var founders = Enumerable.Range(1, Options.Members).Select(number => new NodeId((ulong)number)).ToList();
-        var bootstrap = founders.Select((member, position) => Bootstrap(member, position + 1)).ToList();
-        foreach (var founder in founders)
-            AddMember(founder).Disk.Found(bootstrap);
+        var initialMembers = Enumerable.Range(1, Options.Members).Select(number => new NodeId((ulong)number)).ToList();
+        var bootstrap = initialMembers
+            .Select((member, position) => CreateBootstrapEntry(member, position + 1))
+            .ToList();
+        foreach (var initialMember in initialMembers)
+            AddMember(initialMember).Disk.Bootstrap(bootstrap);
         foreach (var member in members.Values)
             member.Start();
         for (var i = 0; i < Options.Clients; i++)
@@ -141,9 +145,9 @@ public sealed class World
         OneWayLinks.Start();
     }
 
-    static Entry Bootstrap(NodeId member, int index)
+    static Entry CreateBootstrapEntry(NodeId member, int index)
     {
-        var change = new MemberChange { Member = MemberOf(member, learner: false) };
+        var change = new MemberChange { Member = CreateMember(member, learner: false) };
         return new(
             new(1),
             new((ulong)index),
@@ -152,7 +156,7 @@ public sealed class World
         );
     }
 
-    internal static Member MemberOf(NodeId id, bool learner) =>
+    internal static Member CreateMember(NodeId id, bool learner) =>
         new()
         {
             ID = id.Value,
@@ -169,46 +173,49 @@ public sealed class World
     internal ReplicaOptions ReplicaOptions(NodeId id) =>
         new()
         {
-            // Every other story carries its entries one by one.
+            // In half of the runs, each append message contains only one entry.
             Raft = new()
             {
                 Id = id,
-                AppendBytesMax = Options.Seed % 2 == 0 ? 1 << 20 : 1,
-                CountsOldTerms = Options.Bug == Bug.CommitOldTermByCounting,
-                DropsInTransfer = Options.Bug == Bug.DropForwardedInTransfer,
+                MaxAppendBytes = Options.Seed % 2 == 0 ? 1 << 20 : 1,
+                InjectOldTermCommitBug = Options.Bug == Bug.CommitOldTermByCounting,
+                InjectTransferDropBug = Options.Bug == Bug.DropForwardedInTransfer,
             },
             TickMilliseconds = SimMember.TickMicroseconds / 1000,
             State = StateOptions,
-            ApplyEntriesMax = Options.Seed % 2 == 0 ? 1_000 : 2,
-            // So small that members fall behind the log and need snapshots.
+            MaxApplyEntries = Options.Seed % 2 == 0 ? 1_000 : 2,
+            // These limits are small enough that members fall behind the log and need snapshots.
             CatchUpEntries = Options.Seed % 4 == 0 ? 3UL : 20,
             CatchUpBytes = 10_000,
-            AwaitedLogBytes = Options.Bug == Bug.CutAwaitedLog ? 0 : AwaitedLogBytes,
+            LaggingFollowerLogBytes = Options.Bug == Bug.CutAwaitedLog ? 0 : LaggingFollowerLogBytes,
         };
 
-    /// <summary>In every third story so little that members are given up in the middle.</summary>
-    internal long AwaitedLogBytes =>
-        MemoryCheck.IsTight(Options) ? 4_000
+    /// <summary>
+    /// The maximum number of log bytes retained for a member that is receiving a snapshot. In every third run, the
+    /// limit is low enough to be exceeded during a transfer.
+    /// </summary>
+    internal long LaggingFollowerLogBytes =>
+        MemoryCheck.IsLowMemory(Options) ? 4_000
         : Options.Seed % 3 == 0 ? 12_000
         : 10_000_000;
 
     internal long DiskDelay() =>
-        Options.Faults.HasFlag(Fault.SlowDisk) && !calm && Random.Next(50) == 0
+        Options.Faults.HasFlag(Fault.SlowDisk) && !timingFaultsDisabled && Random.Next(50) == 0
             ? Random.Next(50_000, 1_500_000)
             : Random.Next(50, 3_000);
 
     internal long TickDelay(NodeId id) =>
-        Options.Faults.HasFlag(Fault.Clock) && !calm
+        Options.Faults.HasFlag(Fault.Clock) && !timingFaultsDisabled
             ? SimMember.TickMicroseconds * (80 + (long)(id.Value * 13 % 45)) / 100
             : SimMember.TickMicroseconds;
 
-    internal int TicksAtOnce() =>
-        Options.Faults.HasFlag(Fault.Clock) && !calm && Random.Next(200) == 0 ? Random.Next(2, 30) : 1;
+    internal int NextTickCount() =>
+        Options.Faults.HasFlag(Fault.Clock) && !timingFaultsDisabled && Random.Next(200) == 0 ? Random.Next(2, 30) : 1;
 
-    internal void Answered(SimMember member, Reply reply)
+    internal void OnResponse(SimMember member, Reply reply)
     {
-        Scenarios.Answered(member, reply);
-        History.Answered(Schedule.Step, member, reply);
+        Scenarios.OnResponse(member, reply);
+        History.RecordResponse(Schedule.Step, member, reply);
     }
 
     internal void ReadReady(SimMember member, ReadReply read)
@@ -225,14 +232,15 @@ public sealed class World
             faults.BetweenRounds(transfer);
     }
 
-    /// <summary>Everything heals; then the cluster must have a leader, take a write, and all members must come to the
-    /// same state.</summary>
-    void ComeTogether()
+    /// <summary>
+    /// Heals all faults. The cluster must then elect a leader, commit a write and converge to a single state.
+    /// </summary>
+    void HealAndConverge()
     {
         Nemesis.Stop();
         faults.Stop();
         WallClocks.Stop();
-        calm = true;
+        timingFaultsDisabled = true;
         Network.Heal();
         foreach (var client in clients)
             client.Stop();
@@ -243,17 +251,19 @@ public sealed class World
         }
         var until = Schedule.Now + 120_000_000;
         Probe(until);
-        // Entries still commit while watchers catch up, so both conditions must hold at the same step.
+        // New entries can be committed while the watchers catch up, so both conditions must be true at the same step.
         Schedule.RunUntil(until, () => HasConverged() && AllWatchersCurrent());
         if (!HasConverged())
-            throw new SimulationFailureException($"after healing the members do not come together: {Standing()}");
+            throw new SimulationFailureException(
+                $"the members did not converge after all faults were healed: {DescribeMembers()}"
+            );
     }
 
     bool HasConverged() => probes.Exists(Committed.Contains) && AllApplied() && AllAgree() && AllIntact();
 
     bool AllWatchersCurrent() => watchers.TrueForAll(watcher => watcher.HasSeen(Committed.Model.Revision));
 
-    /// <summary>Writes until a write stands in the log: the cluster must become able to.</summary>
+    /// <summary>Proposes writes until one is committed, which verifies that the cluster is available again.</summary>
     void Probe(long until)
     {
         if (probes.Exists(Committed.Contains) || Schedule.Now > until)
@@ -273,7 +283,7 @@ public sealed class World
 
     bool AllApplied()
     {
-        var live = Members.Where(member => !member.IsGone && Committed.Model.IsMember(member.Id)).ToList();
+        var live = Members.Where(member => !member.IsRemoved && Committed.Model.IsMember(member.Id)).ToList();
         return live.TrueForAll(member =>
             member.IsUp
             && member.Replica.Status is { Recovery: RecoveryPhase.None } status
@@ -281,7 +291,10 @@ public sealed class World
         );
     }
 
-    /// <summary>A member whose state had rotted was found and given another's.</summary>
+    /// <summary>
+    /// Returns <c>true</c> if all members have the same state hash and no alarms. This means that every diverged member
+    /// has been resynced.
+    /// </summary>
     bool AllAgree()
     {
         var views = Members
@@ -294,7 +307,7 @@ public sealed class World
     bool AllIntact() =>
         !Members.Any(member => member.IsUp && Committed.Model.IsMember(member.Id) && member.Disk.BitRot.IsPresent);
 
-    string Standing() =>
+    string DescribeMembers() =>
         string.Join(
             "; ",
             Members.Select(member =>
@@ -304,7 +317,7 @@ public sealed class World
                         + $" {Committed.Last} {member.Replica.Status.Config} hash"
                         + $" {member.Replica.State.View.StateHash:x} {member.Replica.Condition} diverged"
                         + $" [{string.Join(' ', member.Cluster.Diverged)}] recovery {member.Replica.Status.Recovery}"
-                    : $"{member.Id}: {(member.IsGone ? "gone" : "down")}"
+                    : $"{member.Id}: {(member.IsRemoved ? "removed" : "down")}"
             )
         );
 
@@ -314,7 +327,7 @@ public sealed class World
         WallClocks.Check(UpMembers.First(member => Committed.Model.IsMember(member.Id)));
         foreach (var watcher in watchers)
             watcher.Check(Committed.Model);
-        StateCheck.Same(
+        StateCheck.CheckConverged(
             [.. Members.Where(member => member.IsUp && Committed.Model.IsMember(member.Id))],
             Committed.Model
         );
@@ -331,6 +344,6 @@ public sealed class World
             Leaders.Count,
             SnapshotsSent,
             MultiRoundSnapshots,
-            SlowReaders.Overtaken
+            SlowReaders.OvertakenReads
         );
 }

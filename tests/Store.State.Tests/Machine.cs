@@ -6,10 +6,12 @@ using Store.Raft;
 
 namespace Store.State.Tests;
 
-/// <summary>A state machine on a managed engine, fed one command at a time.</summary>
+/// <summary>A state machine on an in-memory engine that applies one command at a time.</summary>
 sealed class Machine
 {
-    /// <summary>Random histories make very many machines, and the usual cache begins with megabytes.</summary>
+    /// <summary>
+    /// A small cache size. Random tests create many machines, and the default cache allocates megabytes up front.
+    /// </summary>
     const int CacheBytes = 512 << 10;
 
     readonly StateOptions options;
@@ -76,9 +78,9 @@ sealed class Machine
 
     public ApplyResult Revoke(long id) => Run(new() { LeaseRevoke = new() { ID = id } });
 
-    public void CompactAll(int rowsMax = 3)
+    public void CompactAll(int maxRows = 3)
     {
-        while (State.CompactSome(rowsMax)) { }
+        while (State.CompactBatch(maxRows)) { }
     }
 
     public void Reopen() => State = StateMachine.Open(Engine, options);
@@ -94,7 +96,7 @@ sealed class Machine
             }
         );
 
-    /// <summary>Everything at the revision as "key=value" words.</summary>
+    /// <summary>Returns all keys at the revision as space-separated "key=value" pairs.</summary>
     public string Dump(long revision = 0)
     {
         var result = Range("\0", "\0", revision);
@@ -103,15 +105,17 @@ sealed class Machine
             : string.Join(' ', Decoded(result).Select(kv => $"{kv.Key.ToStringUtf8()}={kv.Value.ToStringUtf8()}"));
     }
 
-    /// <summary>The events of [from, to] as "revision:key=value" or "revision:key!" for deletions, or what is
-    /// wrong.</summary>
+    /// <summary>
+    /// Returns the events in [from, to] as "revision:key=value", or "revision:key!" for deletions. Returns "Compacted"
+    /// if the range has been compacted.
+    /// </summary>
     public string Events(long from, long to = long.MaxValue)
     {
         if (View.Events.Read(new(from), new(to)) is not { } revisions)
             return "Compacted";
         return string.Join(
             ' ',
-            revisions.SelectMany(revision => revision.Events, (revision, change) => Word(revision, change))
+            revisions.SelectMany(revision => revision.Events, (revision, change) => FormatEvent(revision, change))
         );
     }
 
@@ -120,7 +124,7 @@ sealed class Machine
     public static List<KeyValue> Decoded(RangeResult result) =>
         [.. result.KeyValues.Select(encoded => KeyValue.Parser.ParseFrom(encoded.Span))];
 
-    static string Word(RevisionEvents revision, StoredEvent change)
+    static string FormatEvent(RevisionEvents revision, StoredEvent change)
     {
         var kv = KeyValue.Parser.ParseFrom(change.KeyValue.Span);
         return $"{revision.Revision}:{kv.Key.ToStringUtf8()}{(change.IsDelete ? "!" : "=" + kv.Value.ToStringUtf8())}";

@@ -5,7 +5,7 @@ metadata:
   name: storebackupschedules.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "93d37a5016afc1ce"
+    storecluster.io/schema-hash: "89d9925b9d226a4e"
 spec:
   group: storecluster.io
   names:
@@ -26,7 +26,7 @@ spec:
         - name: Cluster
           type: string
           jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
+          description: Name of the StoreCluster
         - name: Schedule
           type: string
           jsonPath: ".spec.schedule"
@@ -34,38 +34,38 @@ spec:
         - name: Zone
           type: string
           jsonPath: ".spec.timeZone"
-          description: Where its hours are told
+          description: Time zone of the schedule
         - name: Scheduled
           type: string
           jsonPath: ".status.conditions[?(@.type=='Scheduled')].status"
-          description: Whether there will be more
+          description: Whether further backups are scheduled
         - name: Last
           type: date
           jsonPath: ".status.lastScheduleTime"
-          description: The last time that a StoreBackup was made for
+          description: Scheduled time of the latest StoreBackup
         - name: Succeeded
           type: date
           jsonPath: ".status.lastSuccessfulTime"
-          description: When the last one succeeded
+          description: Time of the latest successful backup
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
         - name: Message
           type: string
           jsonPath: ".status.conditions[?(@.type=='Scheduled')].message"
-          description: What comes next, or what is wrong
+          description: Details about the next run or the failure
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: StoreBackupSchedule has full backups of a StoreCluster taken at the times of a cron expression, each as a StoreBackup.
+          description: StoreBackupSchedule takes full backups of a StoreCluster on a cron schedule, by creating a StoreBackup for each run.
           properties:
             apiVersion:
               type: string
-              description: Version of the schema of this object.
+              description: The API version of this object's schema.
             kind:
               type: string
-              description: Kind of this object.
+              description: The kind of this object.
             metadata:
               type: object
             spec:
@@ -80,20 +80,20 @@ spec:
                       pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-                          message: write it like payments
+                          message: must have a valid format, such as payments
                       maxLength: 40
                   required:
                     - name
-                  description: The StoreCluster, in the same namespace. It has to have spec.backup, which says where backups go.
+                  description: The StoreCluster to back up. It must be in the same namespace and have spec.backup set.
                 schedule:
                   type: string
-                  description: "Minute, hour, day of month, month and day of week, such as 0 2 * * *, or a word such as @daily. Where both days are limited, one of them has to fit, as in a CronJob."
+                  description: "A cron expression (minute, hour, day of month, month and day of week) such as 0 2 * * *, or a macro such as @daily. As in a CronJob, if both day fields are restricted, a day matches if either field matches."
                   pattern: "^[-0-9A-Za-z*,/?#@ ]+$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[-0-9A-Za-z*,/?#@ ]+$')"
-                      message: "write it like 0 2 * * *"
+                      message: "must have a valid format, such as 0 2 * * *"
                     - rule: "self.matches('(?i)^ *(([^ @]+ +){4}[^ @]+|@(hourly|daily|midnight|weekly|monthly|yearly|annually)) *$')"
-                      message: "must have five fields and no seconds, such as 0 2 * * *, or be a macro such as @daily"
+                      message: "must be a cron expression with five fields (no seconds), such as '0 2 * * *', or be a macro such as @daily"
                     - rule: "!self.matches('^ *([^ ]+ +){0}([^ ]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
                       message: the minute must be 0 to 59
                     - rule: "!self.matches('^ *([^ ]+ +){1}([^ ]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})([^0-9]|$)')"
@@ -107,29 +107,29 @@ spec:
                   maxLength: 100
                 timeZone:
                   type: string
-                  description: "Where the schedule's hours are told, by its IANA name, such as Europe/Lisbon. An hour that daylight saving skips is made up for at its end, and one that comes twice counts once. Default: UTC."
+                  description: "IANA time zone of the schedule, such as Europe/Lisbon. If daylight saving time skips a scheduled time, the backup runs at the end of the skipped hour. If a scheduled time occurs twice, the backup runs only once. Default: UTC."
                   pattern: "^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$')"
-                      message: write it like Europe/Lisbon
+                      message: must have a valid format, such as Europe/Lisbon
                     - rule: "timestamp('2000-01-01T00:00:00Z').getHours(self) >= 0"
                       message: must be an IANA time zone, such as Europe/Lisbon or UTC
                   maxLength: 64
                 suspend:
                   type: boolean
-                  description: No StoreBackup is made while it is set, nor afterwards for the times in between. Those under way go on.
+                  description: Suspends the schedule. Runs that fall in the suspended period are skipped and are not started later. Backups that are already running continue.
                 immediate:
                   type: boolean
-                  description: The first StoreBackup is made at once, and not only at the schedule's first time.
+                  description: Creates the first StoreBackup immediately instead of waiting for the first scheduled time.
                 concurrencyPolicy:
                   type: string
-                  description: "Forbid: a time is skipped while the StoreBackup before it is still under way. There is no other policy, for an agent takes one backup at a time. One of: Forbid. Default: Forbid."
+                  description: "With the Forbid policy, a run is skipped if the previous StoreBackup is still in progress. It is the only policy, because an agent takes one backup at a time. One of: Forbid. Default: Forbid."
                   enum:
                     - Forbid
                 startingDeadlineSeconds:
                   type: integer
                   format: int32
-                  description: "A time that was missed by more than so many seconds, as when no operator ran, is skipped. Of several missed ones only the last is made up for, however late it is when this is absent. Example: 7200."
+                  description: "Deadline in seconds for starting a run that missed its scheduled time, for example because the operator was down. If several runs were missed, only the latest is started. If omitted, there is no deadline. Example: 7200."
                   minimum: 10
                   maximum: 31536000
                 historyLimit:
@@ -138,58 +138,58 @@ spec:
                     succeeded:
                       type: integer
                       format: int32
-                      description: "Of those that succeeded, the last so many. Default: 5."
+                      description: "Number of successful StoreBackups to keep. Default: 5."
                       minimum: 0
                       maximum: 1000
                     failed:
                       type: integer
                       format: int32
-                      description: "Of those that failed, the last so many. Default: 5."
+                      description: "Number of failed StoreBackups to keep. Default: 5."
                       minimum: 0
                       maximum: 1000
-                  description: "How many StoreBackups that ended are kept. At the location nothing is removed with them: that is spec.backup.retention of the StoreCluster."
+                  description: Number of finished StoreBackup objects to keep. Deleting them does not remove data from the backup target, which is governed by spec.backup.retention of the StoreCluster.
                   nullable: true
                 timeoutSeconds:
                   type: integer
                   format: int32
-                  description: "After so many seconds a StoreBackup has failed. Default: 3600."
+                  description: "Number of seconds after which each StoreBackup is marked as failed. Default: 3600."
                   minimum: 60
                   maximum: 604800
               required:
                 - clusterRef
                 - schedule
-              description: What is wanted.
+              description: Specification of the schedule.
             status:
               type: object
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: The spec's generation that this status answers to.
-                inForce:
+                  description: The generation of the spec that this status describes.
+                activeSchedule:
                   type: string
-                  description: The schedule and zone that times are counted by; absent while it is suspended.
-                settledUntil:
+                  description: The cron expression and time zone that are in effect. Absent while the schedule is suspended.
+                processedUntil:
                   type: string
                   format: date-time
-                  description: "Times up to this one are settled: a StoreBackup was made, or the time was skipped, or the schedule was not in force."
+                  description: The time up to which the schedule has been processed. For each scheduled run until then, a StoreBackup was created, the run was skipped, or the schedule was not in effect.
                 lastScheduleTime:
                   type: string
                   format: date-time
-                  description: The last time that a StoreBackup was made for.
+                  description: The most recent scheduled time for which a StoreBackup was created.
                 nextScheduleTime:
                   type: string
                   format: date-time
-                  description: The next time that one is to be made for.
+                  description: The next scheduled time.
                 lastSuccessfulTime:
                   type: string
                   format: date-time
-                  description: When the last one that succeeded was seen to have.
+                  description: Time at which the latest successful StoreBackup completed.
                 active:
                   type: array
                   items:
                     type: string
-                  description: Names of those that are under way.
+                  description: Names of the StoreBackups that are in progress.
                   x-kubernetes-list-type: atomic
                 conditions:
                   type: array
@@ -198,39 +198,39 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: What the condition is about.
+                        description: Type of the condition.
                       status:
                         type: string
-                        description: True, False or Unknown.
+                        description: "Status of the condition: True, False or Unknown."
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable reason for the condition's status.
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of the condition's status.
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: The spec's generation that was looked at.
+                        description: The generation of the spec that the condition is based on.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: When status last changed.
+                        description: Time at which the condition's status last changed.
                     required:
                       - type
                       - status
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Scheduled: True while there will be more. The message says what comes next, what was skipped, or what is wrong. Reconciling and then Stalled are present while user action is needed."
+                  description: Conditions of the schedule. Scheduled is True while further backups are scheduled, and its message describes the next run, a skipped run, or an error. If user action is needed, Reconciling is set first and Stalled is set later.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What became of it.
+              description: Most recently observed status of the schedule.
               default:
                 observedGeneration: -1
           required:

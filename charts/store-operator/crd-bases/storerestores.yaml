@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "1834cdff76039fd7"
+    storecluster.io/schema-hash: "50f23b3a6978b34e"
 spec:
   group: storecluster.io
   names:
@@ -26,7 +26,7 @@ spec:
         - name: Cluster
           type: string
           jsonPath: ".spec.clusterRef.name"
-          description: The StoreCluster
+          description: Name of the StoreCluster
         - name: Phase
           type: string
           jsonPath: ".status.phase"
@@ -34,30 +34,30 @@ spec:
         - name: Time
           type: string
           jsonPath: ".spec.time"
-          description: The wanted moment
+          description: Point in time to restore
         - name: Epoch
           type: integer
           jsonPath: ".status.epochAfter"
-          description: The cluster's epoch that it begins
+          description: Epoch of the cluster after the restore
         - name: Age
           type: date
           jsonPath: ".metadata.creationTimestamp"
         - name: Message
           type: string
           jsonPath: ".status.message"
-          description: What is waited for, what to confirm, or what went wrong
+          description: Details about the progress, confirmation or failure
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: StoreRestore takes an existing StoreCluster back to what was backed up, in place and once, after it was confirmed.
+          description: StoreRestore performs a one-time, in-place restore of an existing StoreCluster. It starts only after it is confirmed.
           properties:
             apiVersion:
               type: string
-              description: Version of the schema of this object.
+              description: The API version of this object's schema.
             kind:
               type: string
-              description: Kind of this object.
+              description: The kind of this object.
             metadata:
               type: object
             spec:
@@ -72,11 +72,11 @@ spec:
                       pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
-                          message: write it like payments
+                          message: must have a valid format, such as payments
                       maxLength: 40
                   required:
                     - name
-                  description: The StoreCluster, in the same namespace.
+                  description: The StoreCluster to restore. It must be in the same namespace.
                 backupRef:
                   type: object
                   properties:
@@ -86,11 +86,11 @@ spec:
                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                          message: write it like payments
+                          message: must have a valid format, such as payments
                       maxLength: 253
                   required:
                     - name
-                  description: "A StoreBackup in the same namespace. What it holds is restored, unless time or revision ask for another state of that cluster. When neither this nor from is given: the backups that the StoreCluster itself has taken."
+                  description: The StoreBackup to restore, in the same namespace. To restore a different recovery point of the same cluster, also set 'time' or 'revision'. If neither 'backupRef' nor 'from' is set, the StoreCluster's own backups are used.
                 from:
                   type: object
                   properties:
@@ -99,11 +99,11 @@ spec:
                       properties:
                         bucket:
                           type: string
-                          description: "Name of the bucket. It has to be there. Example: backups."
+                          description: "Name of the bucket, which must already exist. Example: backups."
                           pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')"
-                              message: write it like backups
+                              message: must have a valid format, such as backups
                           maxLength: 63
                         prefix:
                           type: string
@@ -111,27 +111,27 @@ spec:
                           pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                              message: write it like backups/payments
+                              message: must have a valid format, such as backups/payments
                           maxLength: 512
                         endpoint:
                           type: string
-                          description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                          description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                           pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$')"
-                              message: "write it like https://minio.example:9000"
+                              message: "must have a valid format, such as https://minio.example:9000"
                           maxLength: 253
                         region:
                           type: string
-                          description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                          description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                           pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$')"
-                              message: write it like eu-west-1
+                              message: must have a valid format, such as eu-west-1
                           maxLength: 63
                         pathStyle:
                           type: boolean
-                          description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                          description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                         credentialsSecretRef:
                           type: object
                           properties:
@@ -141,11 +141,11 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                          description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                         caSecretRef:
                           type: object
                           properties:
@@ -155,55 +155,55 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                             key:
                               type: string
-                              description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                              description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                               pattern: "^[-._a-zA-Z0-9]+$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                                  message: write it like ca.crt
+                                  message: must have a valid format, such as ca.crt
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                          description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                         serverSideEncryption:
                           type: object
                           properties:
                             algorithm:
                               type: string
-                              description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                              description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                               enum:
                                 - AES256
                                 - "aws:kms"
                             kmsKeyID:
                               type: string
-                              description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                              description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                               pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[A-Za-z0-9][A-Za-z0-9:/_-]*$')"
-                                  message: write it like alias/backups
+                                  message: must have a valid format, such as alias/backups
                               maxLength: 2048
                           required:
                             - algorithm
                           x-kubernetes-validations:
                             - rule: "!has(self.kmsKeyID) || self.algorithm == 'aws:kms'"
-                              message: "kmsKeyID goes with algorithm: aws:kms"
-                          description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                              message: "kmsKeyID requires algorithm: aws:kms"
+                          description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                       required:
                         - bucket
-                      description: A bucket of S3, or of a server that speaks like it.
+                      description: A bucket in Amazon S3 or in an S3-compatible object store.
                     azure:
                       type: object
                       properties:
                         container:
                           type: string
-                          description: "Name of the container. It has to be there. Example: backups."
+                          description: "Name of the container, which must already exist. Example: backups."
                           pattern: "^[a-z0-9](-?[a-z0-9])*$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9](-?[a-z0-9])*$')"
-                              message: write it like backups
+                              message: must have a valid format, such as backups
                           maxLength: 63
                         prefix:
                           type: string
@@ -211,23 +211,23 @@ spec:
                           pattern: "^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^/?([A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*/?)?$')"
-                              message: write it like backups/payments
+                              message: must have a valid format, such as backups/payments
                           maxLength: 512
                         account:
                           type: string
-                          description: "The storage account, unless the credentials name it. Example: payments."
+                          description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                           pattern: "^[a-z0-9]+$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9]+$')"
-                              message: write it like payments
+                              message: must have a valid format, such as payments
                           maxLength: 24
                         endpoint:
                           type: string
-                          description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                          description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                           pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$')"
-                              message: "write it like https://payments.blob.core.windows.net"
+                              message: "must have a valid format, such as https://payments.blob.core.windows.net"
                           maxLength: 253
                         credentialsSecretRef:
                           type: object
@@ -238,33 +238,33 @@ spec:
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               x-kubernetes-validations:
                                 - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                                  message: write it like payments
+                                  message: must have a valid format, such as payments
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                          description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                       required:
                         - container
                         - credentialsSecretRef
-                      description: A container of Azure Blob Storage.
+                      description: A container in Azure Blob Storage.
                     volume:
                       type: object
                       properties:
                         claimName:
                           type: string
-                          description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                          description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                           pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                           x-kubernetes-validations:
                             - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                              message: write it like backups
+                              message: must have a valid format, such as backups
                           maxLength: 253
                       required:
                         - claimName
                       description: A volume that every member mounts.
                   x-kubernetes-validations:
                     - rule: "(has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.volume) ? 1 : 0) == 1"
-                      message: a backup target is one of s3, azure and volume
-                  description: Where the backups are, when they are not the StoreCluster's own.
+                      message: a backup target must set exactly one of 's3', 'azure' and 'volume'
+                  description: The location of the backups, if it differs from the StoreCluster's own backup target.
                   nullable: true
                 encryptionKeySecretRef:
                   type: object
@@ -275,80 +275,80 @@ spec:
                       pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
-                          message: write it like payments
+                          message: must have a valid format, such as payments
                       maxLength: 253
                     key:
                       type: string
-                      description: "Key of its data. Default: key."
+                      description: "Key in the Secret that contains the encryption key. Default: key."
                       pattern: "^[-._a-zA-Z0-9]+$"
                       x-kubernetes-validations:
                         - rule: "self.matches('^[-._a-zA-Z0-9]+$')"
-                          message: write it like key
+                          message: must have a valid format, such as key
                       maxLength: 253
                   required:
                     - name
-                  description: "The Secret, in the same namespace, with the key that reads the backups. When absent and there is no from: the one that they are encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards."
+                  description: The Secret in the same namespace that contains the key to decrypt the backups. Unless 'from' is set, it defaults to the Secret that they were encrypted with. Backups that are encrypted with a public key require a separate Secret with the private key; delete that Secret after the restore.
                 backupSetID:
                   type: string
-                  description: "Selects one cluster's backups: status.backupSetID of a StoreBackup, or a cluster ID. By default the StoreCluster's current backups; use its status.formerClusterID for a time before an earlier restore. Example: 8e9e05c52164694d."
+                  description: "The backup set to restore, given as the status.backupSetID of a StoreBackup or as a cluster ID. By default, the StoreCluster's current backups are used. To recover to a point in time before an earlier restore, use the StoreCluster's status.formerClusterID. Example: 8e9e05c52164694d."
                   pattern: "^[0-9a-f]{1,16}$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9a-f]{1,16}$')"
-                      message: write it like 8e9e05c52164694d
+                      message: must have a valid format, such as 8e9e05c52164694d
                   maxLength: 16
                 time:
                   type: string
-                  description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
+                  description: "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest state if backupRef is not set."
                   pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$')"
-                      message: "write it like 2026-11-27T20:34:00Z"
+                      message: "must have a valid format, such as 2026-11-27T20:34:00Z"
                     - rule: "!self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')"
                       message: "must be a valid date and time, such as 2026-11-27T20:34:00Z"
                   maxLength: 33
                 revision:
                   type: integer
                   format: int64
-                  description: The state of this revision, such as 120000.
+                  description: The revision to restore, such as 120000.
                   minimum: 1
                   maximum: 9000000000000000000
                 member:
                   type: string
-                  description: "For a cluster that has lost its quorum for good: form it anew from the disk of this member, such as orders-1, or of the Best. status.survivors of the StoreCluster says what each has. It needs no backup and no other member."
+                  description: Recovers from permanent quorum loss by rebuilding the cluster from the disk of this member, such as orders-1. The value Best selects the most up-to-date member in status.survivors of the StoreCluster. No backup and no other member is required.
                   pattern: "^(Best|[a-z]([-a-z0-9]*[a-z0-9])?)$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^(Best|[a-z]([-a-z0-9]*[a-z0-9])?)$')"
-                      message: write it like orders-1
+                      message: must have a valid format, such as orders-1
                   maxLength: 63
                 safetyBackup:
                   type: string
-                  description: "One more full backup first, so that what is there now can be gone back to. Required: without it nothing is restored. IfPossible: when it fails, the restore goes on. None: it is not taken. One of: Required, IfPossible, None. Default: Required."
+                  description: "Whether to take a full backup of the current state first, so that the restore can be undone. With Required, the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails. None skips the backup. One of: Required, IfPossible, None. Default: Required."
                   enum:
                     - Required
                     - IfPossible
                     - None
                 confirm:
                   type: string
-                  description: "The value of status.confirmation, CLUSTER@epoch=N. Nothing changes until it is set. It names the epoch that is given up, so it is valid only once. Example: payments@epoch=1."
+                  description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N. Nothing is changed until it is set. The value includes the epoch that is replaced, so it is valid only once. Example: payments@epoch=1."
                   pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$"
                   x-kubernetes-validations:
                     - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$')"
-                      message: "write it like payments@epoch=1"
+                      message: "must have a valid format, such as payments@epoch=1"
                   maxLength: 56
               required:
                 - clusterRef
               x-kubernetes-validations:
                 - rule: "!has(self.backupRef) || !has(self.from)"
-                  message: a restore is from a StoreBackup or from a location, and not from both
+                  message: a restore can set only one of 'backupRef' and 'from'
                 - rule: "!has(self.backupRef) || !has(self.backupSetID)"
-                  message: a restore from a StoreBackup has its backupSetID from there; leave it out
+                  message: backupSetID cannot be combined with backupRef, because the StoreBackup provides it; remove backupSetID
                 - rule: "!has(self.time) || !has(self.revision)"
-                  message: there are time and revision; give one of them, or neither for the latest
+                  message: both 'time' and 'revision' are set; set only one, or neither to restore the latest state
                 - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) || has(self.revision))"
-                  message: "a restore from a member's disk takes all that is on it: leave backupRef, from, backupSetID, time and revision out"
+                  message: a restore from a member uses all data on its disk; remove 'backupRef', 'from', 'backupSetID', 'time' and 'revision'
                 - rule: "self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
-                  message: "a StoreRestore cannot be changed but for confirm: make another one"
-              description: What is wanted. Nothing of it can be changed but confirm.
+                  message: all fields of a StoreRestore except 'confirm' are immutable; create a new one
+              description: Specification of the restore. All fields except 'confirm' are immutable.
             status:
               type: object
               properties:
@@ -361,10 +361,10 @@ spec:
                   description: Pending, AwaitingConfirmation, SafetyBackup, Restoring, Joining, Succeeded or Failed. The last two are final.
                 message:
                   type: string
-                  description: What is waited for, what to confirm, or what went wrong and where the former state is.
+                  description: Details about what the restore is waiting for or what must be confirmed. After a failure, it gives the cause and the location of the previous state.
                 confirmation:
                   type: string
-                  description: The value to put into spec.confirm to start the restore. Set once the restore has been planned.
+                  description: The value to set in spec.confirm to start the restore. Present once the restore has been planned.
                 source:
                   type: object
                   properties:
@@ -378,7 +378,7 @@ spec:
                           maxLength: 253
                       required:
                         - name
-                      description: "The simplest way to copy a cluster: any StoreBackup of it, in the same namespace. It says where the backups are and what they are encrypted with, also when its StoreCluster is gone. What it holds is restored unless time or revision ask for another state of that cluster. What is not there or not ready yet is waited for."
+                      description: "The StoreBackup to restore, in the same namespace. This is the simplest way to clone a cluster: the StoreBackup provides the backup location and the encryption key, even if its StoreCluster has been deleted. To restore a different recovery point of the same cluster, also set 'time' or 'revision'. If the StoreBackup does not exist or has not completed, the operator waits for it."
                     from:
                       type: object
                       properties:
@@ -387,7 +387,7 @@ spec:
                           properties:
                             bucket:
                               type: string
-                              description: "Name of the bucket. It has to be there. Example: backups."
+                              description: "Name of the bucket, which must already exist. Example: backups."
                               pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                               maxLength: 63
                             prefix:
@@ -397,17 +397,17 @@ spec:
                               maxLength: 512
                             endpoint:
                               type: string
-                              description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                              description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                               maxLength: 253
                             region:
                               type: string
-                              description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                              description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                               pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                               maxLength: 63
                             pathStyle:
                               type: boolean
-                              description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                              description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                             credentialsSecretRef:
                               type: object
                               properties:
@@ -418,7 +418,7 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                              description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                             caSecretRef:
                               type: object
                               properties:
@@ -429,38 +429,38 @@ spec:
                                   maxLength: 253
                                 key:
                                   type: string
-                                  description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                  description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                   pattern: "^[-._a-zA-Z0-9]+$"
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                              description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                             serverSideEncryption:
                               type: object
                               properties:
                                 algorithm:
                                   type: string
-                                  description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                  description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                   enum:
                                     - AES256
                                     - "aws:kms"
                                 kmsKeyID:
                                   type: string
-                                  description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                  description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                   pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                   maxLength: 2048
                               required:
                                 - algorithm
-                              description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                              description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                           required:
                             - bucket
-                          description: A bucket of S3, or of a server that speaks like it.
+                          description: A bucket in Amazon S3 or in an S3-compatible object store.
                         azure:
                           type: object
                           properties:
                             container:
                               type: string
-                              description: "Name of the container. It has to be there. Example: backups."
+                              description: "Name of the container, which must already exist. Example: backups."
                               pattern: "^[a-z0-9](-?[a-z0-9])*$"
                               maxLength: 63
                             prefix:
@@ -470,12 +470,12 @@ spec:
                               maxLength: 512
                             account:
                               type: string
-                              description: "The storage account, unless the credentials name it. Example: payments."
+                              description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                               pattern: "^[a-z0-9]+$"
                               maxLength: 24
                             endpoint:
                               type: string
-                              description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                              description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                               pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                               maxLength: 253
                             credentialsSecretRef:
@@ -488,29 +488,29 @@ spec:
                                   maxLength: 253
                               required:
                                 - name
-                              description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                              description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                           required:
                             - container
                             - credentialsSecretRef
-                          description: A container of Azure Blob Storage.
+                          description: A container in Azure Blob Storage.
                         volume:
                           type: object
                           properties:
                             claimName:
                               type: string
-                              description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                              description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                               pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                               maxLength: 253
                           required:
                             - claimName
                           description: A volume that every member mounts.
-                      description: Where the backups are, when no StoreBackup is named.
+                      description: The location of the backups. Use it instead of backupRef if there is no StoreBackup.
                     snapshot:
                       type: object
                       properties:
                         url:
                           type: string
-                          description: "Where the file is, such as https://files.example/etcd.db. Its server needs a public address, unless the operator allows the URL (--allowed-snapshot-urls)."
+                          description: "URL of the snapshot file, such as https://files.example/etcd.db. The server must have a public address, unless the operator's --allowed-snapshot-urls flag allows the URL."
                           pattern: "^https://[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?(:[0-9]{1,5})?/[A-Za-z0-9/._~%!$&()*+,;=:@?-]+$"
                           maxLength: 2048
                         credentialsSecretRef:
@@ -523,7 +523,7 @@ spec:
                               maxLength: 253
                           required:
                             - name
-                          description: "The Secret, in the same namespace, with authorization: what the server of url wants in the header of that name, such as Bearer and a token."
+                          description: The Secret in the same namespace with the credentials for 'url'. The value of its 'authorization' key, such as 'Bearer TOKEN', is sent as the Authorization header.
                         caSecretRef:
                           type: object
                           properties:
@@ -534,12 +534,12 @@ spec:
                               maxLength: 253
                             key:
                               type: string
-                              description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                              description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                               pattern: "^[-._a-zA-Z0-9]+$"
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with the authority that the certificate of url's server is of. The usual ones when absent.
+                          description: The Secret in the same namespace that contains the CA certificate used to verify the server at 'url'. If omitted, the system trust store is used.
                         from:
                           type: object
                           properties:
@@ -548,7 +548,7 @@ spec:
                               properties:
                                 bucket:
                                   type: string
-                                  description: "Name of the bucket. It has to be there. Example: backups."
+                                  description: "Name of the bucket, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                                   maxLength: 63
                                 prefix:
@@ -558,17 +558,17 @@ spec:
                                   maxLength: 512
                                 endpoint:
                                   type: string
-                                  description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   maxLength: 253
                                 region:
                                   type: string
-                                  description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                                   pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   maxLength: 63
                                 pathStyle:
                                   type: boolean
-                                  description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                                 credentialsSecretRef:
                                   type: object
                                   properties:
@@ -579,7 +579,7 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                                 caSecretRef:
                                   type: object
                                   properties:
@@ -590,38 +590,38 @@ spec:
                                       maxLength: 253
                                     key:
                                       type: string
-                                      description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                       pattern: "^[-._a-zA-Z0-9]+$"
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                                 serverSideEncryption:
                                   type: object
                                   properties:
                                     algorithm:
                                       type: string
-                                      description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                       enum:
                                         - AES256
                                         - "aws:kms"
                                     kmsKeyID:
                                       type: string
-                                      description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                       pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                       maxLength: 2048
                                   required:
                                     - algorithm
-                                  description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                               required:
                                 - bucket
-                              description: A bucket of S3, or of a server that speaks like it.
+                              description: A bucket in Amazon S3 or in an S3-compatible object store.
                             azure:
                               type: object
                               properties:
                                 container:
                                   type: string
-                                  description: "Name of the container. It has to be there. Example: backups."
+                                  description: "Name of the container, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9](-?[a-z0-9])*$"
                                   maxLength: 63
                                 prefix:
@@ -631,12 +631,12 @@ spec:
                                   maxLength: 512
                                 account:
                                   type: string
-                                  description: "The storage account, unless the credentials name it. Example: payments."
+                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                                   pattern: "^[a-z0-9]+$"
                                   maxLength: 24
                                 endpoint:
                                   type: string
-                                  description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   maxLength: 253
                                 credentialsSecretRef:
@@ -649,29 +649,29 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                               required:
                                 - container
                                 - credentialsSecretRef
-                              description: A container of Azure Blob Storage.
+                              description: A container in Azure Blob Storage.
                             volume:
                               type: object
                               properties:
                                 claimName:
                                   type: string
-                                  description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   maxLength: 253
                               required:
                                 - claimName
                               description: A volume that every member mounts.
-                          description: The volume, bucket or container that the file lies in, where it has no URL.
+                          description: The volume, bucket or container that contains the snapshot file. Use it instead of 'url'.
                         path:
                           type: string
-                          description: The file's path there, below its prefix, such as old/etcd.db.
+                          description: Path of the snapshot file, relative to the prefix of the location in 'from', such as old/etcd.db.
                           pattern: "^[A-Za-z0-9][A-Za-z0-9_.-]*(/[A-Za-z0-9][A-Za-z0-9_.-]*)*$"
                           maxLength: 512
-                      description: A file that etcdctl snapshot save wrote, of etcd or of this store, instead of backups.
+                      description: Restores a file written by 'etcdctl snapshot save', from either etcd or StoreCluster, instead of a backup.
                     encryptionKeySecretRef:
                       type: object
                       properties:
@@ -682,50 +682,50 @@ spec:
                           maxLength: 253
                         key:
                           type: string
-                          description: "Key of its data. Default: key."
+                          description: "Key in the Secret that contains the encryption key. Default: key."
                           pattern: "^[-._a-zA-Z0-9]+$"
                           maxLength: 253
                       required:
                         - name
-                      description: The Secret, in the same namespace, with the key that reads them. A StoreBackup knows which it was encrypted with. Backups for a public key need another one here, with the private key; delete that Secret afterwards. For backups that are not encrypted it is absent.
+                      description: The Secret in the same namespace that contains the key to decrypt the backups. With backupRef, it defaults to the Secret that the StoreBackup was encrypted with. Backups that are encrypted with a public key require a separate Secret with the private key; delete that Secret after the restore. Omit this field for unencrypted backups.
                     backupSetID:
                       type: string
-                      description: "Selects one cluster's backups if the location holds several: status.backupSetID of one of its StoreBackups, or its status.clusterID if no copy of it shares the location. Example: 8e9e05c52164694d."
+                      description: "The backup set to restore if the location contains backups of several clusters. Use the status.backupSetID of any StoreBackup of the source cluster. If no clone of that cluster shares the location, you can also use its status.clusterID. Example: 8e9e05c52164694d."
                       pattern: "^[0-9a-f]{1,16}$"
                       maxLength: 16
                     time:
                       type: string
-                      description: "The state of this moment, with its zone, such as 2026-11-27T20:34:00Z, and nothing that was written later. When neither this nor revision is given: the latest, or what the named StoreBackup holds."
+                      description: "The point in time to restore, including the time zone, such as 2026-11-27T20:34:00Z. Later writes are not restored. If neither 'time' nor 'revision' is set, the backup in backupRef is restored, or the latest state if backupRef is not set."
                       pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,7})?(Z|[+-](0[0-9]|1[0-3]):[0-5][0-9]|[+]14:00)$"
                       maxLength: 33
                     revision:
                       type: integer
                       format: int64
-                      description: The state of this revision, such as 120000.
+                      description: The revision to restore, such as 120000.
                       minimum: 1
                       maximum: 9000000000000000000
-                  description: What is restored, and from where.
+                  description: The resolved backup location and recovery point.
                 member:
                   type: string
-                  description: The member whose disk the cluster is formed anew from.
+                  description: The member from whose disk the cluster is rebuilt.
                 clusterUID:
                   type: string
-                  description: Uid of the StoreCluster that it is for. A confirmation is for that one, and for none that is made under its name later.
+                  description: UID of the target StoreCluster. A confirmation applies only to that object, and not to a later one with the same name.
                 clusterID:
                   type: string
-                  description: The store's id of the cluster that is given up.
+                  description: ID of the cluster that the restore replaces.
                 epochAfter:
                   type: integer
                   format: int32
-                  description: The epoch that the StoreCluster begins with it.
+                  description: The epoch of the StoreCluster after the restore.
                 currentRevision:
                   type: integer
                   format: int64
-                  description: The newest revision of the cluster when it was planned, as far as the backups know. What was written after the wanted state is lost to it.
+                  description: The latest backed-up revision of the cluster when the restore was planned. Writes after the recovery point are not part of the restored cluster.
                 planTime:
                   type: string
                   format: date-time
-                  description: When that was looked at; every 30 seconds until it is confirmed.
+                  description: Time at which the restore was planned. The plan is refreshed every 30 seconds until it is confirmed.
                 safetyBackup:
                   type: object
                   properties:
@@ -738,16 +738,16 @@ spec:
                       description: Pending, Running, Succeeded or Failed. The last two are final.
                     message:
                       type: string
-                      description: What is waited for, or what went wrong.
+                      description: Details about what the backup is waiting for, or why it failed.
                     cluster:
                       type: string
-                      description: The StoreCluster that it is of, as it was when it began.
+                      description: Name of the StoreCluster, as recorded when the backup started.
                     clusterID:
                       type: string
-                      description: The status.clusterID of that StoreCluster.
+                      description: The status.clusterID of the StoreCluster.
                     backupSetID:
                       type: string
-                      description: Identifies that cluster's backups at the location, for backupSetID in a restore. Set when it succeeds.
+                      description: Identifies the cluster's backups in the backup target. Use it as backupSetID in a restore. Set when the backup succeeds.
                     source:
                       type: object
                       properties:
@@ -759,7 +759,7 @@ spec:
                               properties:
                                 bucket:
                                   type: string
-                                  description: "Name of the bucket. It has to be there. Example: backups."
+                                  description: "Name of the bucket, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$"
                                   maxLength: 63
                                 prefix:
@@ -769,17 +769,17 @@ spec:
                                   maxLength: 512
                                 endpoint:
                                   type: string
-                                  description: "URL of the server, such as http://minio.example:9000; Amazon's own when absent."
+                                  description: "URL of the S3 endpoint, such as http://minio.example:9000. Default: the Amazon S3 endpoint."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?/?)?$"
                                   maxLength: 253
                                 region:
                                   type: string
-                                  description: "Region of the bucket; us-east-1 when absent. Example: eu-west-1."
+                                  description: "Region of the bucket. Default: us-east-1. Example: eu-west-1."
                                   pattern: "^([A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?)?$"
                                   maxLength: 63
                                 pathStyle:
                                   type: boolean
-                                  description: The bucket in the path and not in the host's name, as most servers other than Amazon's want it.
+                                  description: Uses path-style instead of virtual-hosted-style addressing. Most S3-compatible object stores require this.
                                 credentialsSecretRef:
                                   type: object
                                   properties:
@@ -790,7 +790,7 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with access-key-id, secret-access-key and perhaps session-token. When it changes, so do the credentials, without a restart. What Amazon's tools would take when absent.
+                                  description: The Secret in the same namespace that contains access-key-id, secret-access-key and optionally session-token. Changes to the Secret take effect without a restart. If omitted, the default credential provider chain of the AWS SDK is used.
                                 caSecretRef:
                                   type: object
                                   properties:
@@ -801,38 +801,38 @@ spec:
                                       maxLength: 253
                                     key:
                                       type: string
-                                      description: "Key of its data, which holds certificates as PEM. Default: ca.crt."
+                                      description: "Key in the Secret that contains the PEM-encoded CA certificates. Default: ca.crt."
                                       pattern: "^[-._a-zA-Z0-9]+$"
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with the authority that the certificate of endpoint is of. The usual ones when absent.
+                                  description: The Secret in the same namespace that contains the CA that signed the endpoint's certificate. If omitted, the system trust store is used.
                                 serverSideEncryption:
                                   type: object
                                   properties:
                                     algorithm:
                                       type: string
-                                      description: "In S3's words: AES256 with the server's own key, aws:kms with one of its key management. One of: AES256, aws:kms."
+                                      description: "The S3 encryption algorithm. AES256 uses a key that the server manages, and aws:kms uses a KMS key. One of: AES256, aws:kms."
                                       enum:
                                         - AES256
                                         - "aws:kms"
                                     kmsKeyID:
                                       type: string
-                                      description: Id or ARN of the key, such as alias/backups; the account's own when absent.
+                                      description: ID or ARN of the KMS key, such as alias/backups. If omitted, the account's default key is used.
                                       pattern: "^[A-Za-z0-9][A-Za-z0-9:/_-]*$"
                                       maxLength: 2048
                                   required:
                                     - algorithm
-                                  description: What the server is told to encrypt objects with, where a policy demands it. The bucket decides when absent.
+                                  description: The server-side encryption to request, for buckets whose policy requires it. If omitted, the bucket's default applies.
                               required:
                                 - bucket
-                              description: A bucket of S3, or of a server that speaks like it.
+                              description: A bucket in Amazon S3 or in an S3-compatible object store.
                             azure:
                               type: object
                               properties:
                                 container:
                                   type: string
-                                  description: "Name of the container. It has to be there. Example: backups."
+                                  description: "Name of the container, which must already exist. Example: backups."
                                   pattern: "^[a-z0-9](-?[a-z0-9])*$"
                                   maxLength: 63
                                 prefix:
@@ -842,12 +842,12 @@ spec:
                                   maxLength: 512
                                 account:
                                   type: string
-                                  description: "The storage account, unless the credentials name it. Example: payments."
+                                  description: "Name of the storage account. Optional if the credentials include it. Example: payments."
                                   pattern: "^[a-z0-9]+$"
                                   maxLength: 24
                                 endpoint:
                                   type: string
-                                  description: "URL of the account's blob service, for emulators and other clouds; https://ACCOUNT.blob.core.windows.net when absent. Example: https://payments.blob.core.windows.net."
+                                  description: "URL of the account's Blob service, for emulators and other clouds. Default: https://ACCOUNT.blob.core.windows.net. Example: https://payments.blob.core.windows.net."
                                   pattern: "^(https?://([A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9.])?|[[][0-9A-Fa-f:.]+])(:[0-9]{1,5})?(/[A-Za-z0-9]+)?/?)?$"
                                   maxLength: 253
                                 credentialsSecretRef:
@@ -860,23 +860,23 @@ spec:
                                       maxLength: 253
                                   required:
                                     - name
-                                  description: The Secret, in the same namespace, with connection-string, account-key or sas-token, and perhaps account-name. When it changes, so do the credentials, without a restart.
+                                  description: The Secret in the same namespace that contains connection-string, account-key or sas-token, and optionally account-name. Changes to the Secret take effect without a restart.
                               required:
                                 - container
                                 - credentialsSecretRef
-                              description: A container of Azure Blob Storage.
+                              description: A container in Azure Blob Storage.
                             volume:
                               type: object
                               properties:
                                 claimName:
                                   type: string
-                                  description: "A volume claim in the same namespace, ReadWriteMany where members are on several nodes. Example: backups."
+                                  description: "Name of a PersistentVolumeClaim in the same namespace. It must be ReadWriteMany if members run on several nodes. Example: backups."
                                   pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
                                   maxLength: 253
                               required:
                                 - claimName
                               description: A volume that every member mounts.
-                          description: Where backups are kept.
+                          description: The location where the backups are stored.
                         encryptionKeySecretRef:
                           type: object
                           properties:
@@ -887,48 +887,48 @@ spec:
                               maxLength: 253
                             key:
                               type: string
-                              description: "Key of its data. Default: key."
+                              description: "Key in the Secret that contains the encryption key. Default: key."
                               pattern: "^[-._a-zA-Z0-9]+$"
                               maxLength: 253
                           required:
                             - name
-                          description: The Secret, in the same namespace, with the key that they are encrypted with; absent when they are not.
+                          description: The Secret in the same namespace that contains the encryption key. Absent if the backups are unencrypted.
                       required:
                         - target
-                      description: Where backups of that cluster went when it began, and what they are encrypted with.
-                    after:
+                      description: The cluster's backup target and encryption key at the time the backup started.
+                    previousFullBackup:
                       type: string
-                      description: The newest full backup when it began; the next one is this.
+                      description: ID of the latest full backup at the time this backup started. This StoreBackup succeeds when a newer full backup exists.
                     startTime:
                       type: string
                       format: date-time
-                      description: When it began, or since when it is waited for. It is written here before the first request.
+                      description: Time at which the backup started, or started waiting. It is recorded before the first request to an agent.
                     completionTime:
                       type: string
                       format: date-time
-                      description: When it was seen to have succeeded or failed.
+                      description: Time at which the operator observed that the backup had succeeded or failed.
                     location:
                       type: string
-                      description: Where it is.
+                      description: The location where the backup is stored.
                     id:
                       type: string
-                      description: Its name there.
+                      description: ID of the backup in the backup target.
                     revision:
                       type: integer
                       format: int64
-                      description: The revision that it holds.
+                      description: The store revision that the backup contains.
                     time:
                       type: string
                       format: date-time
-                      description: The moment that it holds.
+                      description: The point in time that the backup represents.
                     bytes:
                       type: integer
                       format: int64
-                      description: Bytes of its content.
+                      description: Uncompressed size of the backup, in bytes.
                     storedBytes:
                       type: integer
                       format: int64
-                      description: Bytes that are stored of it, compressed.
+                      description: Compressed size of the backup in the backup target, in bytes.
                     conditions:
                       type: array
                       items:
@@ -936,47 +936,47 @@ spec:
                         properties:
                           type:
                             type: string
-                            description: What the condition is about.
+                            description: Type of the condition.
                           status:
                             type: string
-                            description: True, False or Unknown.
+                            description: "Status of the condition: True, False or Unknown."
                             enum:
                               - "True"
                               - "False"
                               - Unknown
                           reason:
                             type: string
-                            description: Why, in one word.
+                            description: Machine-readable reason for the condition's status.
                           message:
                             type: string
-                            description: Why, in a sentence.
+                            description: Human-readable explanation of the condition's status.
                           observedGeneration:
                             type: integer
                             format: int64
-                            description: The spec's generation that was looked at.
+                            description: The generation of the spec that the condition is based on.
                           lastTransitionTime:
                             type: string
                             format: date-time
-                            description: When status last changed.
+                            description: Time at which the condition's status last changed.
                         required:
                           - type
                           - status
                           - reason
                           - message
                           - lastTransitionTime
-                      description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
+                      description: Conditions of the backup. Reconciling is set while the backup is in progress, and Complete or Failed is set when it finishes. Stalled is set if the backup has failed or needs user action.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - type
-                  description: The full backup that was taken first.
+                  description: The full backup that was taken before the restore.
                 startTime:
                   type: string
                   format: date-time
-                  description: When it was confirmed.
+                  description: Time at which the restore was confirmed.
                 completionTime:
                   type: string
                   format: date-time
-                  description: When it was seen to have succeeded or failed.
+                  description: Time at which the operator observed that the restore had succeeded or failed.
                 conditions:
                   type: array
                   items:
@@ -984,39 +984,39 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: What the condition is about.
+                        description: Type of the condition.
                       status:
                         type: string
-                        description: True, False or Unknown.
+                        description: "Status of the condition: True, False or Unknown."
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable reason for the condition's status.
                       message:
                         type: string
-                        description: Why, in a sentence.
+                        description: Human-readable explanation of the condition's status.
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: The spec's generation that was looked at.
+                        description: The generation of the spec that the condition is based on.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: When status last changed.
+                        description: Time at which the condition's status last changed.
                     required:
                       - type
                       - status
                       - reason
                       - message
                       - lastTransitionTime
-                  description: Reconciling until it ends, then Complete or Failed. Stalled if it has failed or needs user action.
+                  description: Conditions of the restore. Reconciling is set while the restore is in progress, and Complete or Failed is set when it finishes. Stalled is set if the restore has failed or needs user action.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
-              description: What became of it.
+              description: Most recently observed status of the restore.
               default:
                 observedGeneration: -1
           required:

@@ -1,117 +1,167 @@
-# Prometheus' own format, so that `promtool check rules` and `promtool test rules` read what is shipped. The chart wraps it into a PrometheusRule.
-# Every replica of the operator watches all StoreClusters and reports on them, so these are the largest over replicas.
+# This is a plain Prometheus rule file, so `promtool check rules` and `promtool test rules` validate exactly what is
+# shipped. The chart wraps it in a PrometheusRule and prefixes each runbook_url with
+# metrics.prometheusRule.runbookBaseUrl.
+#
+# Every operator replica reports metrics for all StoreClusters, so the expressions aggregate across replicas.
 groups:
   - name: store-operator
     rules:
       - alert: StoreClusterUnavailable
-        # Ready without Available is intended, as with spec.suspend. A cluster that has never served has no ID yet.
+        # A cluster that is Ready but not Available was stopped on purpose, for example with spec.suspend. A cluster
+        # without an ID is still bootstrapping.
         expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Available",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_condition{type="Ready",status="True"} == 1 unless on (namespace, cluster) storeoperator_cluster_info{cluster_id=""}
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} answers no linearizable read.
-          description: It has no quorum, or the operator cannot reach its members. kubectl -n {{ $labels.namespace }} describe storecluster {{ $labels.cluster }} says which.
+          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is not serving linearizable reads.
+          description: >-
+            The cluster has lost quorum, or the operator cannot reach its members. Run "kubectl -n
+            {{ $labels.namespace }} describe storecluster {{ $labels.cluster }}" to find the cause.
+          runbook_url: operator/docs/runbooks.md#storeclusterunavailable
       - alert: StoreClusterNotReady
         expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Ready",status="True"}) == 0 unless on (namespace, cluster) storeoperator_cluster_blocked{reason="FollowingEtcd"}
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} has not been as wanted for 15 minutes.
-          description: Fewer members than wanted serve, or a change does not come to its end. Its conditions say what it waits for.
+          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} has not been ready for 15 minutes.
+          description: >-
+            The cluster has fewer ready members than desired, or a change is not completing. Check its conditions to see
+            what the operator is waiting for.
+          runbook_url: operator/docs/runbooks.md#storeclusternotready
       - alert: StoreClusterStalled
         expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="Stalled",status="True"}) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The operator cannot do what StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} asks for.
-          description: User action is needed. The reason and message of the condition Stalled name the cause.
+          summary: The operator cannot reconcile StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }}.
+          description: User action is required. Check the reason and message of the Stalled condition.
+          runbook_url: operator/docs/runbooks.md#storeclusterstalled
       - alert: StoreClusterBlocked
         expr: max by (namespace, cluster, reason) (storeoperator_cluster_blocked{reason!~"Suspended|OutsideUpdateWindow|RolloutThrottled|FollowingEtcd|CARotationPending"}) == 1
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} has been blocked by {{ $labels.reason }} for 30 minutes.
-          description: What the operator would do and why it may not yet is in status.blocked.
+          summary: >-
+            StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} has been blocked by {{ $labels.reason }} for 30
+            minutes.
+          description: >-
+            The operator cannot perform its next step. Check status.blocked for the pending step and the cause.
+          runbook_url: operator/docs/runbooks.md#storeclusterblocked
       - alert: StoreCertificateNotRenewed
         expr: time() - max by (namespace, cluster, name) (storeoperator_certificate_renewal_timestamp_seconds) > 3600
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} should have been renewed {{ $value | humanizeDuration }} ago.
-          description: Two thirds of its lifetime have passed. The condition CertificatesReady and status.blocked report what prevents the renewal.
-      - alert: StoreCertificateExpires
+          summary: >-
+            Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} should have
+            been renewed {{ $value | humanizeDuration }} ago.
+          description: >-
+            Two thirds of the certificate's lifetime have passed. Check the CertificatesReady condition and
+            status.blocked to see what prevents the renewal.
+          runbook_url: operator/docs/runbooks.md#storecertificatenotrenewed
+      - alert: StoreCertificateExpiringSoon
         expr: min by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds - storeoperator_certificate_renewal_timestamp_seconds) / 2 > max by (namespace, cluster, name) (storeoperator_certificate_expiry_timestamp_seconds) - time()
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} has less than a sixth of its life left.
-          description: When it expires, connections fail. The condition CertificatesReady and status.blocked say what is in the way of a new one.
+          summary: >-
+            Certificate {{ $labels.namespace }}/{{ $labels.name }} of StoreCluster {{ $labels.cluster }} has less than
+            one sixth of its lifetime left.
+          description: >-
+            Connections will fail when the certificate expires. Check the CertificatesReady condition and status.blocked
+            to see what prevents the renewal.
+          runbook_url: operator/docs/runbooks.md#storecertificateexpiringsoon
       - alert: StoreCARotationPending
         expr: min by (namespace, cluster) (storeoperator_certificate_ca_overlap_end_timestamp_seconds) - time() > 7 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: The client CA of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is being rotated. Clients that know only the old CA stop working in {{ $value | humanizeDuration }}.
-          description: Restart all clients with the current client Secret, then confirm the rotation. The condition CertificatesReady has the command.
+          summary: >-
+            The client CA rotation of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is waiting for
+            confirmation.
+          description: >-
+            Clients that trust only the old CA will stop working in {{ $value | humanizeDuration }}. Restart all clients
+            with the current client Secret, then confirm the rotation with the command shown in the CertificatesReady
+            condition.
+          runbook_url: operator/docs/runbooks.md#storecarotationpending
       - alert: StoreCAOverlapEnding
         expr: min by (namespace, cluster) (storeoperator_certificate_ca_overlap_end_timestamp_seconds) - time() <= 7 * 86400
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: Clients of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} that know only the old CA stop working in {{ $value | humanizeDuration }}.
-          description: Restart all clients with the current client Secret, then confirm the rotation. To gain time, raise spec.tls.caOverlapSeconds.
+          summary: >-
+            Clients of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} that trust only the old CA will stop
+            working in {{ $value | humanizeDuration }}.
+          description: >-
+            Restart all clients with the current client Secret, then confirm the CA rotation. If you need more time,
+            increase spec.tls.caOverlapSeconds.
+          runbook_url: operator/docs/runbooks.md#storecaoverlapending
       - alert: StoreOperatorDown
-        # Other operators export that metric, too.
+        # Other operators also export leader_election_master_status, so the expression joins it with the build info.
         expr: absent(leader_election_master_status == 1 and on (job, instance) storeoperator_build_info)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: No operator of StoreClusters leads.
-          description: Members go on serving, but nothing is formed, healed, scaled or rolled. See the operator's pods and its Lease.
-      - alert: StoreOperatorTwoLeaders
-        # One that two jobs scrape is one all the same.
+          summary: No StoreCluster operator replica is active.
+          description: >-
+            Members continue to serve, but clusters are not bootstrapped, repaired, scaled or updated. Check the
+            operator pods and the leader election Lease.
+          runbook_url: operator/docs/runbooks.md#storeoperatordown
+      - alert: StoreOperatorMultipleLeaders
+        # The inner max prevents a replica that is scraped by two jobs from being counted twice.
         expr: count by (namespace, name) (max by (namespace, name, instance) (leader_election_master_status and on (job, instance) storeoperator_build_info) == 1) > 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Two operators hold the lease {{ $labels.name }} at once.
-          description: The fence keeps the older one from writing; should this last, end one of the pods.
+          summary: More than one operator replica reports that it holds the Lease {{ $labels.name }}.
+          description: Fencing prevents the previous leader from writing. If the alert persists, delete one of the pods.
+          runbook_url: operator/docs/runbooks.md#storeoperatormultipleleaders
       - alert: StoreOperatorReconcileErrors
         expr: sum by (namespace, controller) (rate(controller_runtime_reconcile_errors_total{controller="storecluster"}[10m])) > 0.05
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: Passes of the operator fail, {{ $value | humanize }} of them each second.
-          description: Its log names the StoreCluster and the error.
+          summary: Operator reconciles are failing at a rate of {{ $value | humanize }} per second.
+          description: Check the operator log for the affected StoreCluster and the error.
+          runbook_url: operator/docs/runbooks.md#storeoperatorreconcileerrors
       - alert: StoreOperatorReconcileStuck
         expr: max by (namespace, pod, name) (workqueue_longest_running_processor_seconds{name="storecluster"}) > 120
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: One pass of operator {{ $labels.pod }} has run for {{ $value | humanizeDuration }}.
-          description: Its StoreCluster waits, and others with it. The pod's last log lines name it. Should this last, delete the pod, and another one goes on.
-      - alert: StoreOperatorWatchSilent
-        expr: max by (namespace, pod, kind) (storeoperator_reflector_silence_seconds) > 180
+          summary: A reconcile in operator pod {{ $labels.pod }} has been running for {{ $value | humanizeDuration }}.
+          description: >-
+            The affected StoreCluster is not being reconciled, and other clusters may be delayed. Check the last lines
+            of the pod's log. If the alert persists, delete the pod so that another replica takes over.
+          runbook_url: operator/docs/runbooks.md#storeoperatorreconcilestuck
+      - alert: StoreOperatorWatchStalled
+        expr: max by (namespace, pod, kind) (storeoperator_reflector_idle_seconds) > 180
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: Operator {{ $labels.pod }} has heard nothing of {{ $labels.kind }} for {{ $value | humanizeDuration }}.
-          description: Watches tell something at least once a minute. The operator restarts itself after 270 seconds of silence.
+          summary: >-
+            Operator pod {{ $labels.pod }} has received no {{ $labels.kind }} watch events for
+            {{ $value | humanizeDuration }}.
+          description: >-
+            A healthy watch receives an event at least once a minute. The operator's liveness probe fails after 270
+            seconds without events, unless the API server is unreachable.
+          runbook_url: operator/docs/runbooks.md#storeoperatorwatchstalled
   - name: store
-    # etcd's own mixin works unchanged beside these: the job is etcd/NAMESPACE/CLUSTER, which its selector job=~".*etcd.*" matches.
+    # The etcd mixin works unchanged alongside these alerts, because its selector job=~".*etcd.*" matches the job name
+    # etcd/NAMESPACE/CLUSTER.
     rules:
       - alert: StoreMemberDown
         expr: up{job=~"etcd/.*"} == 0
@@ -119,41 +169,56 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.pod }} of {{ $labels.job }} does not answer scrapes.
-          description: Others serve as long as most members do. kubectl describe pod says whether it runs; if it does, Prometheus does not reach port 2381.
+          summary: Prometheus cannot scrape member {{ $labels.pod }} of {{ $labels.job }}.
+          description: >-
+            The cluster remains available as long as it has quorum. Check whether the member is running. If it is, check
+            that Prometheus can reach its metrics port (2381 on Kubernetes).
+          runbook_url: operator/docs/runbooks.md#storememberdown
       - alert: StoreNoLeader
         expr: etcd_server_has_leader{job=~"etcd/.*"} == 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Member {{ $labels.pod }} of {{ $labels.job }} knows of no leader.
-          description: Without a leader nobody can write. Bring back members that are away. If only this one has none, it does not reach the others at port 2380.
-      - alert: StoreLeaderChangesOften
+          summary: Member {{ $labels.pod }} of {{ $labels.job }} has no leader.
+          description: >-
+            Writes fail without a leader. Restart any members that are down. If only this member is affected, check that
+            it can reach its peers on port 2380.
+          runbook_url: operator/docs/runbooks.md#storenoleader
+      - alert: StoreFrequentLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~"etcd/.*"}[15m])) > 4
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }} has changed its leader {{ $value | humanize }} times within 15 minutes."
-          description: Slow disks or a slow network make leaders lose their followers.
-      - alert: StoreProposalsFail
+          summary: Cluster {{ $labels.job }} has had {{ $value | humanize }} leader changes in the last 15 minutes.
+          description: Frequent leader elections are usually caused by slow disks or a slow network.
+          runbook_url: operator/docs/runbooks.md#storefrequentleaderchanges
+      - alert: StoreProposalsFailing
         expr: sum by (job) (rate(etcd_server_proposals_failed_total{job=~"etcd/.*"}[15m])) > 0.01
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: Writes to {{ $labels.job }} fail.
-          description: Their clients get errors. Most members are away, or leaders change again and again. Look for slow disks and a slow network.
+          summary: Writes to cluster {{ $labels.job }} are failing.
+          description: >-
+            Clients are receiving errors because the cluster has lost quorum or its leader changes frequently. Check for
+            members that are down, slow disks and network problems.
+          runbook_url: operator/docs/runbooks.md#storeproposalsfailing
       - alert: StoreDiskSlow
-        # A disk that hangs may hold up the write before the sync.
+        # A hung disk can block the write that precedes the fsync, so the expression checks both latencies.
         expr: histogram_quantile(0.99, sum by (job, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"etcd/.*"}[5m]))) > 0.5 or histogram_quantile(0.99, sum by (job, pod, le) (rate(etcd_disk_wal_write_duration_seconds_bucket{job=~"etcd/.*"}[5m]))) > 0.5
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: Member {{ $labels.pod }} of {{ $labels.job }} takes {{ $value | humanizeDuration }} to write to its disk (99th percentile).
-          description: Every write waits for that. Give the volumes a disk of their own, or a faster class. Backups and other pods on the node may take its time.
+          summary: >-
+            The 99th percentile WAL write or fsync latency of member {{ $labels.pod }} of {{ $labels.job }} is
+            {{ $value | humanizeDuration }}.
+          description: >-
+            Every write waits for the WAL. Check whether backups or other pods compete for disk I/O on the node, and
+            consider a dedicated disk or a faster StorageClass.
+          runbook_url: operator/docs/runbooks.md#storediskslow
       - alert: StoreMemberCorrupt
         expr: storecluster_state_corrupt{job=~"etcd/.*"} == 1 unless storecluster_state_unrepairable{job=~"etcd/.*"} == 1
         for: 15m
@@ -161,15 +226,23 @@ groups:
           severity: warning
         annotations:
           summary: Member {{ $labels.pod }} of {{ $labels.job }} has been rebuilding its corrupt state for 15 minutes.
-          description: A large state takes that long to copy. Otherwise, the logs of this member and of the leader say why the snapshot does not arrive. Check the free space on its volume.
+          description: >-
+            This can be normal for a large database. Otherwise, check the free space on the member's volume, and check
+            the logs of the member and the leader for snapshot transfer errors.
+          runbook_url: operator/docs/runbooks.md#storemembercorrupt
       - alert: StoreCorruptionUnrepairable
         expr: storecluster_state_unrepairable{job=~"etcd/.*"} == 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Member {{ $labels.pod }} of {{ $labels.job }} is corrupt, and no healthy member is available to rebuild it from.
-          description: Requests that need the corrupt data fail, and so do full backups. Bring back a healthy member if one is down. Otherwise restore a backup, or run store salvage.
+          summary: >-
+            Member {{ $labels.pod }} of {{ $labels.job }} is corrupt, and no healthy member is available to rebuild it
+            from.
+          description: >-
+            Full backups and requests that need the corrupt data fail. If a healthy member is down, start it. Otherwise,
+            restore a backup or run "store salvage".
+          runbook_url: operator/docs/runbooks.md#storecorruptionunrepairable
       - alert: StoreCorruptionDetected
         expr: increase(storecluster_corruptions_detected_total{job=~"etcd/.*"}[1h]) > 0
         for: 1m
@@ -177,42 +250,64 @@ groups:
           severity: warning
         annotations:
           summary: Member {{ $labels.pod }} of {{ $labels.job }} has detected corrupt files within the last hour.
-          description: The member repairs itself, but its disk may be failing. Its log names the file. Check the kernel log of the node, and replace the disk if this recurs.
-      - alert: StoreScrubFails
+          description: >-
+            The member repairs itself, but its disk may be failing. The member's log identifies the file. Check the
+            node's kernel log, and replace the disk if corruption recurs.
+          runbook_url: operator/docs/runbooks.md#storecorruptiondetected
+      - alert: StoreScrubFailing
         expr: increase(storecluster_scrub_failures_total{job=~"etcd/.*"}[1h]) > 2
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: Member {{ $labels.pod }} of {{ $labels.job }} repeatedly fails to verify or repair its files.
-          description: Corruption may go unnoticed, or prevent the next start. Search its log for "the scrubber could not complete its pass".
+          description: >-
+            Corruption may go undetected or prevent the member from restarting. Search the member's log for "the
+            scrubber could not complete its pass".
+          runbook_url: operator/docs/runbooks.md#storescrubfailing
       - alert: StoreQuotaLow
         expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~"etcd/.*"} / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"} > 0.8
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota on {{ $labels.pod }}."
-          description: At 100 % writes are refused with NOSPACE. Compact, delete, or raise the quota.
+          summary: >-
+            Member {{ $labels.pod }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of its storage
+            quota.
+          description: >-
+            At 100%, the cluster raises a NOSPACE alarm and rejects writes. Delete keys and compact, or increase the
+            quota.
+          runbook_url: operator/docs/runbooks.md#storequotalow
       - alert: StoreDiskFull
         expr: storecluster_disk_space_low{job=~"etcd/.*"} == 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: The volume of {{ $labels.pod }} of {{ $labels.job }} is full.
-          description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
+          summary: The volume of member {{ $labels.pod }} of {{ $labels.job }} is full.
+          description: >-
+            The member is running on its reserved disk space. Increase spec.storage.size, or delete keys and compact.
+          runbook_url: operator/docs/runbooks.md#storediskfull
       - alert: StoreMemoryLow
         expr: storecluster_memory_state_bytes{job=~"etcd/.*"} / on (job, pod) storecluster_memory_state_limit_bytes{job=~"etcd/.*"} > 0.7
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }} uses {{ $value | humanizePercentage }} of the memory for keys on {{ $labels.pod }}."
-          description: At 87.5 % new keys and leases are rejected. Compact, delete, or raise spec.resources.limits.memory.
+          summary: >-
+            Member {{ $labels.pod }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of the memory
+            available for keys.
+          description: >-
+            At 87.5%, new keys and leases are rejected. Delete keys and compact, or increase
+            spec.resources.limits.memory.
+          runbook_url: operator/docs/runbooks.md#storememorylow
   - name: store-backup
-    # Every agent reports on the whole location, so these are the best over agents. Their job is backup/NAMESPACE/CLUSTER: etcd's mixin counts the ups of its jobs as members.
-    # One age wakes people: spec.backup.recoveryPointSeconds where the operator judges, and its default, 300 s, where nobody does. The first of these two alerts is for the one, the second for the other.
+    # Every backup agent reports on the whole backup target, so the expressions use the best value across agents. Agents
+    # use the separate job backup/NAMESPACE/CLUSTER, because the etcd mixin counts every target of an etcd job as a
+    # member.
+    #
+    # Only one alert fires when backups fall behind. StoreBackupTooOld uses spec.backup.recoveryPointSeconds for
+    # clusters that the operator manages. StoreBackupStale uses the default of 300 seconds for all other clusters.
     rules:
       - alert: StoreBackupTooOld
         expr: max by (namespace, cluster) (storeoperator_cluster_condition{type="BackupReady",status="False"}) == 1
@@ -220,76 +315,116 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: What can be restored of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} is older than spec.backup.recoveryPointSeconds.
-          description: Writes since then would be lost with the members. The condition BackupReady and /status of the agents say why; metric store_backup_recoverable_age_seconds how old it is.
+          summary: >-
+            Backups of StoreCluster {{ $labels.namespace }}/{{ $labels.cluster }} are not meeting the recovery point
+            objective.
+          description: >-
+            The latest recovery point is older than spec.backup.recoveryPointSeconds, or backups are misconfigured or
+            failed verification. Recent writes may not be recoverable. Check the BackupReady condition for the cause.
+          runbook_url: operator/docs/runbooks.md#storebackuptooold
       - alert: StoreBackupStale
         expr: min by (namespace, cluster) (store_backup_recoverable_age_seconds) > 300 unless on (namespace, cluster) storeoperator_cluster_condition{type="BackupReady"}
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: What can be restored of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} old.
-          description: Without writes it would not age, so there are some that would be lost with the members. /status of the agents says why.
+          summary: >-
+            The latest recovery point of cluster {{ $labels.namespace }}/{{ $labels.cluster }} is
+            {{ $value | humanizeDuration }} old.
+          description: >-
+            Writes since the recovery point are not backed up and would be lost if all members failed. Check the /status
+            endpoint of the backup agents for the cause.
+          runbook_url: operator/docs/runbooks.md#storebackupstale
       - alert: StoreBackupScheduleStopped
         expr: max by (namespace, cluster, schedule) (storeoperator_backup_schedule_scheduled) == 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: StoreBackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }} has no backups of {{ $labels.cluster }} taken.
-          description: Its cron expression or time zone is wrong, or its StoreBackups cannot be made. The condition Scheduled says which. What the agents take by themselves goes on.
+          summary: >-
+            StoreBackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }} is not creating backups of cluster
+            {{ $labels.cluster }}.
+          description: >-
+            The cron expression or time zone is invalid, or StoreBackups cannot be created. Check the Scheduled
+            condition. The backup agents continue to take their automatic backups.
+          runbook_url: operator/docs/runbooks.md#storebackupschedulestopped
       - alert: StoreBackupMissing
-        expr: max by (namespace, cluster) (store_backup_fulls) == 0
+        expr: max by (namespace, cluster) (store_backup_full_backups) == 0
         for: 1h
         labels:
           severity: critical
         annotations:
-          summary: There is no full backup of {{ $labels.namespace }}/{{ $labels.cluster }}.
-          description: Nothing can be restored. /status of the agents says why.
-      - alert: StoreBackupFails
+          summary: Cluster {{ $labels.namespace }}/{{ $labels.cluster }} has no full backup.
+          description: The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
+          runbook_url: operator/docs/runbooks.md#storebackupmissing
+      - alert: StoreBackupFailing
         expr: sum by (namespace, cluster, reason) (increase(store_backup_failures_total[15m])) > 3
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: Attempts to back up {{ $labels.namespace }}/{{ $labels.cluster }} fail ({{ $labels.reason }}).
-          description: Denied is for credentials, Full for space and quotas, Unreachable for the network, Misconfigured for settings and keys. /status of the agents has the message.
+          summary: >-
+            Backups of cluster {{ $labels.namespace }}/{{ $labels.cluster }} are failing with reason
+            {{ $labels.reason }}.
+          description: >-
+            Check the credentials for Denied, free space and quotas for Full, the network for Unreachable, and the
+            settings and encryption key for Misconfigured. The /status endpoint of the backup agents shows the error.
+          runbook_url: operator/docs/runbooks.md#storebackupfailing
       - alert: StoreBackupUnusable
         expr: max by (namespace, cluster) (store_backup_unusable) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} listed backups of {{ $labels.namespace }}/{{ $labels.cluster }} cannot be used."
-          description: Their manifests were changed, or belong to another key. Others are taken instead; /status of the agents names them.
-      - alert: StoreBackupDrillFailed
-        expr: min by (namespace, cluster) (store_backup_drill_success and on (namespace, cluster, pod) store_backup_drill_timestamp_seconds == on (namespace, cluster) group_left max by (namespace, cluster) (store_backup_drill_timestamp_seconds)) == 0
+          summary: >-
+            The backup target of cluster {{ $labels.namespace }}/{{ $labels.cluster }} contains {{ $value }} unusable
+            backups.
+          description: >-
+            These backups are damaged, have modified manifests or were created with a different encryption key. The
+            agents take new backups instead. The /status endpoint of the backup agents lists the unusable backups.
+          runbook_url: operator/docs/runbooks.md#storebackupunusable
+      - alert: StoreBackupVerificationFailed
+        expr: min by (namespace, cluster) (store_backup_verification_success and on (namespace, cluster, pod) store_backup_verification_timestamp_seconds == on (namespace, cluster) group_left max by (namespace, cluster) (store_backup_verification_timestamp_seconds)) == 0
         labels:
           severity: critical
         annotations:
-          summary: The newest backup of {{ $labels.namespace }}/{{ $labels.cluster }} did not restore in the last drill.
-          description: lastDrill in /status of the agents says what was wrong. An older one may restore; store snapshot restore names it.
-      - alert: StoreBackupDrillOld
-        expr: time() - max by (namespace, cluster) (store_backup_drill_timestamp_seconds) > 10 * 86400
+          summary: >-
+            The latest backup of cluster {{ $labels.namespace }}/{{ $labels.cluster }} failed restore verification.
+          description: >-
+            Check lastVerification in the /status endpoint of the backup agents for the error. An older backup may still
+            be restorable, and "store snapshot restore" reports which one.
+          runbook_url: operator/docs/runbooks.md#storebackupverificationfailed
+      - alert: StoreBackupVerificationOverdue
+        expr: time() - max by (namespace, cluster) (store_backup_verification_timestamp_seconds) > 10 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: No backup of {{ $labels.namespace }}/{{ $labels.cluster }} has been restored for practice for {{ $value | humanizeDuration }}.
-          description: So nobody knows whether they can be. /status of the agents says why, in lastDrill. With --drill-interval=0s there are no drills.
+          summary: >-
+            Restore verification has not run for cluster {{ $labels.namespace }}/{{ $labels.cluster }} in
+            {{ $value | humanizeDuration }}.
+          description: >-
+            Recent backups have not been tested. Check lastVerification in the /status endpoint of the backup agents,
+            and check that verification is enabled.
+          runbook_url: operator/docs/runbooks.md#storebackupverificationoverdue
       - alert: StoreBackupNoAgent
         expr: max by (job) (up{job=~"backup/.*"}) == 0
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: No backup agent of {{ $labels.job }} answers scrapes.
-          description: Nothing is backed up while none runs. See systemctl status store-agent, or the container backup-agent of the members' pods. If they run, Prometheus does not reach port 2385.
+          summary: Prometheus cannot scrape any backup agent of {{ $labels.job }}.
+          description: >-
+            No backups are taken while all agents are down. Check the backup-agent container of the member pods, or run
+            "systemctl status store-agent" on standalone servers. If the agents are running, check that Prometheus can
+            reach port 2385.
+          runbook_url: operator/docs/runbooks.md#storebackupnoagent
       - alert: StoreBackupAgentDown
         expr: up{job=~"backup/.*"} == 0 and on (job) max by (job) (up{job=~"backup/.*"}) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The backup agent of {{ $labels.pod }} does not answer scrapes.
-          description: Those of other members take its turns.
+          summary: Prometheus cannot scrape the backup agent of {{ $labels.pod }}.
+          description: The agents of the other members continue to take backups. Check whether this agent is running.
+          runbook_url: operator/docs/runbooks.md#storebackupagentdown

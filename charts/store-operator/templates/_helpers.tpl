@@ -1,4 +1,7 @@
-{{/* An empty section in a values file takes the chart's values away. So templates read through brackets, or by dig with what is on by default. */}}
+{{/*
+An empty section in a values file removes the chart's defaults for that section. Templates therefore read nested values
+with parentheses, or with dig and an explicit default.
+*/}}
 
 {{- define "store-operator.name" -}}
 {{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" -}}
@@ -14,7 +17,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Unlike those of the other objects, a Service's name has at most 63 characters. */}}
+{{/* Unlike the names of the other objects, a Service name is limited to 63 characters. */}}
 {{- define "store-operator.metricsName" -}}
 {{- printf "%s-metrics" (include "store-operator.fullname" . | trunc 55 | trimSuffix "-") -}}
 {{- end -}}
@@ -47,32 +50,41 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end -}}
 
-{{/* OpenShift gives each namespace its own user ids, and refuses pods that name others. */}}
+{{/* OpenShift assigns each namespace a range of user IDs and rejects pods that request other IDs. */}}
 {{- define "store-operator.platformUsers" -}}
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}true{{- end -}}
 {{- end -}}
 
-{{/* Whether a definition is there that another release made, or kubectl. Helm would refuse the whole installation. With crds.keep it is safe to leave it out: it stays. */}}
-{{- define "store-operator.isOfAnotherRelease" -}}
-{{- $there := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" .name -}}
-{{- if and $there (dig "crds" "keep" true .root.Values.AsMap) -}}
-{{- $notes := $there.metadata.annotations | default dict -}}
-{{- $release := get $notes "meta.helm.sh/release-name" -}}
-{{- /* An upgrade deletes what the release had and the chart leaves out, unless the object itself says that it stays. One that somebody has made anew may not say so. */ -}}
-{{- $stays := or .root.Release.IsInstall $release (get $notes "helm.sh/resource-policy") -}}
-{{- if and $stays (or (ne $release .root.Release.Name) (ne (get $notes "meta.helm.sh/release-namespace") .root.Release.Namespace)) -}}
+{{/*
+Returns true if the CRD exists and was created by another release or by kubectl. Helm would reject the whole
+installation in that case. With crds.keep, the chart can safely omit the CRD, because Helm does not delete it.
+*/}}
+{{- define "store-operator.ownedByAnotherRelease" -}}
+{{- $existing := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" .name -}}
+{{- if and $existing (dig "crds" "keep" true .root.Values.AsMap) -}}
+{{- $annotations := $existing.metadata.annotations | default dict -}}
+{{- $release := get $annotations "meta.helm.sh/release-name" -}}
+{{- /*
+An upgrade deletes the release's objects that the chart no longer renders, unless the live object has the keep resource
+policy. A CRD that was recreated manually might not have that annotation.
+*/ -}}
+{{- $retained := or .root.Release.IsInstall $release (get $annotations "helm.sh/resource-policy") -}}
+{{- if and $retained (or (ne $release .root.Release.Name) (ne (get $annotations "meta.helm.sh/release-namespace") .root.Release.Namespace)) -}}
 true
 {{- end -}}
 {{- end -}}
 {{- end -}}
 
-{{/* The start of a ValidatingAdmissionPolicy, after its binding. Takes root, name and an optional namespaceSelector. */}}
+{{/*
+Renders a ValidatingAdmissionPolicyBinding, followed by the header of its policy. The arguments are root, name and an
+optional namespaceSelector.
+*/}}
 {{- define "store-operator.admissionPolicy" -}}
 {{- $version := "admissionregistration.k8s.io/v1" -}}
 {{- if semverCompare "<1.30.0-0" .root.Capabilities.KubeVersion.Version -}}
 {{- $version = "admissionregistration.k8s.io/v1beta1" -}}
 {{- if not (.root.Capabilities.APIVersions.Has (printf "%s/ValidatingAdmissionPolicy" $version)) -}}
-{{- fail "admissionPolicies needs Kubernetes 1.30. On 1.29, start the API server with --feature-gates=ValidatingAdmissionPolicy=true and --runtime-config=admissionregistration.k8s.io/v1beta1=true, or disable admissionPolicies" -}}
+{{- fail "admissionPolicies requires Kubernetes 1.30 or later. On 1.29, start the API server with --feature-gates=ValidatingAdmissionPolicy=true and --runtime-config=admissionregistration.k8s.io/v1beta1=true, or disable admissionPolicies" -}}
 {{- end -}}
 {{- end -}}
 {{- $name := printf "%s-%s" (include "store-operator.fullname" .root) .name -}}

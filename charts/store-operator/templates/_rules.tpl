@@ -1,4 +1,7 @@
-{{/* What the operator calls in a namespace that it watches, and nothing else: tests/Operator.Tests/Chart/RoleTests.cs compares the two. Secrets are apart: see below. */}}
+{{/*
+The minimal permissions that the operator needs in a watched namespace. tests/Operator.Tests/Chart/RoleTests.cs compares
+them with the operator's API calls. Access to Secrets is defined separately below.
+*/}}
 {{- define "store-operator.readRules" -}}
 - apiGroups: [storecluster.io]
   resources: [storeclusters, storebackups, storebackupschedules, storerestores]
@@ -29,17 +32,20 @@
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
-# Whether a member's new pod will be admitted, before the old one is deleted.
+# Used to check that a member's new pod will be admitted before the old pod is deleted.
 - apiGroups: [""]
   resources: [resourcequotas, limitranges]
   verbs: [list]
-# Whether another installation of the operator runs that looks after a namespace.
+# Used to detect whether another running installation of the operator manages a namespace.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get]
 {{- end -}}
 
-{{/* Whether the node of a volume is lost is judged by these. They are in no namespace, so with watchNamespaces the operator does without. */}}
+{{/*
+Used to detect that a volume's node is lost. These resources are cluster-scoped, so the operator runs without them if
+watchNamespaces is set.
+*/}}
 {{- define "store-operator.nodeRules" -}}
 - apiGroups: [""]
   resources: [nodes]
@@ -50,14 +56,14 @@
 {{- end -}}
 
 {{- define "store-operator.writeRules" -}}
-# Schedules make StoreBackups and delete those that are old.
+# StoreBackupSchedules create StoreBackups and delete old ones.
 - apiGroups: [storecluster.io]
   resources: [storebackups]
   verbs: [create, delete]
 - apiGroups: [storecluster.io]
   resources: [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status]
   verbs: [patch]
-# Owner references that block deletion need this where OwnerReferencesPermissionEnforcement is on.
+# Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is enabled.
 - apiGroups: [storecluster.io]
   resources: [storeclusters/finalizers, storebackupschedules/finalizers]
   verbs: [update]
@@ -70,7 +76,8 @@
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [patch, delete]
-# As dry runs alone: whether a pod would come back, before it is deleted for another template; and whether there may be one more volume, before a restore stops members.
+# Used only for dry runs. The operator checks that a replacement pod would be admitted before a rolling update deletes
+# the old pod, and that an additional PVC can be created before a restore stops the members.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [create]
@@ -83,13 +90,13 @@
   verbs: [create, patch, delete]
 {{- end }}
 {{- if (.Values.rbac).certManager }}
-# For clusters whose certificates cert-manager signs.
+# Required for clusters that use cert-manager to issue certificates.
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, list, create, patch, delete]
 {{- end }}
 {{- if (.Values.rbac).podMonitors }}
-# For clusters with spec.monitoring.mode: PodMonitor.
+# Required for clusters that set spec.monitoring.mode to PodMonitor.
 - apiGroups: [monitoring.coreos.com]
   resources: [podmonitors]
   verbs: [get, list, create, patch, delete]
@@ -99,7 +106,7 @@
   verbs: [create]
 {{- end -}}
 
-{{/* For the certificates of every cluster, and for the passwords of spec.auth. */}}
+{{/* Required for the certificates of every cluster and for the passwords used by spec.auth. */}}
 {{- define "store-operator.secretRules" -}}
 - apiGroups: [""]
   resources: [secrets]

@@ -9,7 +9,7 @@ spec:
   {{- if dig "leaderElection" "enabled" true .Values.AsMap }}
   replicas: {{ .Values.replicaCount }}
   {{- else }}
-  # Nothing would keep a second one from acting, too.
+  # Without leader election, a second replica would reconcile concurrently with the first.
   replicas: 1
   strategy:
     type: Recreate
@@ -19,7 +19,7 @@ spec:
       {{- include "store-operator.selectorLabels" . | nindent 6 }}
   template:
     metadata:
-      # Merged, for a key that stands twice is refused by strict readers such as Flux and Kustomize.
+      # The maps are merged because strict YAML parsers, such as those of Flux and Kustomize, reject duplicate keys.
       labels:
         {{- toYaml (merge (include "store-operator.labels" . | fromYaml) (.Values.podLabels | default dict)) | nindent 8 }}
       annotations:
@@ -27,9 +27,10 @@ spec:
         {{- toYaml (merge (deepCopy (.Values.podAnnotations | default dict)) $scraped) | nindent 8 }}
     spec:
       serviceAccountName: {{ include "store-operator.serviceAccountName" . }}
-      # Without this, every Service of the namespace adds variables, some of which look like settings.
+      # Service links add environment variables for every Service in the namespace, and some of them could be mistaken
+      # for settings.
       enableServiceLinks: false
-      # Long enough to finish a pass and to give the lease back.
+      # The grace period is long enough to finish a reconcile and release the Lease.
       terminationGracePeriodSeconds: 30
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
@@ -82,7 +83,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # The root filesystem is read-only, and .NET's diagnostics would want a socket on it.
+            # .NET diagnostics would try to create a socket on the read-only root filesystem.
             - name: DOTNET_EnableDiagnostics
               value: "0"
             {{- with .Values.extraEnv }}

@@ -2,7 +2,7 @@
 {{- if $policy.enabled }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "store-operator.serviceAccountName" .) }}
 {{ include "store-operator.admissionPolicy" (dict "root" . "name" "objects") }}
-# Limits what a stolen token of the operator can write. See operator/docs/SECURITY.md.
+# Limits what an attacker can write with a stolen operator token. See operator/docs/threat-model.md.
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -30,8 +30,8 @@ spec:
   validations:
     - expression: >-
         !(request.namespace in {{ toJson ($policy.deniedNamespaces | default list) }})
-      message: the operator may not write in this namespace (admissionPolicies.operator.deniedNamespaces)
-    # Annotations count too: the operator restores labels that were removed from its objects.
+      message: the operator is not allowed to write to this namespace (admissionPolicies.operator.deniedNamespaces)
+    # An annotation is also sufficient, because the operator restores labels that were removed from its objects.
     - expression: >-
         variables.metadata.?labels.orValue({}).exists(key, key.startsWith('storecluster.io/'))
         || variables.metadata.?annotations.orValue({}).exists(key, key.startsWith('storecluster.io/'))
@@ -45,19 +45,19 @@ spec:
     - expression: >-
         variables.kind != 'Secret'
         || variables.written.?type.orValue('Opaque') in ['Opaque', 'kubernetes.io/tls', 'kubernetes.io/basic-auth']
-      message: the operator may not write Secrets of this type, such as ServiceAccount and bootstrap tokens
+      message: the operator must not write Secrets of this type (for example, ServiceAccount or bootstrap tokens)
     - expression: >-
         variables.kind != 'Service' || (size(variables.written.spec.?externalIPs.orValue([])) == 0
         && variables.written.spec.?type.orValue('') != 'ExternalName' && !has(variables.written.spec.loadBalancerIP))
-      message: the operator's Services may not have externalIPs, externalName or loadBalancerIP
+      message: the operator's Services must not have externalIPs, externalName or loadBalancerIP
     - expression: >-
         !(variables.kind in ['Service', 'NetworkPolicy', 'PodDisruptionBudget', 'StatefulSet'])
         || variables.selector.exists(key, key.startsWith('storecluster.io/'))
-      message: the operator's objects may only select members, by a storecluster.io label
+      message: the operator's objects may only select members and must use a storecluster.io label in the selector
     - expression: "variables.kind != 'Certificate' || !variables.written.spec.?isCA.orValue(false)"
-      message: the operator may not request a CA certificate
+      message: the operator must not request a CA certificate
 {{ include "store-operator.admissionPolicy" (dict "root" . "name" "pods") }}
-# Demands the restricted Pod Security Standard of the operator's pods, whatever the labels of their namespace.
+# Enforces the restricted Pod Security Standard on the pods that the operator creates, regardless of namespace labels.
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -94,21 +94,21 @@ spec:
       expression: "variables.containerContexts + [variables.podContext]"
   validations:
     - expression: "['hostNetwork', 'hostPID', 'hostIPC'].all(field, !variables.pod[?field].orValue(false))"
-      message: "restricted profile: pods may not use hostNetwork, hostPID or hostIPC"
+      message: "restricted profile: pods must not use hostNetwork, hostPID or hostIPC"
     - expression: "variables.containers.all(c, c.?ports.orValue([]).all(port, port.?hostPort.orValue(0) == 0))"
-      message: "restricted profile: containers may not use a hostPort"
+      message: "restricted profile: containers must not use a hostPort"
     - expression: >-
         variables.containers.all(c,
         [c.?livenessProbe, c.?readinessProbe, c.?startupProbe, c.?lifecycle.?postStart, c.?lifecycle.?preStop]
         .all(handler, handler.?httpGet.?host.orValue('') == '' && handler.?tcpSocket.?host.orValue('') == ''))
-      message: "restricted profile: probes and lifecycle handlers may not name a host"
+      message: "restricted profile: probes and lifecycle handlers must not set the host field"
     - expression: >-
         variables.volumes.all(volume, volume.all(field, field in ['name', 'configMap', 'csi', 'downwardAPI',
         'emptyDir', 'ephemeral', 'image', 'persistentVolumeClaim', 'projected', 'secret']))
-      message: "restricted profile: pods may not use this volume type, such as hostPath or nfs"
+      message: "restricted profile: pods must not use this volume type (for example, hostPath or nfs)"
     - expression: >-
         variables.containerContexts.all(s, !s.?privileged.orValue(false) && !s.?allowPrivilegeEscalation.orValue(true))
-      message: "restricted profile: containers must set allowPrivilegeEscalation: false and may not be privileged"
+      message: "restricted profile: containers must set allowPrivilegeEscalation: false and must not be privileged"
     - expression: >-
         variables.containerContexts.all(s, 'ALL' in s.?capabilities.?drop.orValue([])
         && s.?capabilities.?add.orValue([]).all(capability, capability == 'NET_BIND_SERVICE'))
@@ -116,7 +116,7 @@ spec:
     - expression: >-
         variables.contexts.all(s, s.?runAsUser.orValue(1) != 0 && s.?runAsNonRoot.orValue(true))
         && (has(variables.podContext.runAsNonRoot) || variables.containerContexts.all(s, has(s.runAsNonRoot)))
-      message: "restricted profile: containers must set runAsNonRoot: true and may not run as user 0"
+      message: "restricted profile: containers must set runAsNonRoot: true and must not run as user 0"
     - expression: >-
         variables.contexts.all(s, s.?seccompProfile.?type.orValue('Localhost') in ['RuntimeDefault', 'Localhost'])
         && (has(variables.podContext.seccompProfile) || variables.containerContexts.all(s, has(s.seccompProfile)))
@@ -130,11 +130,11 @@ spec:
     - expression: >-
         variables.contexts.all(s, !s.?seLinuxOptions.?user.hasValue() && !s.?seLinuxOptions.?role.hasValue()
         && s.?seLinuxOptions.?type.orValue('container_t').matches('^container(|_init|_kvm|_engine)_t$'))
-      message: "restricted profile: seLinuxOptions may not set a user, a role or a custom type"
+      message: "restricted profile: seLinuxOptions must not set a user, a role or a custom type"
     - expression: >-
         variables.contexts.all(s, s.?procMount.orValue('Default') == 'Default'
         && !s.?windowsOptions.?hostProcess.orValue(false))
-      message: "restricted profile: containers may not set procMount or hostProcess"
+      message: "restricted profile: containers must not set procMount or hostProcess"
     - expression: >-
         variables.podContext.?sysctls.orValue([]).all(sysctl, sysctl.name in ['kernel.shm_rmid_forced',
         'net.ipv4.ip_local_port_range', 'net.ipv4.ip_local_reserved_ports', 'net.ipv4.ip_unprivileged_port_start',
@@ -142,18 +142,19 @@ spec:
         'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
         'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem'])
       message: "restricted profile: pods may set only safe sysctls"
-    # The rest goes beyond the profile. It skips pods, which are dry runs to which webhooks may have added tokens.
+    # The remaining checks are stricter than the restricted profile. The token and volume checks skip Pod objects, which
+    # the operator creates only as dry runs and into which webhooks might inject tokens.
     - expression: >-
         variables.isPod || (!variables.pod.?automountServiceAccountToken.orValue(true)
         && variables.volumes.all(volume, volume.?projected.?sources.orValue([]).all(source,
         !has(source.podCertificate) && (!has(source.serviceAccountToken)
         || source.serviceAccountToken.?audience.orValue('') in ['sts.amazonaws.com', 'api://AzureADTokenExchange']))))
-      message: members may not mount ServiceAccount credentials, except for AWS and Azure workload identity
+      message: members must not mount ServiceAccount credentials, except for AWS and Azure workload identity
     - expression: >-
         variables.isPod || (dyn(object).spec.?volumeClaimTemplates.orValue([])
         + variables.volumes.filter(volume, has(volume.ephemeral)).map(volume, volume.ephemeral.volumeClaimTemplate))
         .all(claim, !has(claim.spec.volumeName) && !has(claim.spec.selector))
-      message: members' claim templates may not select an existing PersistentVolume
+      message: the PVC templates of members must not select an existing PersistentVolume
     - expression: "!variables.pod.?priorityClassName.orValue('').startsWith('system-')"
-      message: members may not use a system PriorityClass
+      message: members must not use a system PriorityClass
 {{- end }}

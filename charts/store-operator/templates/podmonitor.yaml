@@ -25,12 +25,13 @@ spec:
       path: /metrics
       interval: {{ .Values.metrics.podMonitor.interval }}
       relabelings:
-        # One job a cluster, with "etcd" in its name: that is what etcd's own alerts and dashboards select and group by.
+        # Each cluster gets its own job with "etcd" in the name, because etcd's alerts and dashboards select and group
+        # by that job name.
         - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_label_storecluster_io_cluster]
           separator: /
           targetLabel: job
           replacement: etcd/$1
-    # The agents of those that have spec.backup. Theirs is another job: etcd's alerts count the ups of its jobs as members.
+    # Backup agents use a separate job, because etcd's alerts count every target of an etcd job as a member.
     - port: backup
       path: /metrics
       interval: {{ .Values.metrics.podMonitor.interval }}

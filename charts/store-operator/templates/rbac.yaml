@@ -66,7 +66,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if (.Values.rbac).writeNamespaces }}
 ---
-# Bound in those namespaces only.
+# This ClusterRole is bound only in the namespaces listed in rbac.writeNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -98,7 +98,8 @@ subjects:
 {{- end }}
 {{- end }}
 ---
-# For rbac.secretNamespaces. It is bound per namespace: by the RoleBindings below, or by a namespace's administrator.
+# This ClusterRole supports rbac.secretNamespaces. It is bound per namespace, either by the RoleBindings below or by a
+# namespace administrator.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -162,7 +163,7 @@ subjects:
 {{- end }}
 {{- if (.Values.metrics).auth }}
 ---
-# To ask whose a token is that wants to read the metrics, and whether he may.
+# Allows the operator to authenticate and authorize the bearer tokens of metrics requests.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

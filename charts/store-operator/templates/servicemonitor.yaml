@@ -14,7 +14,8 @@ spec:
     - port: metrics
       path: /metrics
       interval: {{ .Values.metrics.serviceMonitor.interval }}
-      # namespace is the StoreCluster's in the operator's own metrics; it must not be overwritten by that of the operator's pod.
+      # The namespace label of the operator's metrics identifies the StoreCluster's namespace. Prometheus must not
+      # overwrite it with the namespace of the operator pod.
       honorLabels: true
       {{- if .Values.metrics.auth }}
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token

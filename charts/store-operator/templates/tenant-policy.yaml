@@ -8,7 +8,7 @@
 {{- end }}
 {{- $fields := $policy.podFields | default list }}
 {{ include "store-operator.admissionPolicy" (dict "root" . "name" "tenants" "namespaceSelector" $policy.namespaceSelector) }}
-# Restricts the images and pod templates of StoreClusters. See operator/docs/SECURITY.md.
+# Restricts the images and pod templates of StoreClusters. See operator/docs/threat-model.md.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -18,7 +18,7 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [storeclusters]
   matchConditions:
-    # A StoreCluster that is older than the policy can still be scaled, restarted and deleted.
+    # A StoreCluster that was created before the policy can still be scaled, restarted and deleted.
     - name: pods-change
       expression: >-
         oldObject == null || object.spec.?image != oldObject.spec.?image
@@ -40,7 +40,7 @@ spec:
   validations:
     - expression: "size(variables.deniedImages) == 0"
       messageExpression: >-
-        'image ' + variables.deniedImages[0] + ' is not allowed; use one from {{ join ", " $images }}'
+        'image ' + variables.deniedImages[0] + ' is not allowed; allowed repositories: {{ join ", " $images }}'
       reason: Forbidden
     - expression: "size(variables.deniedFields) == 0"
       messageExpression: >-

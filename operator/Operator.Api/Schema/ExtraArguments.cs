@@ -1,13 +1,14 @@
 namespace Operator.Api.Schema;
 
-/// <summary>spec.server.extraArgs: flags of the store that have no field.</summary>
+/// <summary>Validates spec.server.extraArgs, which passes store flags that have no dedicated field.</summary>
 static class ExtraArguments
 {
     /// <summary>
-    /// What the operator says itself: names, addresses, the way into the cluster, certificates, and all that has a
-    /// field, with that field. A dash at the end stands for whatever follows.
+    /// Maps each flag that the operator manages to the spec field that users should set instead. These flags cover
+    /// names, addresses, bootstrap settings, certificates, and every setting that has a spec field. A name that ends
+    /// with a dash matches every flag with that prefix.
     /// </summary>
-    internal static readonly IReadOnlyDictionary<string, string?> Taken = new Dictionary<string, string?>
+    internal static readonly IReadOnlyDictionary<string, string?> Reserved = new Dictionary<string, string?>
     {
         ["auth-setup-password"] = "spec.auth",
         ["auto-compaction-"] = "spec.server.autoCompaction",
@@ -41,17 +42,21 @@ static class ExtraArguments
         ["wal-dir"] = null,
     };
 
-    /// <summary>A regular expression for the arguments that set one of these flags.</summary>
+    /// <summary>
+    /// Returns a regular expression that matches any argument that sets one of the given <paramref name="flags"/>.
+    /// </summary>
     internal static string Matching(IEnumerable<string> flags) =>
         $"^--({string.Join('|', flags.Select(flag => flag.EndsWith('-') ? flag : $"{flag}(=|$)"))})";
 }
 
-/// <summary>Rejects the flags in <see cref="ExtraArguments.Taken"/>, and names the field to use instead.</summary>
+/// <summary>
+/// Rejects the flags in <see cref="ExtraArguments.Reserved"/> with a message that names the field to use instead.
+/// </summary>
 public sealed class ReservedFlagsAttribute : RulesAttribute
 {
     public override IEnumerable<CelRule> Rules =>
         ExtraArguments
-            .Taken.GroupBy(flag => flag.Value, flag => flag.Key)
+            .Reserved.GroupBy(flag => flag.Value, flag => flag.Key)
             .Select(flags => new CelRule(
                 $"!self.matches('{ExtraArguments.Matching(flags)}')",
                 $"the operator manages this flag; {(flags.Key is { } other ? $"use {other} instead" : "remove it")}"

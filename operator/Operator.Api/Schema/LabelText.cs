@@ -1,7 +1,9 @@
 namespace Operator.Api.Schema;
 
-/// <summary>The syntax of labels and annotations. Without these rules a typo would be accepted in the StoreCluster and
-/// rejected later, in each child object.</summary>
+/// <summary>
+/// Defines the syntax of labels and annotations. Without these rules, a typo would be accepted in the StoreCluster and
+/// rejected later in each child object.
+/// </summary>
 public static class LabelText
 {
     public const string Value = "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$";
@@ -9,24 +11,33 @@ public static class LabelText
     /// <summary>A qualified name with an optional DNS prefix, of at most 317 characters.</summary>
     public const string Name = $"^({DnsLabel}([.]{DnsLabel})*/)?" + "[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$";
 
-    public const string ValueLike = "payments";
+    public const string ValueExample = "payments";
 
     public const int MaxValueLength = 63;
 
-    /// <summary>For labels and annotations: excludes the keys by which the operator finds its objects.</summary>
+    /// <summary>
+    /// A CEL rule that rejects the label and annotation keys that the operator uses to select its objects.
+    /// </summary>
     public const string UserKeys =
         "self.all(key, !key.startsWith('storecluster.io/') && !(key in ['app.kubernetes.io/name',"
         + " 'app.kubernetes.io/instance', 'app.kubernetes.io/managed-by']))";
 
     public const string UserKeysMessage =
-        "the operator sets storecluster.io/* and app.kubernetes.io/name, instance and managed-by; use another key";
+        "the label keys storecluster.io/*, app.kubernetes.io/name, app.kubernetes.io/instance and"
+        + " app.kubernetes.io/managed-by are reserved for the operator; use another key";
 
     const string DnsLabel = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 
-    /// <summary>Decided by the field's name, so that new fields are covered automatically.</summary>
+    /// <summary>
+    /// Returns whether a field contains labels. The check uses the field name, so that new fields are covered
+    /// automatically.
+    /// </summary>
     public static bool IsLabels(string field) => field is "labels" or "nodeSelector";
 
-    /// <summary>The rule for the keys of a map; null if the field holds neither labels nor annotations.</summary>
+    /// <summary>
+    /// Returns the validation rule for the keys of a map, or <c>null</c> if the field contains neither labels nor
+    /// annotations.
+    /// </summary>
     public static CelRule? KeyRule(string field) =>
         IsLabels(field) ? Keys(Name)
         // Kubernetes converts annotation keys to lowercase before it validates them.

@@ -1,12 +1,19 @@
 namespace Operator.Api.Schema;
 
-/// <summary>CEL expressions over quantities, which the schema declares as integer or string.</summary>
-/// <remarks>Kubernetes 1.31 ignores maxLength when it estimates the cost of such a field, and charges 630,000 for each
-/// <see cref="Parse"/>. The budget is 10 million for a rule and 100 million for a CRD, so rules name single fields
-/// and do not iterate over maps.</remarks>
+/// <summary>
+/// Builds CEL expressions for quantities, which the schema declares as either an integer or a string.
+/// </summary>
+/// <remarks>
+/// Kubernetes 1.31 ignores maxLength when it estimates the CEL cost of such a field, and assigns a cost of 630,000 to
+/// each <see cref="Parse"/> expression. The cost budget is 10 million per rule and 100 million per CRD, so rules refer
+/// to individual fields and do not iterate over maps.
+/// </remarks>
 static class QuantityRules
 {
-    /// <summary>Keeps every size that the operator derives from a spec within a 64-bit integer.</summary>
+    /// <summary>
+    /// The maximum size that a spec may specify. The limit ensures that every size that the operator derives from the
+    /// spec fits in a 64-bit integer.
+    /// </summary>
     public const string MaxBytes = "1Pi";
 
     public static string Parse(string field) => $"quantity(string({field}))";
@@ -15,25 +22,29 @@ static class QuantityRules
         $"[{Parse(field)}].all(q, !q.isLessThan(quantity('{min}')) && !q.isGreaterThan(quantity('{max}')))";
 }
 
-/// <summary>A number of bytes. The minimum catches a missing or wrong unit: Kubernetes reads 50 as fifty bytes and 512m
-/// as half a byte.</summary>
-/// <param name="like">A valid value, shown in the error message.</param>
-public sealed class SizeAttribute(string min, string like) : RulesAttribute
+/// <summary>
+/// Validates a size in bytes. The minimum catches a missing or wrong unit: Kubernetes parses 50 as fifty bytes and 512m
+/// as half a byte.
+/// </summary>
+/// <param name="example">A valid value to show in the error message.</param>
+public sealed class SizeAttribute(string min, string example) : RulesAttribute
 {
     public override IEnumerable<CelRule> Rules =>
         [
             new(
                 $"isQuantity(string(self)) && {QuantityRules.IsBetween("self", min, QuantityRules.MaxBytes)}",
-                $"must be a size between {min} and {QuantityRules.MaxBytes}; write it like {like}"
+                $"must be a size between {min} and {QuantityRules.MaxBytes}, such as {example}"
             ),
         ];
 }
 
-/// <summary>The rules of <see cref="ResourcesSpec"/>. Other resources than these three are validated in the
-/// pod.</summary>
+/// <summary>
+/// Validates the CPU, memory and ephemeral storage in a <see cref="ResourcesSpec"/>. Kubernetes validates other
+/// resources when the pod is created.
+/// </summary>
 public sealed class ResourceRulesAttribute : RulesAttribute
 {
-    static readonly (string Name, string Min, string Max, string Like)[] Resources =
+    static readonly (string Name, string Min, string Max, string Example)[] Resources =
     [
         ("cpu", "1m", "4096", "500m or 2"),
         ("memory", "1Mi", QuantityRules.MaxBytes, "512Mi or 2Gi"),
@@ -41,13 +52,13 @@ public sealed class ResourceRulesAttribute : RulesAttribute
     ];
 
     public override IEnumerable<CelRule> Rules =>
-        Resources.SelectMany(resource => RulesOf(resource.Name, resource.Min, resource.Max, resource.Like));
+        Resources.SelectMany(resource => RulesOf(resource.Name, resource.Min, resource.Max, resource.Example));
 
-    static IEnumerable<CelRule> RulesOf(string name, string min, string max, string like)
+    static IEnumerable<CelRule> RulesOf(string name, string min, string max, string example)
     {
         string Absent(string map) => $"!has(self.{map}) || !('{name}' in self.{map})";
         var (request, limit) = ($"self.requests['{name}']", $"self.limits['{name}']");
-        var range = $"must be between {min} and {max}; write it like {like}";
+        var range = $"must be between {min} and {max}, such as {example}";
         yield return new(
             $"{Absent("requests")} || string({request}) == '0' || {QuantityRules.IsBetween(request, min, max)}",
             $"requests.{name} {range}"
@@ -61,7 +72,7 @@ public sealed class ResourceRulesAttribute : RulesAttribute
     }
 }
 
-/// <summary>A member refuses to start with a lower memory limit.</summary>
+/// <summary>Enforces the minimum memory limit, below which a member refuses to start.</summary>
 public sealed class MemberMemoryAttribute : RulesAttribute
 {
     public const string Min = "256Mi";

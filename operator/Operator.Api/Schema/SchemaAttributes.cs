@@ -1,6 +1,6 @@
 namespace Operator.Api.Schema;
 
-/// <summary>Names a custom resource: with it the class alone says where the API server serves it.</summary>
+/// <summary>Declares the group, version and names of a custom resource, from which its API path is derived.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class ResourceAttribute(string group, string version, string kind, string plural) : Attribute
 {
@@ -11,8 +11,10 @@ public sealed class ResourceAttribute(string group, string version, string kind,
     public string[] ShortNames { get; init; } = [];
 }
 
-/// <summary>A column of <c>kubectl get</c>; priority 1 shows only with <c>-o wide</c>. They appear in the order
-/// written.</summary>
+/// <summary>
+/// Declares a column of <c>kubectl get</c>. Columns appear in declaration order, and those with priority 1 appear only
+/// with <c>-o wide</c>.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
 public sealed class PrinterColumnAttribute(string name, string type, string jsonPath) : Attribute
 {
@@ -23,7 +25,7 @@ public sealed class PrinterColumnAttribute(string name, string type, string json
     public int Priority { get; init; }
 }
 
-/// <summary>The three paths that <c>kubectl scale</c> and autoscalers use.</summary>
+/// <summary>Declares the paths of the scale subresource, which <c>kubectl scale</c> and autoscalers use.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class ScaleAttribute(string specReplicasPath, string statusReplicasPath, string labelSelectorPath)
     : Attribute
@@ -34,17 +36,21 @@ public sealed class ScaleAttribute(string specReplicasPath, string statusReplica
 }
 
 /// <summary>An entry of x-kubernetes-validations.</summary>
-/// <param name="Message">What is wrong and what to write instead.</param>
+/// <param name="Message">Describes the error and how to fix it.</param>
 public sealed record CelRule(string Rule, string Message);
 
-/// <summary>CEL rules in which <c>self</c> is the value of the attributed class or property. The API server enforces
-/// them, and the operator does not check them again. They must compile on Kubernetes 1.29.</summary>
+/// <summary>
+/// Declares CEL rules in which <c>self</c> is the value of the annotated class or property. The API server enforces the
+/// rules, and the operator does not check them again. Every rule must compile on Kubernetes 1.29.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Property, AllowMultiple = true)]
 public abstract class RulesAttribute : Attribute
 {
     public abstract IEnumerable<CelRule> Rules { get; }
 
-    /// <summary>Applies the rules to each item of a list, so that an error names the item.</summary>
+    /// <summary>
+    /// Whether the rules apply to each item of a list, so that a validation error identifies the item.
+    /// </summary>
     public bool EachItem { get; init; }
 }
 
@@ -53,23 +59,27 @@ public sealed class CelAttribute(string rule, string message) : RulesAttribute
     public override IEnumerable<CelRule> Rules => [new(rule, message)];
 }
 
-/// <summary>The field's description in <c>kubectl explain</c>. Every field has one; the builder refuses a field
-/// without.</summary>
+/// <summary>
+/// Sets the field's description in <c>kubectl explain</c>. The schema builder rejects any field that has no
+/// description.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Property)]
 public sealed class DocAttribute(string text) : Attribute
 {
     public string Text { get; } = text;
 }
 
-/// <summary>What the operator takes when the field is absent. The description says so.</summary>
+/// <summary>Declares the value that the operator uses if the field is absent, and adds it to the description.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class DefaultAttribute(object value) : Attribute
 {
-    /// <summary>An object is written as JSON.</summary>
+    /// <summary>The default value. Objects are given as JSON text.</summary>
     public object Value { get; } = value;
 
-    /// <summary>The API server writes it into each object. Such a default can never be improved: what is stored
-    /// stays.</summary>
+    /// <summary>
+    /// Whether the API server persists the default in each object. Changing such a default later does not affect
+    /// existing objects.
+    /// </summary>
     public bool Stored { get; init; }
 }
 
@@ -80,14 +90,16 @@ public sealed class RangeAttribute(long minimum, long maximum) : Attribute
     public long Maximum { get; } = maximum;
 }
 
-/// <summary>The format of a string, or of each string in a list.</summary>
-/// <param name="regex">Without backslashes and quotes, because it is also embedded in a CEL rule.</param>
-/// <param name="like">A valid value, shown in the error message.</param>
+/// <summary>Declares the format of a string, or of each string in a list.</summary>
+/// <param name="regex">
+/// The pattern. It must not contain backslashes or quotes, because it is also embedded in a CEL rule.
+/// </param>
+/// <param name="example">A valid value to show in the error message.</param>
 [AttributeUsage(AttributeTargets.Property)]
-public sealed class PatternAttribute(string regex, string like) : Attribute
+public sealed class PatternAttribute(string regex, string example) : Attribute
 {
     public string Regex { get; } = regex;
-    public string Like { get; } = like;
+    public string Example { get; } = example;
     public int MaxLength { get; init; }
 }
 
@@ -97,20 +109,25 @@ public sealed class OneOfAttribute(params object[] values) : Attribute
     public object[] Values { get; } = values;
 }
 
-/// <summary>The schema lets in whatever is there and describes nothing of it.</summary>
+/// <summary>Makes the schema preserve the field's contents without validating or describing them.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class OpaqueAttribute : Attribute;
 
-/// <summary>Server-side apply replaces the object as a whole. Required where an empty object differs from an absent
-/// one, here or in a nested field: otherwise removing its last field removes the object too.</summary>
+/// <summary>
+/// Makes server-side apply replace the object as a whole. This attribute is required if an empty object has a different
+/// meaning from an absent object, either at this level or in a nested field. Without the attribute, removing the
+/// object's last field would also remove the object.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class AtomicAttribute : Attribute;
 
-/// <summary>A list of different values without an order, so that two writers can own different ones.</summary>
+/// <summary>Declares a list as an unordered set, so that different field managers can own different values.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class ListSetAttribute : Attribute;
 
-/// <summary>A list whose items are told apart by these fields, so that two writers can own different items.</summary>
+/// <summary>
+/// Declares a list as a map with the given key fields, so that different field managers can own different items.
+/// </summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class ListMapAttribute(params string[] keys) : Attribute
 {

@@ -1,18 +1,20 @@
 namespace Operator.Api.Schema;
 
-/// <summary>A string that matches <see cref="Patterns.Moment"/> must also be a real date.</summary>
+/// <summary>Requires a string that matches <see cref="Patterns.Timestamp"/> to also be a valid date.</summary>
 public sealed class TimestampAttribute : RulesAttribute
 {
     public override IEnumerable<CelRule> Rules =>
         [
             new CelRule(
-                $"!self.matches('{Patterns.Moment}') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')",
+                $"!self.matches('{Patterns.Timestamp}') || timestamp(self) >= timestamp('1970-01-01T00:00:00Z')",
                 "must be a valid date and time, such as 2026-11-27T20:34:00Z"
             ),
         ];
 }
 
-/// <summary>An IANA time zone. Evaluating the rule fails if the API server does not know the zone.</summary>
+/// <summary>
+/// Requires an IANA time zone. Evaluation of the rule fails if the API server does not recognize the zone.
+/// </summary>
 public sealed class TimeZoneAttribute : RulesAttribute
 {
     public override IEnumerable<CelRule> Rules =>
@@ -24,8 +26,10 @@ public sealed class TimeZoneAttribute : RulesAttribute
         ];
 }
 
-/// <summary>The shape and the ranges of a cron expression. CEL has no cron parser, so <see cref="CronTimes"/> reports
-/// the remaining errors, such as February 30.</summary>
+/// <summary>
+/// Validates the structure and value ranges of a cron expression. CEL has no cron parser, so <see cref="CronSchedule"/>
+/// reports the remaining errors, such as February 30.
+/// </summary>
 public sealed class CronAttribute : RulesAttribute
 {
     const string Macros = "hourly|daily|midnight|weekly|monthly|yearly|annually";
@@ -43,7 +47,8 @@ public sealed class CronAttribute : RulesAttribute
         [
             new CelRule(
                 $"self.matches('(?i)^ *(([^ @]+ +){{4}}[^ @]+|@({Macros})) *$')",
-                "must have five fields and no seconds, such as 0 2 * * *, or be a macro such as @daily"
+                "must be a cron expression with five fields (no seconds), such as '0 2 * * *', or be a macro such as"
+                    + " @daily"
             ),
             .. Fields.Select(
                 (part, index) =>

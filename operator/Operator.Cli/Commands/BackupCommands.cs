@@ -8,7 +8,7 @@ static class BackupCommands
 {
     public static async Task CreateAsync(Invocation run)
     {
-        var cluster = await run.ClusterAsync();
+        var cluster = await run.GetClusterAsync();
         if (cluster.Spec.Backup is null)
             throw new PluginException(NotConfigured(cluster));
         var request = new StoreBackup { Spec = new() { ClusterRef = new() { Name = cluster.Name() } } };
@@ -18,27 +18,32 @@ static class BackupCommands
                 { Phase: StoreBackupStatus.Failed } failed => throw new PluginException(
                     $"backup failed: {failed.Message}"
                 ),
-                { Ended: true } taken => new(Done: true, $"Backed up revision {taken.Revision} to {taken.Location}"),
+                { IsFinished: true } taken => new(
+                    Done: true,
+                    $"Backed up revision {taken.Revision} to {taken.Location}"
+                ),
                 var running => new(Done: false, running?.Message, running?.Conditions),
             });
     }
 
     public static async Task ListAsync(Invocation run)
     {
-        var cluster = await run.ClusterAsync();
+        var cluster = await run.GetClusterAsync();
         var window = cluster.Status?.Backup;
         if (window is { RecoverableFrom: var from, RecoverableUntil: { } until })
-            Terminal.Print($"{window.Location}: any point in time from {Period(from, until)} or later can be restored");
+            Terminal.Print(
+                $"{window.Location}: you can restore to any point in time from {Period(from, until)} or later"
+            );
         else
             Terminal.Print(cluster.Spec.Backup is null ? NotConfigured(cluster) : "No backup can be restored yet.");
-        foreach (var older in window?.Older ?? [])
-            Terminal.Print($"  also {Period(older.From, older.Until)}");
+        foreach (var older in window?.OlderRecoveryPoints ?? [])
+            Terminal.Print($"  Older recovery window: {Period(older.From, older.Until)}");
         if (Conditions.Find(cluster.Status?.Conditions, ConditionTypes.BackupReady) is { Status: not "True" } problem)
             Terminal.Print($"{problem.Reason}: {problem.Message}");
         foreach (var restore in await run.Kubectl.ListAsync<StoreRestore>())
         {
             if (restore.Spec.Cluster == cluster.Name() && restore.Status?.ClusterId is { } id)
-                Terminal.Print($"To restore a state from before StoreRestore {restore.Name()}, use --backup-set {id}");
+                Terminal.Print($"To restore data from before StoreRestore {restore.Name()}, use --backup-set {id}");
         }
 
         var backups = (await run.Kubectl.ListAsync<StoreBackup>()).OrderBy(backup => backup.CreationTimestamp());
@@ -47,12 +52,12 @@ static class BackupCommands
             from backup in backups
             where backup.Spec.Cluster == cluster.Name()
             let seen = backup.Status ?? new()
-            select new[] { backup.Name(), seen.Phase, Terminal.Time(seen.Time), $"{seen.Revision}", seen.Message }
+            select new[] { backup.Name(), seen.Phase, Terminal.FormatTime(seen.Time), $"{seen.Revision}", seen.Message }
         );
     }
 
     static string Period(DateTime? from, DateTime? until) =>
-        $"{Terminal.Time(from)}{(until is null ? "" : $" to {Terminal.Time(until)}")}";
+        $"{Terminal.FormatTime(from)}{(until is null ? "" : $" to {Terminal.FormatTime(until)}")}";
 
     static string NotConfigured(StoreCluster cluster) =>
         $"StoreCluster {cluster.Name()} has no backups configured; set spec.backup";

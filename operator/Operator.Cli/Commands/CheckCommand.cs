@@ -8,13 +8,16 @@ using Operator.Core.Model;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>The API server checks the schema, the CEL rules and the admission policies. The operator's own validation,
-/// for what CEL cannot express, then runs in this process on the defaulted objects.</summary>
+/// <summary>
+/// Validates manifests. The API server checks the schema, the CEL rules, and the admission policies in a dry run. The
+/// command then runs the operator's own validation on the defaulted objects, which covers the rules that CEL cannot
+/// express.
+/// </summary>
 static class CheckCommand
 {
     public static readonly Option<string> Filename = new("--filename", "-f")
     {
-        Description = "File or directory with manifests; - reads standard input",
+        Description = "File or directory that contains the manifests, or - to read standard input",
         Required = true,
     };
 

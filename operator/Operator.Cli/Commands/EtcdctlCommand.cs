@@ -7,21 +7,26 @@ using Operator.Cli.Tunnel;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>etcdctl connects to a Unix socket in a directory that only the user can enter, and the plugin relays that
-/// to the member. No credential is written to disk or appears in a command line.</summary>
+/// <summary>
+/// Runs etcdctl against a member. etcdctl connects to a Unix socket in a directory that only the user can access, and
+/// the plugin relays the connection to the member. Credentials are never written to disk or passed on a command line.
+/// </summary>
 static class EtcdctlCommand
 {
     public static readonly Argument<string[]> Arguments = new("ARGS")
     {
-        Description = "Arguments of etcdctl, after --",
+        Description = "Arguments to pass to etcdctl. Specify them after '--'",
     };
 
-    /// <summary>Settings that the user may have for another etcd.</summary>
-    static readonly string[] Overridden = ["CACERT", "CERT", "KEY", "USER", "PASSWORD", "DISCOVERY_SRV", "API"];
+    /// <summary>
+    /// The <c>ETCDCTL_</c> environment variables that are not passed to etcdctl, because the user may have set them for
+    /// another cluster.
+    /// </summary>
+    static readonly string[] RemovedVariables = ["CACERT", "CERT", "KEY", "USER", "PASSWORD", "DISCOVERY_SRV", "API"];
 
     public static async Task RunAsync(Invocation run)
     {
-        var cluster = await run.ClusterAsync();
+        var cluster = await run.GetClusterAsync();
         using var tunnel = await run.OpenTunnelAsync(cluster);
         var start = await PrepareAsync(run, cluster);
         var directory = Directory.CreateTempSubdirectory("storecluster-");
@@ -32,7 +37,8 @@ static class EtcdctlCommand
             listener.Bind(new UnixDomainSocketEndPoint(path));
             listener.Listen();
             start.Environment["ETCDCTL_ENDPOINTS"] = $"unix://{path}";
-            // Connecting first keeps the start of the port-forward out of etcdctl's dial timeout of two seconds.
+            // Connect once in advance so that the startup time of the port-forward does not count against etcdctl's
+            // two-second dial timeout.
             await (await tunnel.ConnectAsync(SslApplicationProtocol.Http2, run.Cancellation)).DisposeAsync();
             using var etcdctl = new ChildProcess(start, "install it from https://etcd.io/docs/latest/install/");
             await await Task.WhenAny(
@@ -51,14 +57,16 @@ static class EtcdctlCommand
     {
         var arguments = run.Parsed.GetValue(Arguments) ?? [];
         var start = new ProcessStartInfo("etcdctl", arguments);
-        foreach (var setting in Overridden)
+        foreach (var setting in RemovedVariables)
             start.Environment.Remove($"ETCDCTL_{setting}");
         if (cluster.Spec.Auth?.RootSecret is { } root && !arguments.Any(argument => argument.Split('=')[0] == "--user"))
         {
-            var hint = $"root's password is in Secret {root.Name}; to be another user, add --user NAME after --";
+            var hint =
+                $"the root password is read from Secret {root.Name}; to authenticate as another user, add '--user NAME'"
+                + $" after '--'";
             var secret = await run.Kubectl.GetAsync<V1Secret>(root.Name, hint);
             var password = ClientTls.Entry(secret, root.Key);
-            // A NUL would end the variable early.
+            // A NUL character would truncate the environment variable.
             start.Environment["ETCDCTL_USER"] = password.Any(char.IsControl)
                 ? throw new PluginException($"the password in Secret {root.Name} contains a control character")
                 : $"root:{password}";

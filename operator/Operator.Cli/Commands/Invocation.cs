@@ -6,29 +6,34 @@ using Operator.Cli.Tunnel;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>One run of a command: its arguments, and kubectl with the user's connection flags.</summary>
+/// <summary>
+/// Represents one invocation of a command, with its arguments and a kubectl client that uses the user's connection
+/// flags.
+/// </summary>
 sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
 {
-    const int Interrupted = 130;
+    const int InterruptedExitCode = 130;
 
     public static readonly Argument<string> Name = new("NAME") { Description = "Name of the StoreCluster" };
 
-    public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation" };
+    public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not prompt for confirmation" };
 
     public static readonly Option<string> Member = new("--member")
     {
-        Description = "The member to connect to, even if it is not ready. By default, the leader or a ready member",
+        Description = "Member to connect to, even if it is not ready. Defaults to the leader or another ready member",
     };
 
     public ParseResult Parsed => parsed;
 
     public CancellationToken Cancellation => cancellation;
 
-    public Kubectl Kubectl { get; } = new(ConnectionOptions.Of(parsed), cancellation);
+    public Kubectl Kubectl { get; } = new(ConnectionOptions.ToArguments(parsed), cancellation);
 
     public int ExitCode { get; set; }
 
-    /// <summary>Reports an expected failure as one line and exit code 1.</summary>
+    /// <summary>
+    /// Runs the command and returns its exit code. An expected failure prints one line and returns 1.
+    /// </summary>
     public async Task<int> RunAsync(Func<Invocation, Task> command)
     {
         try
@@ -38,7 +43,7 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
-            return Interrupted;
+            return InterruptedExitCode;
         }
         catch (Exception error)
             when (error is PluginException or IOException or UnauthorizedAccessException or JsonException)
@@ -49,17 +54,20 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
         }
     }
 
-    public Task<StoreCluster> ClusterAsync() => Kubectl.GetAsync<StoreCluster>(parsed.GetRequiredValue(Name));
+    public Task<StoreCluster> GetClusterAsync() => Kubectl.GetAsync<StoreCluster>(parsed.GetRequiredValue(Name));
 
-    /// <summary>The cluster, provided that the operator would act on a request for it.</summary>
-    public async Task<StoreCluster> ActiveClusterAsync(bool allowSuspended = false) =>
-        await ClusterAsync() switch
+    /// <summary>
+    /// Returns the cluster. Throws if the cluster is paused or suspended, because the operator would ignore the
+    /// command's request.
+    /// </summary>
+    public async Task<StoreCluster> GetActiveClusterAsync(bool allowSuspended = false) =>
+        await GetClusterAsync() switch
         {
             { Spec.Paused: true } paused => throw new PluginException(
                 $"StoreCluster {paused.Name()} is paused; set spec.paused to false"
             ),
             { Spec.Suspend: true } suspended when !allowSuspended => throw new PluginException(
-                $"StoreCluster {suspended.Name()} is suspended; run kubectl storecluster resume {suspended.Name()}"
+                $"StoreCluster {suspended.Name()} is suspended; run 'kubectl storecluster resume {suspended.Name()}'"
             ),
             var cluster => cluster,
         };
@@ -67,7 +75,7 @@ sealed class Invocation(ParseResult parsed, CancellationToken cancellation)
     public Task<MemberTunnel> OpenTunnelAsync(StoreCluster cluster) =>
         MemberTunnel.OpenAsync(Kubectl, cluster, parsed.GetValue(Member));
 
-    /// <summary>Shows what will happen, and throws unless the user agrees.</summary>
+    /// <summary>Prints the consequences of an operation and throws unless the user confirms it.</summary>
     public async Task ConfirmAsync(params string[] consequences)
     {
         Array.ForEach(consequences, Terminal.Note);

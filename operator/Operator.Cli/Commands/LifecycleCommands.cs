@@ -7,10 +7,10 @@ static class LifecycleCommands
 {
     public static async Task RestartAsync(Invocation run)
     {
-        var (cluster, now) = (await run.ActiveClusterAsync(), Terminal.Time(DateTime.UtcNow));
+        var (cluster, now) = (await run.GetActiveClusterAsync(), Terminal.FormatTime(DateTime.UtcNow));
         await run.Kubectl.AnnotateAsync(cluster, Annotations.RestartedAt, now);
         await Progress.FollowAsync(run, cluster, "rolling restart requested", current =>
-            Progress.Of(
+            Progress.Evaluate(
                 current,
                 "Restarted.",
                 current.Status?.RestartedAt == current.GetAnnotation(Annotations.RestartedAt)
@@ -20,20 +20,25 @@ static class LifecycleCommands
 
     public static async Task SuspendAsync(Invocation run)
     {
-        var cluster = await run.ActiveClusterAsync(allowSuspended: true);
+        var cluster = await run.GetActiveClusterAsync(allowSuspended: true);
         await run.ConfirmAsync(
             $"All members of StoreCluster {cluster.Namespace()}/{cluster.Name()} will stop.",
             "Clients cannot connect until you resume it. The volumes are kept."
         );
         await run.Kubectl.SetSpecAsync(cluster, "suspend", true);
-        await Progress.FollowAsync(run, cluster, "suspending", now => Progress.Of(now, "Suspended.", now.Spec.Suspend));
+        await Progress.FollowAsync(run, cluster, "suspending", now =>
+            Progress.Evaluate(now, "Suspended.", now.Spec.Suspend)
+        );
     }
 
     public static async Task ResumeAsync(Invocation run)
     {
-        var cluster = await run.ActiveClusterAsync(allowSuspended: true);
-        // Removed rather than set to false, so that the plugin does not own a field that Helm or Flux may apply.
+        var cluster = await run.GetActiveClusterAsync(allowSuspended: true);
+        // Remove the field instead of setting it to false, so that the plugin does not own a field that Helm or Flux
+        // may apply.
         await run.Kubectl.SetSpecAsync(cluster, "suspend", null);
-        await Progress.FollowAsync(run, cluster, "resuming", now => Progress.Of(now, "Ready.", !now.Spec.Suspend));
+        await Progress.FollowAsync(run, cluster, "resuming", now =>
+            Progress.Evaluate(now, "Ready.", !now.Spec.Suspend)
+        );
     }
 }

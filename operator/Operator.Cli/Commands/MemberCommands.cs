@@ -5,61 +5,74 @@ using Operator.Core.Model;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>Requests about one member. They are annotations that the operator acts on, so they need neither the
-/// cluster's credentials nor a connection to a member.</summary>
+/// <summary>
+/// Implements the commands that operate on a single member. Each command sets an annotation that the operator acts on,
+/// so it needs neither the cluster's credentials nor a connection to a member.
+/// </summary>
 static class MemberCommands
 {
-    public static readonly Argument<string> Replaced = new("MEMBER") { Description = "The member to replace" };
+    public static readonly Argument<string> MemberToReplace = new("MEMBER") { Description = "Member to replace" };
 
     public static readonly Argument<string> Target = new("MEMBER")
     {
-        Description = "The new leader. By default, any ready follower",
+        Description = "Member that becomes the leader. Defaults to any ready follower",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     public static async Task ReplaceAsync(Invocation run)
     {
-        var cluster = await run.ActiveClusterAsync();
-        var member = Require(cluster, run.Parsed.GetRequiredValue(Replaced));
+        var cluster = await run.GetActiveClusterAsync();
+        var member = Require(cluster, run.Parsed.GetRequiredValue(MemberToReplace));
         if (Find(cluster, cluster.GetAnnotation(Annotations.ReplaceMember)) is { } other && other != member)
             throw new PluginException(
-                $"{other.Name} is still being replaced; wait for it, or remove annotation {Annotations.ReplaceMember}"
+                $"{other.Name} is still being replaced; wait for the replacement to finish, or remove annotation"
+                    + $" {Annotations.ReplaceMember}"
             );
         var isKept = cluster.Spec.Storage.RetentionPolicy.WhenScaled == RetentionPolicySpec.Retain;
         await run.ConfirmAsync(
             $"Member {member.Name} of StoreCluster {cluster.Namespace()}/{cluster.Name()} will be removed permanently.",
-            "A new member with a new volume takes its place and copies the data from the leader.",
+            "A new member with a new volume replaces it and copies the data from the leader.",
             $"The volume of {member.Name} is {(isKept ? "kept" : "deleted once all members are ready")}."
         );
         await run.Kubectl.AnnotateAsync(cluster, Annotations.ReplaceMember, member.Name);
         await Progress.FollowAsync(run, cluster, $"replacing {member.Name}", now =>
-            Progress.Of(now, $"{member.Name} is replaced. Members: {Names(now)}", Find(now, member.Name) is null)
+            Progress.Evaluate(
+                now,
+                $"{member.Name} has been replaced. Members: {Names(now)}",
+                Find(now, member.Name) is null
+            )
         );
     }
 
     public static async Task TransferAsync(Invocation run)
     {
-        var cluster = await run.ActiveClusterAsync();
+        var cluster = await run.GetActiveClusterAsync();
         var (target, term) = (ChooseLeader(cluster, run.Parsed.GetValue(Target)), cluster.Status!.Term ?? 0);
         await run.Kubectl.AnnotateAsync(cluster, Annotations.TransferLeader, LeaderTransfer.Request(target, term));
         await Progress.FollowAsync(run, cluster, $"transferring leadership to {target}", now =>
         {
             if (now.Status is { Leader: { } elected } && elected != target && now.Status.Term > term)
-                throw new PluginException($"{elected} won an election in the meantime; try again");
+                throw new PluginException($"{elected} was elected leader before the transfer completed; try again");
             return new(now.Status?.Leader == target, $"The leader is {now.Status?.Leader ?? "being elected"}.");
         });
     }
 
-    static string ChooseLeader(StoreCluster cluster, string? wanted)
+    static string ChooseLeader(StoreCluster cluster, string? requested)
     {
         if (cluster.Status is not { Leader: { } leader, Members: { } members })
-            throw new PluginException($"there is no leader; see kubectl storecluster status {cluster.Name()}");
-        var candidates = wanted is null ? members.Where(member => member.Name != leader) : [Require(cluster, wanted)];
+            throw new PluginException(
+                $"the cluster has no leader; for details, run 'kubectl storecluster status {cluster.Name()}'"
+            );
+        var candidates = requested is null
+            ? members.Where(member => member.Name != leader)
+            : [Require(cluster, requested)];
         return candidates
             .FirstOrDefault(member => member is { Role: not "Learner", State: nameof(MemberState.Ready) })
             ?.Name
             ?? throw new PluginException(
-                wanted is null ? $"{leader} is the only ready voting member" : $"{wanted} is not a ready voting member"
+                requested is null
+                    ? $"{leader} is the only ready voting member"
+                    : $"{requested} is not a ready voting member"
             );
     }
 

@@ -7,13 +7,13 @@ using Operator.Core.Model;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>The state of a long operation, and how commands wait for its end.</summary>
-/// <param name="Conditions">Of the object that is waited for.</param>
+/// <summary>Describes the progress of a long-running operation and lets commands wait for its completion.</summary>
+/// <param name="Conditions">The status conditions of the object that the command waits for.</param>
 sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Conditions = null)
 {
     public static readonly Option<bool> Wait = new("--wait")
     {
-        Description = "Wait until the operation is complete; --wait=false returns once it is requested",
+        Description = "Wait for the operation to complete. With --wait=false, return as soon as it has been requested",
         DefaultValueFactory = _ => true,
     };
 
@@ -25,33 +25,43 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
 
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Stalled may predate the request that resolves it, and the operator retries a failed step.</summary>
-    static readonly TimeSpan StalledGrace = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// How long the Stalled condition must persist before the command fails. The delay is needed because the condition
+    /// may be left over from before the request, and because the operator retries failed steps.
+    /// </summary>
+    static readonly TimeSpan StalledGracePeriod = TimeSpan.FromSeconds(10);
 
-    /// <summary>Done when the cluster is Ready for its current spec, and what was requested has happened.</summary>
-    public static Progress Of(StoreCluster cluster, string outcome, bool hasHappened = true)
+    /// <summary>
+    /// Returns the progress of a cluster operation. The operation is done when the cluster is Ready for its current
+    /// spec and the requested change has taken effect.
+    /// </summary>
+    public static Progress Evaluate(StoreCluster cluster, string outcome, bool hasTakenEffect = true)
     {
         var current = cluster.Status?.Conditions?.Where(one => one.ObservedGeneration == cluster.Generation()).ToList();
         return Core.Model.Conditions.Find(current, ConditionTypes.Ready) switch
         {
-            { Status: "True" } when hasHappened => new(Done: true, outcome),
-            // Ready stays True while a request waits, such as for an update window.
+            { Status: "True" } when hasTakenEffect => new(Done: true, outcome),
+            // Ready remains True while a request is blocked, for example until the next update window.
             { Status: "True" } => new(Done: false, cluster.Status!.Blocked?.ElementAtOrDefault(0)?.Message, current),
             var ready => new(Done: false, ready?.Message, current),
         };
     }
 
-    /// <summary>Reports the request and, unless --wait=false, waits for its outcome and prints that.</summary>
+    /// <summary>
+    /// Prints a description of the request. Unless <c>--wait=false</c> is set, this method also waits for the operation
+    /// and prints its outcome.
+    /// </summary>
     public static async Task FollowAsync<T>(Invocation run, T item, string request, Func<T, Progress> check)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         Terminal.Print($"{item.Kind} {item.Name()}: {request}");
         if (run.Parsed.GetValue(Wait))
-            Terminal.Print($"{check(await UntilAsync(run, item, check)).Message}");
+            Terminal.Print($"{check(await WaitUntilDoneAsync(run, item, check)).Message}");
     }
 
-    /// <summary>Polls the object and prints each new message. Throws when it is stalled, deleted or late.</summary>
-    public static async Task<T> UntilAsync<T>(Invocation run, T item, Func<T, Progress> check)
+    /// <summary>Polls the object until the operation is done and prints each new status message.</summary>
+    /// <exception cref="PluginException">The object is stalled or was deleted, or the timeout expired.</exception>
+    public static async Task<T> WaitUntilDoneAsync<T>(Invocation run, T item, Func<T, Progress> check)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var (elapsed, stalledFor, shown) = (Stopwatch.StartNew(), Stopwatch.StartNew(), "");
@@ -69,14 +79,14 @@ sealed record Progress(bool Done, string? Message, IEnumerable<V1Condition>? Con
             var stalled = Core.Model.Conditions.Find(progress.Conditions, ConditionTypes.Stalled);
             if (stalled is not { Status: "True" } || stalled.ObservedGeneration != current!.Generation())
                 stalledFor.Restart();
-            else if (stalledFor.Elapsed >= StalledGrace)
+            else if (stalledFor.Elapsed >= StalledGracePeriod)
                 throw new PluginException($"{item.Kind} {item.Name()} is stalled: {stalled.Message}");
             if (elapsed.Elapsed >= (run.Parsed.GetValue(Timeout) ?? TimeSpan.FromHours(1)))
                 throw new PluginException($"timed out waiting for {item.Kind} {item.Name()}: {message}");
         }
     }
 
-    /// <summary>kubectl's 1h30m is the time part of the ISO 8601 duration PT1H30M.</summary>
+    /// <summary>Parses a kubectl duration such as 1h30m as the time part of an ISO 8601 duration (PT1H30M).</summary>
     static TimeSpan? ParseDuration(ArgumentResult result)
     {
         try

@@ -6,7 +6,7 @@ using Operator.Cli.Platform;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>Removes from a report whatever may hold a secret.</summary>
+/// <summary>Removes values that may contain secrets from a diagnostic report.</summary>
 static partial class Redaction
 {
     const string Redacted = "(redacted)";
@@ -20,11 +20,16 @@ static partial class Redaction
     public static string Json(IEnumerable<JsonNode> items) =>
         new JsonArray([.. items.Select(item => Redact(item, ""))]).ToJsonString(Readable);
 
-    /// <summary>Applies to every file.</summary>
+    /// <summary>
+    /// Redacts credentials in URLs and escapes control characters. Every file in the report passes through this method.
+    /// </summary>
     public static string Text(string text) =>
         Terminal.Escape(UrlQuery.Replace(UrlUser.Replace(text, $"://{Redacted}@"), "${path}" + Redacted));
 
-    /// <param name="field">The field that holds the node, or the list that it is in.</param>
+    /// <summary>Returns a copy of a JSON node with sensitive values redacted.</summary>
+    /// <param name="field">
+    /// The name of the field that contains the node. For a list item, this is the field that contains the list.
+    /// </param>
     static JsonNode? Redact(JsonNode? node, string field) =>
         node switch
         {
@@ -46,16 +51,16 @@ static partial class Redaction
             ("env" or "httpHeaders", "value") => true,
             // Tools such as kubectl apply keep copies of whole manifests in annotations.
             ("annotations", _) => !key.StartsWith("storecluster.io/", StringComparison.Ordinal),
-            // The store takes secrets only from files, but a sidecar or a hook may take them as arguments.
+            // The store reads secrets only from files, but a sidecar or a hook may receive them as arguments.
             (_, "args" or "command") => parent["name"]?.ToString() != "store",
             _ => false,
         };
 
-    /// <summary>A URL's user and password.</summary>
+    /// <summary>Matches the user name and password in a URL.</summary>
     [GeneratedRegex("""://[^/@\s"]+@""", RegexOptions.NonBacktracking)]
     static partial Regex UrlUser { get; }
 
-    /// <summary>A URL's query, which may be a signature.</summary>
+    /// <summary>Matches the query string of a URL, which may contain a signature.</summary>
     [GeneratedRegex("""(?<path>://[^?\s"]+\?)[^\s"\\]+""", RegexOptions.NonBacktracking)]
     static partial Regex UrlQuery { get; }
 }

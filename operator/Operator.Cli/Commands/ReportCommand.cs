@@ -11,13 +11,13 @@ namespace Operator.Cli.Commands;
 
 static class ReportCommand
 {
-    const string Children = "statefulsets.apps,pods,services,pvc,pdb,networkpolicies.networking.k8s.io";
+    const string OwnedResources = "statefulsets.apps,pods,services,pvc,pdb,networkpolicies.networking.k8s.io";
 
     static readonly string[] LogFlags = ["--all-containers", "--ignore-errors", "--prefix", "--tail=5000"];
 
     public static async Task RunAsync(Invocation run)
     {
-        var cluster = await run.ClusterAsync();
+        var cluster = await run.GetClusterAsync();
         var name = $"storecluster-{cluster.Name()}-{DateTime.UtcNow:yyyyMMdd-HHmmss}";
         // CreateNew neither overwrites a file nor follows a symbolic link.
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
@@ -32,10 +32,16 @@ static class ReportCommand
         }
 
         Terminal.Print($"{name}.tar.gz");
-        Terminal.Note("It contains no Secrets, but logs may name keys and other clusters. Review it before sharing.");
+        Terminal.Note(
+            "The report contains no Secrets, but its logs may mention keys and other clusters. Review it before"
+                + " sharing."
+        );
     }
 
-    /// <summary>A part that the user may not read is replaced by kubectl's error.</summary>
+    /// <summary>
+    /// Collects the files of the report. If the user is denied access to a resource, the file for that resource
+    /// contains the error from kubectl instead.
+    /// </summary>
     static async IAsyncEnumerable<(string File, string Text)> CollectAsync(Invocation run, StoreCluster cluster)
     {
         var (kubectl, name) = (run.Kubectl with { Quiet = true }, cluster.Name());
@@ -44,10 +50,19 @@ static class ReportCommand
         var members = $"--selector={MemberPod.Selector(cluster)}";
         yield return ("version.txt", await TextAsync(kubectl, "version"));
         yield return ("storecluster.json", await JsonAsync(kubectl, _ => true, Kubectl.Reference<StoreCluster>(name)));
-        yield return ("objects.json", await JsonAsync(kubectl, item => IsOwn(item["metadata"]), Children, members));
-        yield return ("backups.json", await JsonAsync(kubectl, item => IsOwn(item["spec"]?["clusterRef"]), requests));
-        yield return ("events.json", await JsonAsync(kubectl, item => IsOwn(item["involvedObject"]), "events"));
-        var system = kubectl.In(run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace));
+        yield return (
+            "objects.json",
+            await JsonAsync(kubectl, item => BelongsToCluster(item["metadata"]), OwnedResources, members)
+        );
+        yield return (
+            "backups.json",
+            await JsonAsync(kubectl, item => BelongsToCluster(item["spec"]?["clusterRef"]), requests)
+        );
+        yield return (
+            "events.json",
+            await JsonAsync(kubectl, item => BelongsToCluster(item["involvedObject"]), "events")
+        );
+        var system = kubectl.InNamespace(run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace));
         var logs = (await MemberPod.ListAsync(run.Kubectl, cluster))
             .Select(pod => (File: pod.Member.Pod, From: kubectl, Pods: $"pod/{pod.Member.Pod}"))
             .Append(("operator", system, $"--selector=app.kubernetes.io/name={Labels.Operator}"));
@@ -57,13 +72,13 @@ static class ReportCommand
             yield return ($"{file}.previous.log", await TextAsync(from, ["logs", pods, "--previous", .. LogFlags]));
         }
 
-        bool IsOwn(JsonNode? reference) => ReservedNames.Contains(name, (string?)reference?["name"] ?? "");
+        bool BelongsToCluster(JsonNode? reference) => ReservedNames.Contains(name, (string?)reference?["name"] ?? "");
     }
 
-    static async Task<string> JsonAsync(Kubectl kubectl, Func<JsonNode, bool> wanted, params string[] what)
+    static async Task<string> JsonAsync(Kubectl kubectl, Func<JsonNode, bool> predicate, params string[] resources)
     {
-        var result = await kubectl.TryAsync(["get", .. what, "--output=json"]);
-        var items = Kubectl.Items(result.Output).Where(wanted);
+        var result = await kubectl.TryAsync(["get", .. resources, "--output=json"]);
+        var items = Kubectl.Items(result.Output).Where(predicate);
         return Redaction.Json(result.Succeeded ? items : items.Append(new JsonObject { ["error"] = result.Error }));
     }
 

@@ -5,26 +5,37 @@ using Operator.Cli.Platform;
 
 namespace Operator.Cli.Commands;
 
-/// <summary>Creates a StoreRestore, shows the operator's plan, and confirms it if the user does.</summary>
+/// <summary>
+/// Creates a StoreRestore, prints the operator's plan, and confirms the restore if the user approves it.
+/// </summary>
 static class RestoreCommand
 {
-    /// <summary>How long a restore may be Pending: the operator may still be querying the backup agents.</summary>
-    static readonly TimeSpan PendingGrace = TimeSpan.FromSeconds(15);
+    /// <summary>
+    /// How long to wait while a restore is Pending, because the operator may still be querying the backup agents.
+    /// </summary>
+    static readonly TimeSpan PendingGracePeriod = TimeSpan.FromSeconds(15);
 
-    static readonly Option<string> Time = new("--time") { Description = "Point in time, such as 2026-11-27T20:34:00Z" };
+    static readonly Option<string> Time = new("--time")
+    {
+        Description = "Point in time to restore to, such as 2026-11-27T20:34:00Z",
+    };
 
-    static readonly Option<long?> Revision = new("--revision") { Description = "Revision to restore" };
+    static readonly Option<long?> Revision = new("--revision") { Description = "Revision to restore to" };
 
     static readonly Option<string> Backup = new("--backup") { Description = "StoreBackup to restore" };
 
     static readonly Option<string> BackupSetId = new("--backup-set")
     {
-        Description = "backupSetID of other backups to use, such as those from before an earlier restore",
+        Description =
+            "ID of the backup set to restore from (backupSetID). Use it to select backups taken before an earlier"
+            + " restore",
     };
 
     static readonly Option<string> Member = new("--member")
     {
-        Description = "After a permanent loss of quorum, recover from the volume of this member, or of the Best one",
+        Description =
+            "Member whose volume is used to recover from a permanent quorum loss, or 'Best' to select the member"
+            + " automatically",
     };
 
     static readonly Option<string> SafetyBackup = new("--safety-backup")
@@ -37,7 +48,7 @@ static class RestoreCommand
 
     public static async Task RunAsync(Invocation run)
     {
-        var restore = await run.Kubectl.CreateAsync(Request(run.Parsed, await run.ClusterAsync()));
+        var restore = await run.Kubectl.CreateAsync(CreateRequest(run.Parsed, await run.GetClusterAsync()));
         string confirmation;
         try
         {
@@ -45,7 +56,8 @@ static class RestoreCommand
         }
         catch
         {
-            // Also after Ctrl-C: a request that is left behind could be confirmed by mistake later.
+            // Delete the StoreRestore even after Ctrl-C, because a leftover StoreRestore could later be confirmed by
+            // mistake.
             var kubectl = run.Kubectl with { Cancellation = CancellationToken.None };
             await kubectl.TryAsync(["delete", Kubectl.Reference<StoreRestore>(restore.Name()), "--ignore-not-found"]);
             throw;
@@ -55,7 +67,7 @@ static class RestoreCommand
         await Progress.FollowAsync(run, restore, "confirmed", now =>
             now.Status is { Phase: StoreRestoreStatus.Failed }
                 ? throw new PluginException($"restore failed: {now.Status.Message}")
-                : new(now.Status is { Ended: true }, now.Status?.Message, now.Status?.Conditions)
+                : new(now.Status is { IsFinished: true }, now.Status?.Message, now.Status?.Conditions)
         );
     }
 
@@ -63,8 +75,8 @@ static class RestoreCommand
     {
         var waited = Stopwatch.StartNew();
         bool IsDecided(string? phase) =>
-            phase is not null && (phase != StoreRestoreStatus.Pending || waited.Elapsed >= PendingGrace);
-        var planned = await Progress.UntilAsync(run, restore, now =>
+            phase is not null && (phase != StoreRestoreStatus.Pending || waited.Elapsed >= PendingGracePeriod);
+        var planned = await Progress.WaitUntilDoneAsync(run, restore, now =>
             new(IsDecided(now.Status?.Phase), now.Status?.Message)
         );
         if (planned.Status?.Confirmation is not { } confirmation)
@@ -76,7 +88,7 @@ static class RestoreCommand
         return confirmation;
     }
 
-    static StoreRestore Request(ParseResult parsed, StoreCluster cluster) =>
+    static StoreRestore CreateRequest(ParseResult parsed, StoreCluster cluster) =>
         new()
         {
             Metadata = new() { GenerateName = $"{cluster.Name()}-restore-" },

@@ -9,7 +9,7 @@ static class StatusCommand
 {
     static readonly TimeSpan LeaseExpiry = TimeSpan.FromMinutes(1);
 
-    static readonly string[] Abnormal =
+    static readonly string[] AbnormalTrueConditions =
     [
         ConditionTypes.Stalled,
         ConditionTypes.Degraded,
@@ -19,13 +19,13 @@ static class StatusCommand
 
     public static async Task RunAsync(Invocation run)
     {
-        var cluster = await run.ClusterAsync();
+        var cluster = await run.GetClusterAsync();
         var status = cluster.Status ?? new StoreClusterStatus();
         Terminal.Print(
             $"{cluster.Name()}: {status.Phase ?? "Pending"}, {status.ReadyReplicas ?? 0} of {cluster.Spec.Replicas}"
                 + $" members ready{(status.Leader is { } leader ? $", leader {leader}" : "")}"
         );
-        if (await StalenessAsync(run, cluster) is { } staleness)
+        if (await GetStalenessWarningAsync(run, cluster) is { } staleness)
             Terminal.Print($"Warning: {staleness}");
         foreach (var node in (status.Members ?? []).Where(one => one.Node is not null).GroupBy(one => one.Node))
             if (node.Count() > 1)
@@ -45,7 +45,7 @@ static class StatusCommand
         Terminal.PrintTable(
             ["REMOVED", "TIME", "REASON", "MESSAGE"],
             status.RemovedMembers?.Select(one =>
-                new[] { one.Name, Terminal.Time(one.Time), $"{one.Reason}", one.Message }
+                new[] { one.Name, Terminal.FormatTime(one.Time), $"{one.Reason}", one.Message }
             )
         );
     }
@@ -56,7 +56,7 @@ static class StatusCommand
     static IEnumerable<(string Label, string? Message)> Problems(StoreClusterStatus status) =>
         [
             .. from condition in status.Conditions ?? []
-            where condition.Status != (Abnormal.Contains(condition.Type) ? "False" : "True")
+            where condition.Status != (AbnormalTrueConditions.Contains(condition.Type) ? "False" : "True")
             select ($"{condition.Type}={condition.Status} ({condition.Reason})", condition.Message),
             .. from member in status.Members ?? []
             where member.Message is not null
@@ -64,18 +64,25 @@ static class StatusCommand
             .. (status.Blocked ?? []).Select(blocked => ($"Waiting ({blocked.Reason})", blocked.Message)),
         ];
 
-    /// <summary>When the operator stops, the status stays as it is, but the Lease is no longer renewed.</summary>
-    static async Task<string?> StalenessAsync(Invocation run, StoreCluster cluster)
+    /// <summary>
+    /// Returns a warning if the status may be stale. When the operator stops, the status remains unchanged but the
+    /// operator's Lease is no longer renewed.
+    /// </summary>
+    static async Task<string?> GetStalenessWarningAsync(Invocation run, StoreCluster cluster)
     {
         var trusted = run.Parsed.GetRequiredValue(ConnectionOptions.OperatorNamespace);
-        if (cluster.Status?.Operator?.Split('/') is [var home, var name] && home == trusted && Kubectl.IsName(name))
+        if (
+            cluster.Status?.Operator?.Split('/') is [var leaseNamespace, var name]
+            && leaseNamespace == trusted
+            && Kubectl.IsValidName(name)
+        )
         {
-            // Not every user may read it.
-            var (lease, error) = await run.Kubectl.In(trusted).FindAsync<V1Lease>(name);
+            // Ignore errors, because the user may not have permission to read the Lease.
+            var (lease, error) = await run.Kubectl.InNamespace(trusted).FindAsync<V1Lease>(name);
             var renewed = lease?.Spec?.RenewTime?.ToUniversalTime();
             if (error is null && !(DateTime.UtcNow - renewed < LeaseExpiry))
-                return $"the operator has not run since {Terminal.Time(renewed) ?? "its Lease was deleted"}, so this"
-                    + " status may be out of date";
+                return $"the operator has not run since {Terminal.FormatTime(renewed) ?? "its Lease was deleted"}, so"
+                    + $" this status may be out of date";
         }
 
         return cluster.Status?.ObservedGeneration == cluster.Generation()

@@ -1,9 +1,14 @@
 namespace Operator.Cli.Kubernetes;
 
-/// <summary>kubectl's flags that select the cluster and the user. Every call of kubectl receives all of them.</summary>
+/// <summary>
+/// The kubectl flags that select the cluster and the user. They are passed to every kubectl invocation.
+/// </summary>
 static class ConnectionOptions
 {
-    /// <summary>The user names it, because a tenant can put the operator's labels on any pod of their own.</summary>
+    /// <summary>
+    /// The namespace of the operator. It is not discovered from labels, because a tenant can put the operator's labels
+    /// on any of their own pods.
+    /// </summary>
     public static readonly Option<string> OperatorNamespace = new("--operator-namespace")
     {
         Description = "Namespace in which the operator runs",
@@ -14,7 +19,7 @@ static class ConnectionOptions
     [
         Value("--namespace", "Namespace of the StoreCluster", "-n"),
         Value("--context", "Name of the kubeconfig context to use"),
-        Value("--kubeconfig", "Path of the kubeconfig file. The other connection flags of kubectl also work"),
+        Value("--kubeconfig", "Path to the kubeconfig file. All other kubectl connection flags are also supported"),
         Value("--server", null, "-s"),
         .. (
             "--cluster --user --as --as-group --as-uid --as-user-extra --token --username --password --request-timeout"
@@ -25,7 +30,7 @@ static class ConnectionOptions
         new Option<bool>("--insecure-skip-tls-verify") { Recursive = true, Hidden = true },
     ];
 
-    public static List<string> Of(ParseResult parsed) =>
+    public static List<string> ToArguments(ParseResult parsed) =>
         [
             .. from option in All
             let given = parsed.GetResult(option)

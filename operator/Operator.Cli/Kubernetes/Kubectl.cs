@@ -11,15 +11,20 @@ namespace Operator.Cli.Kubernetes;
 
 sealed record KubectlResult(bool Succeeded, string Output, string Error);
 
-/// <summary>The Kubernetes API, through kubectl. A client library would interpret kubeconfig files, credential
-/// plugins, proxies and impersonation differently, and could reach another cluster than kubectl does.</summary>
+/// <summary>
+/// Accesses the Kubernetes API by running kubectl. A client library would interpret kubeconfig files, credential
+/// plugins, proxies, and impersonation differently, and could connect to a different cluster than kubectl does.
+/// </summary>
 sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellation)
 {
-    /// <summary>Keeps kubectl's errors off the terminal, for requests that are allowed to fail.</summary>
+    /// <summary>Whether to suppress kubectl's error output, for requests that are allowed to fail.</summary>
     public bool Quiet { get; init; }
 
-    /// <summary>kubectl uses the last value of a flag.</summary>
-    public Kubectl In(string @namespace) => this with { Flags = [.. Flags, $"--namespace={@namespace}"] };
+    /// <summary>
+    /// Returns a client for another namespace. The namespace flag is appended, because kubectl uses the last value of a
+    /// repeated flag.
+    /// </summary>
+    public Kubectl InNamespace(string @namespace) => this with { Flags = [.. Flags, $"--namespace={@namespace}"] };
 
     public async Task<T> GetAsync<T>(string name, string hint = "") =>
         Parse<T>(await RunAsync(["get", Reference<T>(name), "--output=json"], hint: hint));
@@ -29,7 +34,8 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     public async Task<List<JsonNode>> ListJsonAsync(string resources, string selector = "") =>
         Items(await RunAsync(["get", resources, $"--selector={selector}", "--output=json"]));
 
-    /// <returns>Neither an object nor an error if it does not exist.</returns>
+    /// <summary>Gets an object by name without printing errors.</summary>
+    /// <returns>The object or the error. Both are <c>null</c> if the object does not exist.</returns>
     public async Task<(T? Found, string? Error)> FindAsync<T>(string name)
     {
         string[] get = ["get", Reference<T>(name), "--ignore-not-found", "--output=json"];
@@ -40,8 +46,11 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
     public async Task<T> CreateAsync<T>(T item) =>
         Parse<T>(await RunAsync(["create", "--filename=-", "--output=json"], KubernetesJson.Serialize(item)));
 
-    /// <summary>The UID makes a patch fail if the object was replaced after the user confirmed.</summary>
-    /// <param name="value">Null removes the field.</param>
+    /// <summary>
+    /// Sets a field of the spec. The patch includes the object's UID, so the patch fails if the object was recreated
+    /// after the user confirmed the operation.
+    /// </summary>
+    /// <param name="value">The new value, or <c>null</c> to remove the field.</param>
     public Task SetSpecAsync<T>(T item, string field, JsonNode? value)
         where T : IMetadata<V1ObjectMeta> =>
         PatchAsync(item, new { metadata = new { uid = item.Uid() }, spec = new JsonObject { [field] = value } });
@@ -56,7 +65,8 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
         where T : IMetadata<V1ObjectMeta> =>
         RunAsync(["patch", Reference<T>(item.Name()), "--type=merge", $"--patch={JsonSerializer.Serialize(patch)}"]);
 
-    /// <param name="hint">What to add to kubectl's own error.</param>
+    /// <summary>Runs kubectl and returns its standard output.</summary>
+    /// <param name="hint">A message to print after kubectl's own error if the command fails.</param>
     public async Task<string> RunAsync(string[] arguments, string? input = null, string hint = "") =>
         await TryAsync(arguments, input) is { Succeeded: true } result
             ? result.Output
@@ -77,7 +87,9 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
         return new(child.Process.ExitCode == 0, await output, await error);
     }
 
-    /// <summary>By default kubectl inherits standard input, which an interactive credential plugin needs.</summary>
+    /// <summary>
+    /// Starts kubectl. By default it inherits standard input, which an interactive credential plugin needs.
+    /// </summary>
     public ChildProcess Start(string[] arguments, bool redirectInput = false) =>
         new(
             new ProcessStartInfo("kubectl", [.. Flags, .. arguments])
@@ -89,7 +101,10 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
             "see https://kubernetes.io/docs/tasks/tools/"
         );
 
-    /// <summary>Relays the text as it arrives: it may be the prompt of a credential plugin.</summary>
+    /// <summary>
+    /// Reads kubectl's standard error and relays it immediately, because it may contain a prompt from a credential
+    /// plugin.
+    /// </summary>
     public async Task<string> ReadErrorsAsync(Process process)
     {
         var (all, buffer) = (new StringBuilder(), new char[4096]);
@@ -107,7 +122,7 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
 
     static T Parse<T>(string json) => JsonSerializer.Deserialize<T>(json, GuardedJson.Options)!;
 
-    /// <summary>kubectl prints nothing, one object or a List.</summary>
+    /// <summary>Parses kubectl's JSON output, which is empty, a single object, or a List.</summary>
     public static List<JsonNode> Items(string output) =>
         (output.Length == 0 ? null : JsonNode.Parse(output)) switch
         {
@@ -116,15 +131,21 @@ sealed record Kubectl(IReadOnlyList<string> Flags, CancellationToken Cancellatio
             var single => [single],
         };
 
-    /// <summary>Names become arguments of kubectl and file names, so none may look like a flag or a path.</summary>
-    public static bool IsName(string name) =>
+    /// <summary>
+    /// Returns whether a name is valid. Names are used as kubectl arguments and file names, so they must not look like
+    /// flags or paths.
+    /// </summary>
+    public static bool IsValidName(string name) =>
         name is [not ('-' or '.'), ..]
         && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-' or '.');
 
     public static string Reference<T>(string name) =>
-        IsName(name) ? $"{Resource<T>()}/{name}" : throw new PluginException($"\"{name}\" is not a valid name");
+        IsValidName(name) ? $"{Resource<T>()}/{name}" : throw new PluginException($"\"{name}\" is not a valid name");
 
-    /// <summary>With its group, so that no other API's resource of the same name is chosen.</summary>
+    /// <summary>
+    /// Returns the resource name qualified with its API group, so that kubectl cannot select a resource of the same
+    /// name from another group.
+    /// </summary>
     public static string Resource<T>() =>
         typeof(T).GetCustomAttribute<ResourceAttribute>() is { } own ? $"{own.Plural}.{own.Group}"
         : typeof(T).GetCustomAttribute<KubernetesEntityAttribute>() is { Group.Length: > 0 } grouped

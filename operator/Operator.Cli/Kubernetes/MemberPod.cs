@@ -3,8 +3,10 @@ using Operator.Core.Model;
 
 namespace Operator.Cli.Kubernetes;
 
-/// <summary>A pod that belongs to a StatefulSet of the StoreCluster. Labels alone prove nothing: a pod that merely
-/// carries them must not receive credentials or end up in a report.</summary>
+/// <summary>
+/// A pod that is owned by a StatefulSet of the StoreCluster. Ownership is verified because labels can be forged: a pod
+/// that only has matching labels must not receive credentials or be included in a report.
+/// </summary>
 sealed record MemberPod(MemberName Member, V1Pod Pod)
 {
     public bool Ready => Pod.Metadata.DeletionTimestamp is null && Conditions.Find(Pod, "Ready")?.Status == "True";

@@ -3,15 +3,16 @@ using System.Diagnostics;
 
 namespace Operator.Cli.Platform;
 
-/// <summary>A process that does not outlive the command.</summary>
+/// <summary>A child process that is killed on disposal, so that it does not outlive the command.</summary>
 sealed class ChildProcess : IDisposable
 {
-    /// <param name="remedy">What to do if the program is not installed.</param>
-    public ChildProcess(ProcessStartInfo start, string remedy)
+    /// <summary>Finds the program on <c>PATH</c> and starts it.</summary>
+    /// <param name="installHint">The advice to include in the error if the program is not installed.</param>
+    public ChildProcess(ProcessStartInfo start, string installHint)
     {
-        // Process.Start would look in the working directory first, which may hold untrusted manifests.
+        // Process.Start would search the working directory first, which may contain untrusted files such as manifests.
         start.FileName = Find(start.FileName)
-            ?? throw new PluginException($"{start.FileName} is not on PATH; {remedy}");
+            ?? throw new PluginException($"{start.FileName} is not on PATH; {installHint}");
         try
         {
             Process = Process.Start(start)!;

@@ -2,14 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace Operator.Cli.Platform;
 
-/// <summary>All output goes through here. Messages in a status or a log can contain escape sequences that would
-/// rewrite the screen or set the clipboard, and line breaks that would forge output.</summary>
+/// <summary>
+/// Sanitizes and writes all output of the plugin. Status and log messages can contain escape sequences that rewrite the
+/// screen or set the clipboard. They can also contain line breaks that make injected text look like plugin output.
+/// </summary>
 static partial class Terminal
 {
-    /// <summary>A result, on standard output.</summary>
+    /// <summary>Writes a result to standard output.</summary>
     public static void Print(string line) => Console.WriteLine(Escape(line).ReplaceLineEndings(" "));
 
-    /// <summary>Progress, a warning or an error, on standard error.</summary>
+    /// <summary>Writes a progress message, a warning, or an error to standard error.</summary>
     public static void Note(string line) => Console.Error.WriteLine(Escape(line).ReplaceLineEndings(" "));
 
     public static void PrintTable(string[] header, IEnumerable<string?[]>? rows)
@@ -23,10 +25,10 @@ static partial class Terminal
             Print(string.Concat(row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
     }
 
-    /// <summary>In the format that restore --time accepts.</summary>
-    public static string? Time(DateTime? time) => time is { } known ? $"{known.ToUniversalTime():s}Z" : null;
+    /// <summary>Formats a time in the format that <c>restore --time</c> accepts.</summary>
+    public static string? FormatTime(DateTime? time) => time is { } known ? $"{known.ToUniversalTime():s}Z" : null;
 
-    /// <summary>Makes control and formatting characters visible, except for line feeds and tabs.</summary>
+    /// <summary>Escapes control and formatting characters, except for line feeds and tabs.</summary>
     public static string Escape(string text) => Invisible.Replace(text, found => $"\\u{(int)found.Value[0]:x4}");
 
     [GeneratedRegex(@"[\p{Cc}\p{Cf}-[\n\t]]", RegexOptions.NonBacktracking)]

@@ -12,12 +12,15 @@ using Store.Tls;
 
 namespace Operator.Cli.Tunnel;
 
-/// <summary>The cluster's client certificate and CAs, and the name that the member must prove.</summary>
+/// <summary>
+/// The TLS settings for a connection to a member: the cluster's client certificate, the trusted CAs, and the host name
+/// that the member's certificate must match.
+/// </summary>
 sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStreamCertificateContext certificate)
 {
     public static async Task<ClientTls> LoadAsync(Kubectl kubectl, StoreCluster cluster, MemberName member)
     {
-        // Not status.clientSecretName, which could be made to name any Secret.
+        // Do not use status.clientSecretName, because it could be modified to refer to any Secret.
         var name = cluster.Spec.Issuer(TlsSide.Client).Provided is { } provided
             ? (provided.Operator ?? provided.Member).Name
             : SecretNames.Applications(cluster.Name());
@@ -25,7 +28,7 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
         try
         {
             var (trusted, chain) = (new X509Certificate2Collection(), new X509Certificate2Collection());
-            trusted.ImportFromPem(Entry(secret, CertificateSecret.AuthorityEntry));
+            trusted.ImportFromPem(Entry(secret, CertificateSecret.CAEntry));
             var pem = Entry(secret, CertificateSecret.CertificateEntry);
             chain.ImportFromPem(pem);
             var own = X509Certificate2.CreateFromPem(pem, Entry(secret, CertificateSecret.KeyEntry));
@@ -59,6 +62,6 @@ sealed class ClientTls(string host, X509Certificate2Collection trusted, SslStrea
             : throw new AuthenticationException(
                 server.MatchesHost
                     ? $"untrusted certificate: {server.Chain.Reason}"
-                    : $"its certificate is not valid for {server.Host}"
+                    : $"the server certificate is not valid for {server.Host}"
             );
 }

@@ -5,16 +5,23 @@ using Operator.Cli.Platform;
 
 namespace Operator.Cli.Tunnel;
 
-/// <summary>Serves a member's console on loopback, so that the browser needs no certificate.</summary>
-/// <remarks>Requests carry the cluster's client certificate, so only one browser may send them:
-/// 1. the link has a single-use token, because other local users can read it in the browser's command line;
-/// 2. the token is exchanged for a SameSite cookie, which every later request needs;
-/// 3. SameSite ignores ports, so requests from other local pages are rejected by their Origin or Sec-Fetch-Site;
-/// 4. the listener accepts only its own address as Host, which defeats DNS rebinding.</remarks>
+/// <summary>
+/// Serves a member's web console on the loopback interface, so that the browser does not need a certificate.
+/// </summary>
+/// <remarks>
+/// Forwarded requests use the cluster's client certificate, so the proxy restricts access to a single browser:
+/// 1. The link contains a single-use token, because other local users can read the browser's command line.
+/// 2. The token is exchanged for a SameSite cookie, which is required on all later requests.
+/// 3. SameSite ignores ports, so requests from other local pages are rejected based on Origin or Sec-Fetch-Site.
+/// 4. The listener accepts only its own address in the Host header, which prevents DNS rebinding.
+/// </remarks>
 sealed class ConsoleProxy : IDisposable
 {
-    /// <summary>The author of the StoreCluster chooses the image, and with it the page. The page runs on a loopback
-    /// origin, from which it must not reach other local services such as kubectl proxy.</summary>
+    /// <summary>
+    /// The Content Security Policy that keeps the console page from reaching other local services, such as <c>kubectl
+    /// proxy</c>. The page runs on a loopback origin, and the author of the StoreCluster controls its content by
+    /// choosing the image.
+    /// </summary>
     const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; worker-src 'none';"
         + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -30,7 +37,7 @@ sealed class ConsoleProxy : IDisposable
 
     public ConsoleProxy(Func<CancellationToken, Task<Stream>> connect)
     {
-        var port = FreePort();
+        var port = FindFreePort();
         (origin, cookie) = ($"http://127.0.0.1:{port}", $"console-{port}={RandomNumberGenerator.GetHexString(32)}");
         Link = $"{origin}/console/?token={token}";
         var handler = new SocketsHttpHandler
@@ -57,7 +64,7 @@ sealed class ConsoleProxy : IDisposable
     {
         var request = http.Request;
         using var response = http.Response;
-        var isOwnPage =
+        var isSameOrigin =
             request.Headers["Sec-Fetch-Site"] is null or "none" or "same-origin"
             && (request.Headers["Origin"] ?? origin) == origin;
         if (token is not null && request.QueryString["token"] == token)
@@ -66,7 +73,7 @@ sealed class ConsoleProxy : IDisposable
             response.AddHeader("Set-Cookie", $"{cookie}; Path=/; HttpOnly; SameSite=Strict");
             response.Redirect("/console/");
         }
-        else if (isOwnPage && request.Headers["Cookie"]?.Split("; ").Contains(cookie) == true)
+        else if (isSameOrigin && request.Headers["Cookie"]?.Split("; ").Contains(cookie) == true)
             await ForwardAsync(request, response, cancellation);
         else
         {
@@ -99,8 +106,8 @@ sealed class ConsoleProxy : IDisposable
         }
     }
 
-    /// <summary>HttpListener cannot choose a port itself.</summary>
-    static int FreePort()
+    /// <summary>Finds an unused port, because HttpListener cannot select one automatically.</summary>
+    static int FindFreePort()
     {
         using var probe = new TcpListener(IPAddress.Loopback, 0);
         probe.Start();

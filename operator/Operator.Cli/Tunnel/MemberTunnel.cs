@@ -10,28 +10,36 @@ using Operator.Core.Tls;
 
 namespace Operator.Cli.Tunnel;
 
-/// <summary>Connections to one member's client port through kubectl port-forward. The plugin performs the TLS handshake
-/// itself: the private key stays in memory, and the member is verified by its own DNS name, not as localhost.</summary>
+/// <summary>
+/// Opens connections to the client port of a member through <c>kubectl port-forward</c>. The plugin performs the TLS
+/// handshake itself, so the private key stays in memory and the member is verified against its DNS name instead of
+/// localhost.
+/// </summary>
 sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : IDisposable
 {
     readonly SemaphoreSlim starting = new(1);
     ChildProcess? forwarder;
     IPEndPoint? local;
 
-    /// <param name="wanted">Null selects the leader, or else any ready member.</param>
-    public static async Task<MemberTunnel> OpenAsync(Kubectl kubectl, StoreCluster cluster, string? wanted)
+    /// <summary>Opens a tunnel to a member of the cluster.</summary>
+    /// <param name="memberName">
+    /// The member name. If it is <c>null</c>, the leader is selected, or any ready member if the leader is unavailable.
+    /// </param>
+    public static async Task<MemberTunnel> OpenAsync(Kubectl kubectl, StoreCluster cluster, string? memberName)
     {
         var name = cluster.Name();
         var chosen = (await MemberPod.ListAsync(kubectl, cluster))
-            .Where(pod => wanted is null ? pod.Ready : pod.Member.ToString() == wanted)
+            .Where(pod => memberName is null ? pod.Ready : pod.Member.ToString() == memberName)
             .MaxBy(pod => pod.Member.ToString() == cluster.Status?.Leader);
         if (chosen is not var (member, memberPod))
         {
-            var missing = wanted is null ? "ready member" : $"pod of member {wanted}";
-            throw new PluginException($"StoreCluster {name} has no {missing}; see kubectl storecluster status {name}");
+            var missing = memberName is null ? "ready member" : $"pod for member {memberName}";
+            throw new PluginException(
+                $"StoreCluster {name} has no {missing}; for details, run 'kubectl storecluster status {name}'"
+            );
         }
 
-        // The pod decides, because it may not run the spec's client mode yet.
+        // Read the client mode from the pod, because the mode in the spec may not have been rolled out yet.
         var usesTls = ClientModes.ServesTls(memberPod, TlsSide.Client);
         return new(kubectl, member, usesTls ? await ClientTls.LoadAsync(kubectl, cluster, member) : null);
     }
@@ -52,7 +60,9 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
         }
     }
 
-    /// <summary>Starts kubectl port-forward when needed: it exits whenever the pod resets a connection.</summary>
+    /// <summary>
+    /// Starts <c>kubectl port-forward</c> if it is not running. The process exits whenever the pod resets a connection.
+    /// </summary>
     async Task<IPEndPoint> ForwardAsync()
     {
         await starting.WaitAsync(kubectl.Cancellation);
@@ -63,7 +73,7 @@ sealed class MemberTunnel(Kubectl kubectl, MemberName member, ClientTls? tls) : 
             forwarder?.Dispose();
             forwarder = kubectl.Start(["port-forward", $"pod/{member.Pod}", $":{Ports.Client}", "--address=127.0.0.1"]);
             var errors = (kubectl with { Quiet = true }).ReadErrorsAsync(forwarder.Process);
-            // "Forwarding from 127.0.0.1:41000 -> 2379" is the only way to learn the port that kubectl chose.
+            // kubectl reports the local port only in its output: "Forwarding from 127.0.0.1:41000 -> 2379".
             var line = await forwarder.Process.StandardOutput.ReadLineAsync(kubectl.Cancellation);
             if (!IPEndPoint.TryParse(line?.Split(' ').ElementAtOrDefault(2) ?? "", out local))
                 throw new PluginException($"cannot forward a port to pod {member.Pod}: {line ?? await errors}");

@@ -4,33 +4,35 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Certificates;
 
-/// <summary>Builds the Secrets, with new keys and certificates, that the planner requests.</summary>
+/// <summary>Builds the Secrets with new keys and certificates that the planner requests.</summary>
 static class CertificateSecretBuilder
 {
-    /// <summary>A new authority, alone or beside the one that it is to replace.</summary>
-    public static V1Secret Authority(ClusterView view, CreateCA mint)
+    /// <summary>
+    /// Builds the Secret for a new CA. During a CA rotation, the Secret also keeps the CA that is being replaced.
+    /// </summary>
+    public static V1Secret BuildCA(ClusterView view, CreateCA step)
     {
-        var name = $"{view.Namespace}/{view.Name} {mint.Side.Word()} CA";
-        var made = CertificateSigner.Authority(name, Lifetime.OfAuthority(view.Spec, mint.Side), view.ObservedAt);
-        var authority = mint.Beside is { } beside
-            ? beside with
+        var name = $"{view.Namespace}/{view.Name} {step.Side.ToName()} CA";
+        var certificate = CertificateSigner.CreateCA(name, Lifetime.ForCA(view.Spec, step.Side), view.ObservedAt);
+        var ca = step.Existing is { } existing
+            ? existing with
             {
-                Next = made,
+                Next = certificate,
             }
-            : new CertificateAuthority(made, Next: null, Previous: null);
-        return authority.Secret(view.Cluster, mint.Side, mint.Version);
+            : new CertificateAuthority(certificate, Next: null, Previous: null);
+        return ca.Secret(view.Cluster, step.Side, step.Version);
     }
 
-    public static V1Secret Leaf(ClusterView view, IssueCertificate issue)
+    public static V1Secret BuildLeaf(ClusterView view, IssueCertificate issue)
     {
-        var wanted = issue.Wanted;
-        var (pem, key) = CertificateSigner.Leaf(
+        var desired = issue.Desired;
+        var (pem, key) = CertificateSigner.CreateLeaf(
             issue.Signer,
-            wanted.CommonName,
-            wanted.Names,
-            Lifetime.OfLeaf(view.Spec, wanted.Side),
+            desired.CommonName,
+            desired.Names,
+            Lifetime.ForLeaf(view.Spec, desired.Side),
             view.ObservedAt
         );
-        return CertificateSecret.OfLeaf(view.Cluster, wanted.Secret, pem, key, issue.Bundle, view.ObservedAt);
+        return CertificateSecret.ForLeaf(view.Cluster, desired.Secret, pem, key, issue.Bundle, view.ObservedAt);
     }
 }

@@ -5,17 +5,19 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Certificates;
 
-/// <summary>Makes keys (P-256) and signs certificates. What is to be signed, and when, is Core's to say.</summary>
+/// <summary>
+/// Generates P-256 keys and signs certificates. The planner in Operator.Core decides what to sign and when.
+/// </summary>
 static class CertificateSigner
 {
     const string ServerPurpose = "1.3.6.1.5.5.7.3.1",
         ClientPurpose = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>An authority that signs leaves alone.</summary>
-    public static Certificate Authority(string name, TimeSpan validity, DateTime now)
+    /// <summary>Creates a self-signed CA that can sign only leaf certificates.</summary>
+    public static Certificate CreateCA(string name, TimeSpan validity, DateTime now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        // Two authorities of one cluster are trusted at once for a while: their names tell them apart for people.
+        // During a CA rotation, a cluster trusts two CAs. The random suffix lets administrators distinguish them.
         var request = new CertificateRequest(
             $"CN={name} {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}",
             key,
@@ -34,17 +36,19 @@ static class CertificateSigner
         return Certificate.Read(signed, signed.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    /// <summary>A leaf with its key, for servers and clients alike, as etcd's peers are both. It ends with its
-    /// authority at the latest.</summary>
-    public static (string Pem, string KeyPem) Leaf(
-        Certificate authority,
+    /// <summary>
+    /// Creates a leaf certificate and its key. It is valid for both server and client authentication, because peers act
+    /// in both roles, and it expires no later than its CA.
+    /// </summary>
+    public static (string Pem, string KeyPem) CreateLeaf(
+        Certificate ca,
         string commonName,
         IReadOnlyList<string> names,
         TimeSpan validity,
         DateTime now
     )
     {
-        using var signer = X509Certificate2.CreateFromPem(authority.Pem, authority.KeyPem);
+        using var signer = X509Certificate2.CreateFromPem(ca.Pem, ca.KeyPem);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={commonName}", key, HashAlgorithmName.SHA256);
         var extensions = request.CertificateExtensions;
@@ -61,13 +65,13 @@ static class CertificateSigner
         );
         if (names.Count > 0)
             extensions.Add(Names(names));
-        var from = new[] { now - Certificate.Skew, authority.NotBefore }.Max();
-        var until = new[] { now + validity, authority.NotAfter }.Min();
+        var from = new[] { now - Certificate.Skew, ca.NotBefore }.Max();
+        var until = new[] { now + validity, ca.NotAfter }.Min();
         using var signed = request.Create(signer, new DateTimeOffset(from), new DateTimeOffset(until), Serial());
         return (signed.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    /// <summary>A positive number of 16 bytes (RFC 5280, 4.1.2.2).</summary>
+    /// <summary>Returns a random positive 16-byte serial number (RFC 5280, section 4.1.2.2).</summary>
     static byte[] Serial()
     {
         var serial = RandomNumberGenerator.GetBytes(16);

@@ -5,8 +5,10 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Events about certificates, for <c>kubectl describe</c>. The first issuance has none: it would
-/// add ten to every new cluster.</summary>
+/// <summary>
+/// Records certificate events for <c>kubectl describe</c>. Initial issuance is not recorded, because it would add ten
+/// events to every new cluster.
+/// </summary>
 static class CertificateEvents
 {
     public static void Record(EventRecorder events, StoreCluster cluster, Step step)
@@ -14,17 +16,17 @@ static class CertificateEvents
         switch (step)
         {
             case IssueCertificate { IsRenewal: true } issue:
-                events.Normal(cluster, "CertificateRenewed", $"renewed {issue.Wanted.Secret}: {issue.Why}");
+                events.Normal(cluster, "CertificateRenewed", $"renewed {issue.Desired.Secret}: {issue.Cause}");
                 break;
             case Rotate { Rotation.Phase: RotationStatus.Announcing } rotate:
                 events.Normal(
                     cluster,
                     "CARotationStarted",
-                    $"the {rotate.Side.Word()} CA is being rotated: {rotate.Rotation.Reason}"
+                    $"the {rotate.Side.ToName()} CA is being rotated: {rotate.Rotation.Reason}"
                 );
                 break;
             case FinishRotation rotated:
-                events.Normal(cluster, "CARotated", $"the {rotated.Side.Word()} CA was rotated");
+                events.Normal(cluster, "CARotated", $"the {rotated.Side.ToName()} CA was rotated");
                 break;
         }
     }

@@ -8,23 +8,33 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Reports in an object's status that it cannot be decoded, or that its reconcile threw an exception. It
-/// patches raw JSON, since the typed object may be unavailable.</summary>
+/// <summary>
+/// Updates an object's status to report that the object cannot be decoded or that its reconcile threw an exception. The
+/// writer patches raw JSON, because the typed object may be unavailable.
+/// </summary>
 sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
 {
     const int MaxMessageLength = 1024;
 
-    /// <summary>More than the operator writes; a tenant may write thousands.</summary>
+    /// <summary>
+    /// The maximum number of existing conditions to keep. The operator writes fewer, but a tenant could write
+    /// thousands.
+    /// </summary>
     const int MaxConditions = 50;
 
-    public async Task<ApiError?> WriteAsync<T>(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
+    public async Task<ApiError?> WriteAsync<T>(
+        ObjectKey key,
+        Reason reason,
+        string detail,
+        CancellationToken cancellation
+    )
         where T : class
     {
-        var there = await api.GetTextAsync<T>(key, cancellation);
-        if (there.Error is { } error)
+        var response = await api.GetJsonAsync<T>(key, cancellation);
+        if (response.Error is { } error)
             return error.NotFound ? null : error;
-        using var document = there.Value!;
-        var message = why.Length <= MaxMessageLength ? why : why[..MaxMessageLength];
+        using var document = response.Value!;
+        var message = detail.Length <= MaxMessageLength ? detail : detail[..MaxMessageLength];
         var before = ConditionsOf(document.RootElement);
         var types = TypesOf(typeof(T));
         var generation = document.RootElement.GetProperty("metadata").GetProperty("generation").GetInt64();
@@ -51,8 +61,8 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
             status["message"] = message;
         fence.Require();
         var patch = new JsonObject { ["status"] = status };
-        var refused = await api.PatchStatusAsync<T>(key, patch.ToJsonString(), cancellation);
-        return refused is { NotFound: false } ? refused : null;
+        var rejected = await api.PatchStatusAsync<T>(key, patch.ToJsonString(), cancellation);
+        return rejected is { NotFound: false } ? rejected : null;
 
         JsonObject Condition(string type)
         {
@@ -70,7 +80,10 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         }
     }
 
-    /// <summary>The condition that kubectl shows of a kind, and the one that all of them have.</summary>
+    /// <summary>
+    /// Returns the condition types to set. These are Stalled, which all kinds have, and the condition that kubectl
+    /// displays for the given kind.
+    /// </summary>
     static string[] TypesOf(Type kind) =>
         kind == typeof(StoreCluster) ? [ConditionTypes.Ready, ConditionTypes.Stalled]
         : kind == typeof(StoreBackupSchedule) ? [ScheduleRun.ScheduledCondition, ConditionTypes.Stalled]
@@ -93,5 +106,5 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
         conditions.FirstOrDefault(condition => Has(condition, "type", type));
 
     static bool Has(JsonObject condition, string field, string text) =>
-        condition[field] is JsonValue value && value.TryGetValue<string>(out var said) && said == text;
+        condition[field] is JsonValue value && value.TryGetValue<string>(out var actual) && actual == text;
 }

@@ -11,24 +11,30 @@ interface IReconciler<T>
 {
     Task<Result> ReconcileAsync(T entity, CancellationToken cancellation);
 
-    /// <summary>The object is gone: forget what was remembered about it.</summary>
+    /// <summary>Discards any state that is kept for an object after the object has been deleted.</summary>
     void Forget(ObjectKey key);
 }
 
-/// <summary>How a pass ended, and when the next one is due.</summary>
-readonly record struct Result(TimeSpan? Again, ReconcileError? Error)
+/// <summary>The outcome of a reconcile, and the delay until the next one.</summary>
+readonly record struct Result(TimeSpan? RequeueAfter, ReconcileError? Error)
 {
-    /// <summary>The controller has logged the error, in words of its own.</summary>
+    /// <summary>Whether the reconciler has already logged the error.</summary>
     public bool Logged { get; init; }
 
-    /// <summary>Nothing until something changes.</summary>
+    /// <summary>A result that does not requeue the object. The object is reconciled again when it changes.</summary>
     public static readonly Result Done = new(null, null);
 
-    /// <summary>The delay is not zero, so that other objects are reconciled in between.</summary>
+    /// <summary>
+    /// A result that requeues the object almost immediately. The short delay lets other objects be reconciled in
+    /// between.
+    /// </summary>
     public static readonly Result Soon = After(TimeSpan.FromMilliseconds(20));
 
     public static Result After(TimeSpan delay) => new(delay, null);
 
-    /// <summary>Comes again with back-off, and with <see cref="Again"/> no later than that.</summary>
+    /// <summary>
+    /// Returns a result that requeues the object with backoff. If <see cref="RequeueAfter"/> is also set, it caps the
+    /// delay.
+    /// </summary>
     public static Result Fail(ReconcileError error) => new(null, error);
 }

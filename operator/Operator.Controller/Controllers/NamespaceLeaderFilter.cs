@@ -10,14 +10,14 @@ sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership 
     : IReconciler<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(10);
 
     public async Task<Result> ReconcileAsync(T entity, CancellationToken cancellation)
     {
-        if (await leadership.ObjectionAsync(entity.Metadata.NamespaceProperty, cancellation) is not { } objection)
+        if (await leadership.FindConflictAsync(entity.Metadata.NamespaceProperty, cancellation) is not { } conflict)
             return await inner.ReconcileAsync(entity, cancellation);
-        events.Warning(entity, "AnotherOperator", objection);
-        return Result.After(LookAgain);
+        events.Warning(entity, "ManagedByAnotherOperator", conflict);
+        return Result.After(RecheckInterval);
     }
 
     public void Forget(ObjectKey key) => inner.Forget(key);

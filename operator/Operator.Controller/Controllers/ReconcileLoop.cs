@@ -11,31 +11,40 @@ using Operator.Controller.Queues;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Workers that take keys from a queue, reconcile their objects, and requeue them.</summary>
-/// <param name="notice">Writes into the status of an entity what no controller can; nobody does when it is
-/// null.</param>
+/// <summary>
+/// Runs workers that take keys from a queue, reconcile the corresponding objects, and requeue the keys.
+/// </summary>
+/// <param name="failureWriter">
+/// Writes a failure to the object's status when the reconciler cannot do so itself. If <c>null</c>, such failures do
+/// not appear in the status.
+/// </param>
 sealed partial class ReconcileLoop<T>(
     WorkQueue queue,
     ObjectCache<T> store,
     TimeProvider time,
     ILogger log,
-    FailureStatusWriter? notice = null
+    FailureStatusWriter? failureWriter = null
 )
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     static readonly TimeSpan ReconcileTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Until there may be room for one more pass that takes long.</summary>
-    static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
+    /// <summary>The requeue delay for a slow reconcile when no background slot is available.</summary>
+    static readonly TimeSpan SlotRetryDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>An API server that restarts is not told in the status of each object. What lasts longer is.</summary>
-    static readonly TimeSpan Lasts = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// How long a transient failure must persist before it is reported in the status. This keeps an API server restart
+    /// from changing the status of every object.
+    /// </summary>
+    static readonly TimeSpan ReportFailureAfter = TimeSpan.FromSeconds(30);
 
-    readonly ConcurrentDictionary<ObjectKey, ReconcileError> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> loggedErrors = new();
 
-    /// <summary>When the first pass ended of those that have failed in a row, as a timestamp. How long it hung does not
-    /// count.</summary>
-    readonly ConcurrentDictionary<ObjectKey, long> failing = new();
+    /// <summary>
+    /// The timestamp since which each object's reconciles have been failing. It is taken when the first failed
+    /// reconcile ends, so any time that this reconcile spent hanging is not counted.
+    /// </summary>
+    readonly ConcurrentDictionary<ObjectKey, long> failingSince = new();
     readonly SlowReconciles slow = new(time);
 
     public async Task RunAsync(IReconciler<T> controller, int workers, CancellationToken cancellation)
@@ -45,7 +54,7 @@ sealed partial class ReconcileLoop<T>(
                 .Range(0, workers)
                 .Select(_ => Task.Run(() => WorkAsync(controller, cancellation), CancellationToken.None))
         );
-        await slow.AllAsync();
+        await slow.DrainAsync();
     }
 
     async Task WorkAsync(IReconciler<T> controller, CancellationToken cancellation)
@@ -62,19 +71,19 @@ sealed partial class ReconcileLoop<T>(
                 return;
             }
 
-            if (slow.HasToWait(key))
+            if (slow.MustWait(key))
             {
                 queue.Done(key);
-                queue.AddAfter(key, Later);
+                queue.AddAfter(key, SlotRetryDelay);
                 continue;
             }
 
-            if (!await slow.RunAsync(key, ending => TakeAsync(controller, key, ending), cancellation))
-                queue.AddAfter(key, Later);
+            if (!await slow.RunAsync(key, ending => ProcessAsync(controller, key, ending), cancellation))
+                queue.AddAfter(key, SlotRetryDelay);
         }
     }
 
-    async Task TakeAsync(IReconciler<T> controller, ObjectKey key, CancellationToken cancellation)
+    async Task ProcessAsync(IReconciler<T> controller, ObjectKey key, CancellationToken cancellation)
     {
         try
         {
@@ -88,17 +97,17 @@ sealed partial class ReconcileLoop<T>(
 
     async Task ReconcileAsync(IReconciler<T> controller, ObjectKey key, CancellationToken cancellation)
     {
-        if (store.UnreadableAt(key) is { } flaw)
+        if (store.UnreadableAt(key) is { } unreadable)
         {
-            await NoteAsync(key, Reason.ObjectUnreadable, flaw.Why, cancellation);
+            await ReportFailureAsync(key, Reason.ObjectUnreadable, unreadable.Message, cancellation);
             return;
         }
 
         if (store.Get(key) is not { } entity)
         {
             queue.Forget(key);
-            refusals.TryRemove(key, out _);
-            failing.TryRemove(key, out _);
+            loggedErrors.TryRemove(key, out _);
+            failingSince.TryRemove(key, out _);
             controller.Forget(key);
             return;
         }
@@ -108,29 +117,29 @@ sealed partial class ReconcileLoop<T>(
         try
         {
             using var limit = new CancellationTokenSource(ReconcileTimeout, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-            var result = await controller.ReconcileAsync(entity, either.Token);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+            var result = await controller.ReconcileAsync(entity, linked.Token);
             OperatorMetrics.ReconcileFinished(
                 result switch
                 {
                     { Error: not null } => "error",
-                    { Again: not null } => "requeue_after",
+                    { RequeueAfter: not null } => "requeue_after",
                     _ => "success",
                 },
                 time.GetElapsedTime(started)
             );
-            failing.TryRemove(key, out _);
-            LogRefusal(key, result);
+            failingSince.TryRemove(key, out _);
+            LogErrorOnce(key, result);
             Schedule(key, result);
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
-            // Not always an OperationCanceledException: gRPC has its own.
+            // Cancellation does not always surface as OperationCanceledException, because gRPC throws its own type.
             OperatorMetrics.ReconcileFinished("requeue", time.GetElapsedTime(started));
         }
         catch (Exception failure)
         {
-            // One object's bad luck must not take the others' worker with it.
+            // A failure for one object must not stop the worker, which other objects share.
             LogReconcileFailed(failure, key);
             if (failure is OperationCanceledException)
                 OperatorMetrics.Timeouts.Increment(OperatorMetrics.ControllerName);
@@ -139,47 +148,58 @@ sealed partial class ReconcileLoop<T>(
             if (unexpected)
                 OperatorMetrics.Panics.Increment(OperatorMetrics.ControllerName);
             queue.AddRateLimited(key);
-            if (unexpected || time.GetElapsedTime(failing.GetOrAdd(key, time.GetTimestamp())) >= Lasts)
-                await NoteAsync(key, Reason.ReconcileFailed, Describe(failure, unexpected), cancellation);
+            if (
+                unexpected
+                || time.GetElapsedTime(failingSince.GetOrAdd(key, time.GetTimestamp())) >= ReportFailureAfter
+            )
+                await ReportFailureAsync(key, Reason.ReconcileFailed, Describe(failure, unexpected), cancellation);
         }
     }
 
     static string Describe(Exception failure, bool unexpected)
     {
         if (unexpected)
-            return $"the operator fails on what this object says, and tries again ({failure.GetType().Name}:"
-                + $" {failure.Message}); its log says where";
-        var timeout = $"a pass took longer than {ReconcileTimeout.TotalSeconds:0} s";
+            return $"reconcile failed with an unexpected error and will be retried ({failure.GetType().Name}:"
+                + $" {failure.Message}); see the operator log for details";
+        var timeout = $"timed out after {ReconcileTimeout.TotalSeconds:0} s";
         var cause = failure is OperationCanceledException ? timeout : failure.Message;
-        return $"the operator cannot look after this object, and tries again: {cause}";
+        return $"reconcile failed and will be retried: {cause}";
     }
 
-    /// <summary>A refusal is tried again: nothing else tells the object's owner.</summary>
-    async Task NoteAsync(ObjectKey key, Reason reason, string why, CancellationToken cancellation)
+    /// <summary>
+    /// Writes the failure to the object's status. A failed write is retried, because the status is the only place where
+    /// the object's owner sees the failure.
+    /// </summary>
+    async Task ReportFailureAsync(ObjectKey key, Reason reason, string message, CancellationToken cancellation)
     {
         try
         {
-            if (notice is null || await notice.WriteAsync<T>(key, reason, why, cancellation) is not { } refused)
+            if (
+                failureWriter is null
+                || await failureWriter.WriteAsync<T>(key, reason, message, cancellation) is not { } rejected
+            )
                 return;
-            LogRefused(typeof(T).Name, key, refused.Message);
+            LogRetrying(typeof(T).Name, key, rejected.Message);
         }
         catch (Exception failure)
             when (failure is HttpRequestException or IOException or JsonException or OperationCanceledException)
         {
-            LogRefused(typeof(T).Name, key, failure.Message);
+            LogRetrying(typeof(T).Name, key, failure.Message);
         }
 
         queue.AddRateLimited(key);
     }
 
-    /// <summary>Once, and again only when it is another, or after a pass that went well: it is tried for as long as it
-    /// takes.</summary>
-    void LogRefusal(ObjectKey key, Result result)
+    /// <summary>
+    /// Logs a reconcile error, unless the previous reconcile failed with the same error. Failed reconciles are retried
+    /// indefinitely and would otherwise flood the log.
+    /// </summary>
+    void LogErrorOnce(ObjectKey key, Result result)
     {
         if (result is not { Error: { } error, Logged: false })
-            refusals.TryRemove(key, out _);
-        else if (refusals.GetValueOrDefault(key) != error)
-            LogRefused(typeof(T).Name, key, (refusals[key] = error).Message);
+            loggedErrors.TryRemove(key, out _);
+        else if (loggedErrors.GetValueOrDefault(key) != error)
+            LogRetrying(typeof(T).Name, key, (loggedErrors[key] = error).Message);
     }
 
     void Schedule(ObjectKey key, Result result)
@@ -188,13 +208,13 @@ sealed partial class ReconcileLoop<T>(
             queue.Forget(key);
         else
             queue.AddRateLimited(key);
-        if (result.Again is { } delay)
+        if (result.RequeueAfter is { } delay)
             queue.AddAfter(key, delay);
     }
 
-    [LoggerMessage(LogLevel.Error, "{Cluster}: the pass failed unexpectedly")]
+    [LoggerMessage(LogLevel.Error, "{Cluster}: reconcile failed unexpectedly")]
     partial void LogReconcileFailed(Exception failure, ObjectKey cluster);
 
-    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity}: {Error}; it is tried again")]
-    partial void LogRefused(string kind, ObjectKey entity, string error);
+    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity}: {Error}; retrying")]
+    partial void LogRetrying(string kind, ObjectKey entity, string error);
 }

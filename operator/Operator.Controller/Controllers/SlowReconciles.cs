@@ -2,13 +2,17 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Moves slow reconciles off the workers, so that unresponsive members delay only their own
-/// StoreCluster.</summary>
+/// <summary>
+/// Moves slow reconciles from the workers to the background, so that unresponsive members delay only their own
+/// StoreCluster.
+/// </summary>
 /// <remarks>
 /// 1. After 250 ms, a reconcile continues in the background, and its worker takes the next key.
-/// 2. A key that was slow starts in the background, until it is fast again.
-/// 3. Background reconciles are limited in total and per namespace. One that finds no slot is canceled and requeued.
-/// 4. The first of each namespace may use reserved slots, so that a tenant with a few namespaces cannot starve others.
+/// 2. If the previous reconcile of an object was slow, the next reconcile starts in the background.
+/// 3. The number of background reconciles is limited in total and per namespace. A reconcile that gets no slot is
+///    canceled and requeued.
+/// 4. The first background reconcile in each namespace may use a reserved slot, so that a tenant with a few namespaces
+///    cannot starve other tenants.
 /// </remarks>
 sealed class SlowReconciles(TimeProvider time)
 {
@@ -16,32 +20,37 @@ sealed class SlowReconciles(TimeProvider time)
         MaxPerNamespace = 16,
         MaxWithReserve = 128;
 
-    static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan SlowThreshold = TimeSpan.FromMilliseconds(250);
 
     readonly Lock gate = new();
     readonly Dictionary<ObjectKey, Task> running = [];
-    readonly HashSet<ObjectKey> known = [];
+    readonly HashSet<ObjectKey> slowKeys = [];
 
-    /// <summary>Whether the last pass over it took long, and there is no room for another like it.</summary>
-    public bool HasToWait(ObjectKey key)
+    /// <summary>
+    /// Returns whether the last reconcile of <paramref name="key"/> was slow and no background slot is available for
+    /// it.
+    /// </summary>
+    public bool MustWait(ObjectKey key)
     {
         lock (gate)
-            return known.Contains(key) && !HasCapacity(key);
+            return slowKeys.Contains(key) && !HasCapacity(key);
     }
 
-    /// <summary>Returns when the worker may go on: the pass has ended, or goes on by itself.</summary>
-    /// <param name="begin">The pass, which ends soon after it is cancelled.</param>
-    /// <returns>False when it was broken off, and has to come again later.</returns>
+    /// <summary>Starts a reconcile, and returns once it has finished or has moved to the background.</summary>
+    /// <param name="begin">Starts the reconcile, which must stop promptly when it is canceled.</param>
+    /// <returns><c>false</c> if the reconcile was canceled and must be requeued.</returns>
     public async Task<bool> RunAsync(ObjectKey key, Func<CancellationToken, Task> begin, CancellationToken cancellation)
     {
         var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var reconcile = begin(end.Token);
         bool slow;
         lock (gate)
-            slow = known.Contains(key);
+            slow = slowKeys.Contains(key);
         if (!slow)
         {
-            await reconcile.WaitAsync(Quick, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await reconcile
+                .WaitAsync(SlowThreshold, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (reconcile.IsCompleted)
             {
                 end.Dispose();
@@ -51,10 +60,10 @@ sealed class SlowReconciles(TimeProvider time)
 
         lock (gate)
         {
-            known.Add(key);
+            slowKeys.Add(key);
             if (HasCapacity(key))
             {
-                running[key] = EndAsync(key, reconcile, end);
+                running[key] = CompleteInBackgroundAsync(key, reconcile, end);
                 return true;
             }
         }
@@ -65,8 +74,8 @@ sealed class SlowReconciles(TimeProvider time)
         return false;
     }
 
-    /// <summary>Those that went on by themselves.</summary>
-    public Task AllAsync()
+    /// <summary>Waits for all background reconciles to finish.</summary>
+    public Task DrainAsync()
     {
         lock (gate)
             return Task.WhenAll([.. running.Values]);
@@ -74,22 +83,22 @@ sealed class SlowReconciles(TimeProvider time)
 
     bool HasCapacity(ObjectKey key)
     {
-        var ofNamespace = running.Keys.Count(other => other.Namespace == key.Namespace);
-        return ofNamespace < MaxPerNamespace && running.Count < (ofNamespace == 0 ? MaxWithReserve : MaxRunning);
+        var namespaceCount = running.Keys.Count(other => other.Namespace == key.Namespace);
+        return namespaceCount < MaxPerNamespace && running.Count < (namespaceCount == 0 ? MaxWithReserve : MaxRunning);
     }
 
-    async Task EndAsync(ObjectKey key, Task reconcile, CancellationTokenSource end)
+    async Task CompleteInBackgroundAsync(ObjectKey key, Task reconcile, CancellationTokenSource end)
     {
         var started = time.GetTimestamp();
-        // Not within the lock that the caller holds.
+        // Yield so that the rest of this method does not run under the caller's lock.
         await Task.Yield();
         await reconcile.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         end.Dispose();
         lock (gate)
         {
             running.Remove(key);
-            if (time.GetElapsedTime(started) < Quick)
-                known.Remove(key);
+            if (time.GetElapsedTime(started) < SlowThreshold)
+                slowKeys.Remove(key);
         }
     }
 }

@@ -7,13 +7,14 @@ using Operator.Controller.LeaderElection;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Writes the status of a custom resource, as a compare-and-swap on the version that was observed.</summary>
+/// <summary>Writes the status of a custom resource as a compare-and-swap on the observed resource version.</summary>
 sealed class StatusClient(KubeApi api, Caches caches, Fence fence)
 {
-    /// <summary>The time for the watch to deliver a deletion.</summary>
+    /// <summary>The time to allow for the watch to deliver a deletion event.</summary>
     static readonly TimeSpan WatchDelay = TimeSpan.FromSeconds(1);
 
-    /// <returns>Null on success; otherwise the result with which the reconcile ends.</returns>
+    /// <summary>Writes the status of <paramref name="updated"/>.</summary>
+    /// <returns><c>null</c> on success; otherwise the result that the reconcile should return.</returns>
     public async Task<Result?> WriteAsync<T>(T updated, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
@@ -22,7 +23,7 @@ sealed class StatusClient(KubeApi api, Caches caches, Fence fence)
             return null;
         if (!error.IsOutdated)
             return Result.Fail(error);
-        // The watch may lag, and until it catches up every reconcile would end here.
+        // Refresh the cache directly. Otherwise every reconcile would fail here until a lagging watch catches up.
         var live = caches.Update(await api.GetAsync<T>(ObjectKey.Of(updated), cancellation));
         return live.Value is null ? Result.After(WatchDelay) : Result.Soon;
     }

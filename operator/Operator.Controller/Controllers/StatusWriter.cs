@@ -8,11 +8,14 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Writes a status when it says something new, compared-and-swapped on the version that it was judged
-/// from.</summary>
+/// <summary>
+/// Writes the status of a StoreCluster if it has changed. The write is a compare-and-swap on the resource version from
+/// which the status was computed.
+/// </summary>
 sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, ILogger log)
 {
-    /// <returns>Null, or how the pass ends when it could not be written.</returns>
+    /// <summary>Writes the status and records events for its changes.</summary>
+    /// <returns><c>null</c> on success; otherwise the result that the reconcile should return.</returns>
     public async Task<Result?> WriteAsync(
         StoreCluster cluster,
         StoreClusterStatus status,
@@ -33,12 +36,13 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
         if (Changed(cluster, status, ConditionTypes.Ready) is { } ready)
         {
             LogReadyChanged(ObjectKey.Of(cluster), ready.Status, ready.Reason, ready.Message);
-            // A pod's fault often passes on retry, so it is a warning only once it stalls the cluster.
-            var reason = Reasons.Of(ready);
+            // Pod failures are often transient, so they produce a warning only after the cluster is reported as
+            // Stalled.
+            var reason = Reasons.FromCondition(ready);
             if (reason.Class != ReasonClass.NeedsAction || status.Members?.Any(one => one.Reason == reason) != true)
                 RecordEvents(cluster, ready);
             if (reason == Reason.ClusterIdConflict)
-                OperatorMetrics.Violations.Increment(OperatorMetrics.OneIdentity);
+                OperatorMetrics.Violations.Increment(OperatorMetrics.SingleClusterId);
         }
 
         if (Changed(cluster, status, ConditionTypes.Stalled) is { } stalled)
@@ -56,20 +60,22 @@ sealed partial class StatusWriter(StatusClient statuses, EventRecorder events, I
                 "MemberRemoved",
                 $"{removed.Name} was removed ({removed.Reason}): {removed.Message}"
             );
-        if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.Of(tls).IsFault)
+        if (Changed(cluster, status, ConditionTypes.CertificatesReady) is { } tls && Reasons.FromCondition(tls).IsFault)
             RecordEvents(cluster, tls);
         if (Changed(cluster, status, ConditionTypes.BackupReady) is { Status: not "Unknown" } backups)
             RecordEvents(cluster, backups);
         if (Changed(cluster, status, ConditionTypes.AuthReady) is { Status: not "Unknown" } auth)
             RecordEvents(cluster, auth);
         if (cluster.Status?.Auth is not null && status.Auth is null)
-            events.Record(cluster, AuthReasons.AuthDisabled, "authentication is off");
+            events.Record(cluster, AuthReasons.AuthDisabled, "authentication is disabled");
     }
 
     void RecordEvents(StoreCluster cluster, V1Condition condition) =>
-        events.Record(cluster, Reasons.Of(condition), condition.Message);
+        events.Record(cluster, Reasons.FromCondition(condition), condition.Message);
 
-    /// <summary>Null when it says what it said before.</summary>
+    /// <summary>
+    /// Returns the new condition, or <c>null</c> if it is absent or its status and reason are unchanged.
+    /// </summary>
     static V1Condition? Changed(StoreCluster cluster, StoreClusterStatus status, string type)
     {
         var before = Conditions.Find(cluster.Status?.Conditions, type);

@@ -10,7 +10,10 @@ using Operator.Core.Status;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>One pass over a StoreBackup: look, decide, write status, ask.</summary>
+/// <summary>
+/// Reconciles a StoreBackup: queries the agents, decides the next step, writes the status, and then requests the
+/// backup.
+/// </summary>
 sealed class StoreBackupController(
     StatusClient statuses,
     Caches caches,
@@ -19,15 +22,15 @@ sealed class StoreBackupController(
     TimeProvider time
 ) : IReconciler<StoreBackup>
 {
-    static readonly TimeSpan Running = TimeSpan.FromSeconds(2);
-    static readonly TimeSpan Pending = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan RunningInterval = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan PendingInterval = TimeSpan.FromSeconds(10);
 
-    readonly ConcurrentDictionary<ObjectKey, ReconcileError> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> requestErrors = new();
 
     public async Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
     {
         var isFinal =
-            entity.Status is { Ended: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
+            entity.Status is { IsFinished: true } && entity.Status.ObservedGeneration == entity.Metadata.Generation;
         if (isFinal || entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
@@ -35,10 +38,10 @@ sealed class StoreBackupController(
         var own = ObjectKey.Of(entity);
         var key = own with { Name = entity.Status?.Cluster ?? entity.Spec.Cluster };
         var cluster = caches.Clusters.Get(key);
-        var pods = caches.MembersPods(key);
-        var reports = await agents.AllAsync(key, pods, cancellation);
+        var pods = caches.MemberPods(key);
+        var reports = await agents.GetReportsAsync(key, pods, cancellation);
         var now = time.GetUtcNow().UtcDateTime;
-        var run = BackupRun.Decide(entity, cluster, reports, now, refusals.GetValueOrDefault(own)?.Message);
+        var run = BackupRun.Decide(entity, cluster, reports, now, requestErrors.GetValueOrDefault(own)?.Message);
         run = run with { Status = JobConditions.Report(entity, run.Status, now) };
         if (
             run.Status != entity.Status
@@ -46,17 +49,19 @@ sealed class StoreBackupController(
         )
             return unwritten;
 
-        if (run.Status.Ended)
+        if (run.Status.IsFinished)
             return Result.Done;
         if (
-            run.Ask is { } member
+            run.RequestFrom is { } member
             && cluster is not null
-            && await backups.RequestAsync(cluster, member, run.Status, pods, cancellation) is { } refused
+            && await backups.RequestAsync(cluster, member, run.Status, pods, cancellation) is { } rejected
         )
-            return Result.Fail(refusals[own] = refused) with { Again = Pending };
-        refusals.TryRemove(own, out _);
-        return Result.After(run.Status.Phase == StoreBackupStatus.Pending && reports.Count == 0 ? Pending : Running);
+            return Result.Fail(requestErrors[own] = rejected) with { RequeueAfter = PendingInterval };
+        requestErrors.TryRemove(own, out _);
+        return Result.After(
+            run.Status.Phase == StoreBackupStatus.Pending && reports.Count == 0 ? PendingInterval : RunningInterval
+        );
     }
 
-    public void Forget(ObjectKey key) => refusals.TryRemove(key, out _);
+    public void Forget(ObjectKey key) => requestErrors.TryRemove(key, out _);
 }

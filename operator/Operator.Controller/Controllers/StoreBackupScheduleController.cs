@@ -10,7 +10,10 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>One pass over a StoreBackupSchedule: decide, make a StoreBackup, write status, delete an old one.</summary>
+/// <summary>
+/// Reconciles a StoreBackupSchedule: creates a StoreBackup if one is due, writes the status, and deletes an old
+/// StoreBackup.
+/// </summary>
 sealed class StoreBackupScheduleController(
     KubeApi api,
     Caches caches,
@@ -21,27 +24,29 @@ sealed class StoreBackupScheduleController(
 {
     readonly StatusClient statuses = new(api, caches, fence);
 
-    /// <summary>What could not be deleted, by schedule.</summary>
-    readonly ConcurrentDictionary<ObjectKey, ReconcileError> undeleted = new();
+    /// <summary>The last error from deleting an old StoreBackup, by schedule.</summary>
+    readonly ConcurrentDictionary<ObjectKey, ReconcileError> deleteErrors = new();
 
     public async Task<Result> ReconcileAsync(StoreBackupSchedule entity, CancellationToken cancellation)
     {
         if (entity.Metadata.DeletionTimestamp is not null)
             return Result.Done;
         var key = ObjectKey.Of(entity);
-        var mine = caches.Backups.All.Where(backup => Owns(entity, backup)).ToList();
-        // Kubernetes stores times to the second.
+        var owned = caches.Backups.All.Where(backup => Owns(entity, backup)).ToList();
+        // Kubernetes stores times with a precision of one second.
         var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
         var run = ScheduleRun.Decide(
             entity,
             caches.Clusters.Get(new ObjectKey(key.Namespace, entity.Spec.Cluster)),
-            CronTimes.ZoneOf(entity.Spec.TimeZone),
-            mine,
+            CronSchedule.ZoneOf(entity.Spec.TimeZone),
+            owned,
             now,
-            undeleted.GetValueOrDefault(key)?.Message
+            deleteErrors.GetValueOrDefault(key)?.Message
         );
-        var refused = run.Create is { } wanted ? await CreateAsync(entity, wanted, cancellation) : null;
-        var status = refused is null ? run.Status : ScheduleRun.Refused(entity, run.Create!, refused.Message, now);
+        var rejected = run.Create is { } desired ? await CreateAsync(entity, desired, cancellation) : null;
+        var status = rejected is null
+            ? run.Status
+            : ScheduleRun.CreateFailed(entity, run.Create!, rejected.Message, now);
         if (
             KubernetesJson.Serialize(status)
             != KubernetesJson.Serialize(entity.Status ?? new StoreBackupScheduleStatus())
@@ -49,37 +54,41 @@ sealed class StoreBackupScheduleController(
         {
             if (await statuses.WriteAsync(entity with { Status = status }, cancellation) is { } unwritten)
                 return unwritten;
-            foreach (var news in ScheduleEvent.Of(entity, status, mine))
-                events.Record(entity, news.Reason, news.Note);
+            foreach (var scheduleEvent in ScheduleEvent.FromStatusChange(entity, status, owned))
+                events.Record(entity, scheduleEvent.Reason, scheduleEvent.Note);
         }
 
-        if (refused is not null)
-            return Result.Fail(refused);
-        if (run.Delete is { } old && await DeleteAsync(old, cancellation) is { } unable)
-            return Result.Fail(undeleted[key] = unable) with { Again = status.NextScheduleTime - now };
-        undeleted.TryRemove(key, out _);
-        return run.Again is { } again ? (again > Result.Soon.Again ? Result.After(again) : Result.Soon) : Result.Done;
+        if (rejected is not null)
+            return Result.Fail(rejected);
+        if (run.Delete is { } old && await DeleteAsync(old, cancellation) is { } deleteError)
+            return Result.Fail(deleteErrors[key] = deleteError) with { RequeueAfter = status.NextScheduleTime - now };
+        deleteErrors.TryRemove(key, out _);
+        return run.RequeueAfter is { } again
+            ? (again > Result.Soon.RequeueAfter ? Result.After(again) : Result.Soon)
+            : Result.Done;
     }
 
-    public void Forget(ObjectKey key) => undeleted.TryRemove(key, out _);
+    public void Forget(ObjectKey key) => deleteErrors.TryRemove(key, out _);
 
-    /// <summary>One that exists is what was wanted: its name has the time in it. But somebody else may have made it,
-    /// weeks ago.</summary>
+    /// <summary>
+    /// Creates the StoreBackup for a scheduled time. The name of the StoreBackup contains that time. If an object with
+    /// this name already exists and this schedule owns it, the call succeeds.
+    /// </summary>
     async Task<ReconcileError?> CreateAsync(
         StoreBackupSchedule schedule,
-        StoreBackup wanted,
+        StoreBackup desired,
         CancellationToken cancellation
     )
     {
         fence.Require();
-        var response = await api.CreateAsync(wanted, cancellation);
+        var response = await api.CreateAsync(desired, cancellation);
         if (response.Error is { Conflict: true })
-            response = await api.GetAsync<StoreBackup>(ObjectKey.Of(wanted), cancellation);
-        if (response.Value is not { } there)
+            response = await api.GetAsync<StoreBackup>(ObjectKey.Of(desired), cancellation);
+        if (response.Value is not { } existing)
             return response.Error;
-        if (!Owns(schedule, there))
+        if (!Owns(schedule, existing))
             return new ForeignBackupError();
-        caches.Backups.Upsert(there);
+        caches.Backups.Upsert(existing);
         return null;
     }
 

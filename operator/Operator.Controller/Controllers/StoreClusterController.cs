@@ -19,8 +19,10 @@ using Operator.Core.Status;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>One pass: observe, diagnose, plan, report, execute. At most one thing is changed; the next pass looks
-/// again.</summary>
+/// <summary>
+/// Reconciles a StoreCluster. Each reconcile observes and diagnoses the cluster, plans a step, writes the status, and
+/// executes the step. It makes at most one change, and the next reconcile observes the result.
+/// </summary>
 sealed partial class StoreClusterController(
     Observer observer,
     Executor executor,
@@ -29,86 +31,90 @@ sealed partial class StoreClusterController(
     LoginTokens tokens,
     EventRecorder events,
     ClusterMetrics metrics,
-    RolloutLimiter turns,
+    RolloutLimiter rollouts,
     string? installation,
     ILogger log
 ) : IReconciler<StoreCluster>
 {
-    /// <summary>While something is awaited. Watches tell of pods, but nothing tells of members.</summary>
-    static readonly TimeSpan Waiting = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The requeue interval while the cluster is changing. Pod changes trigger a reconcile through watches, but members
+    /// have to be polled.
+    /// </summary>
+    static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>How old a status may get when nothing happens: members that fall silent are noticed within
-    /// this.</summary>
-    static readonly TimeSpan Steady = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// The requeue interval in the steady state. It bounds the time to detect an unresponsive member.
+    /// </summary>
+    static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
 
-    static readonly TimeSpan Lasts = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan ReportErrorAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>What the last step was refused with, and since when it has been the same.</summary>
-    readonly ConcurrentDictionary<ObjectKey, (string Words, DateTime Since)> errors = new();
+    /// <summary>The error of each cluster's last step, and the time at which that error first occurred.</summary>
+    readonly ConcurrentDictionary<ObjectKey, (string Message, DateTime Since)> errors = new();
 
     /// <summary>The last successful step of each cluster.</summary>
-    readonly ConcurrentDictionary<ObjectKey, string> done = new();
+    readonly ConcurrentDictionary<ObjectKey, string> lastSteps = new();
 
-    /// <summary>Those that others need not wait for.</summary>
-    readonly RejectedSteps refused = new();
+    /// <summary>The rejected steps that do not block other steps.</summary>
+    readonly RejectedSteps rejected = new();
 
     public async Task<Result> ReconcileAsync(StoreCluster entity, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(entity);
         var observed = await observer.ObserveAsync(entity, cancellation);
-        var view = observed.With(new RolloutObservation { IsAdmitted = turns.Has(key) }) with
+        var view = observed.With(new RolloutObservation { IsAdmitted = rollouts.HasSlot(key) }) with
         {
             Operator = installation,
-            RefusedSteps = refused.Recent(key, observed.ObservedAt),
+            RejectedSteps = rejected.Recent(key, observed.ObservedAt),
         };
         var diagnosis = Planner.Diagnose(view);
         var plan = Planner.Decide(diagnosis);
         if (plan is not { Step: null, Blocked.Count: 0 })
             observer.Invalidate(key);
-        var step = plan.Step is MintToken mint ? new LatchToken(mint.Recovered ?? NewToken(), mint) : plan.Step;
+        var step = plan.Step is MintToken mint ? new RecordToken(mint.Recovered ?? NewToken(), mint) : plan.Step;
         if (step is not null)
-            LogStepping(key, plan.Rule, Words(step));
+            LogStep(key, plan.Rule, Describe(step));
 
-        // Status is written first, so that people read what was seen even if the step fails.
-        var status = StatusReport.Build(diagnosis, plan, Lasting(key, view.ObservedAt));
+        // The status is written first, so that users see the observed state even if the step fails.
+        var status = StatusReport.Build(diagnosis, plan, PersistentError(key, view.ObservedAt));
         if (step is Step.Journal journal)
             status = journal.Record(status, view.ObservedAt);
         await revisions.StoreAsync(view, status, cancellation);
         if (await statuses.WriteAsync(entity, status, cancellation) is { } unwritten)
             return unwritten;
         await revisions.PruneAsync(view, status, cancellation);
-        Measure(key, diagnosis, plan);
+        RecordMetrics(key, diagnosis, plan);
         if (step is Step.Journal)
         {
-            Measure(entity.Status?.Operation, status.Operation, view.ObservedAt);
+            RecordMetrics(entity.Status?.Operation, status.Operation, view.ObservedAt);
             CertificateEvents.Record(events, entity, step);
             errors.TryRemove(key, out _);
             return Result.Soon;
         }
 
-        var isNext = turns.Saw(
+        var isNext = rollouts.Update(
             key,
-            waits: plan.Blocked.Any(blocked => blocked.Reason == Reason.RolloutThrottled),
+            isWaiting: plan.Blocked.Any(blocked => blocked.Reason == Reason.RolloutThrottled),
             isDone: step is null && diagnosis.Members.All(member => member is { Outdated: false, Ready: true })
         );
         if (isNext && step is null)
             return Result.Soon;
         if (step is not null)
             return await ExecuteAsync(entity, view, plan, step, cancellation);
-        return plan.Again is { } again && await TryAgainAsync(key, view, again, cancellation)
+        return plan.Retry is { } again && await RetryStepAsync(key, view, again, cancellation)
             ? Result.Soon
-            : Rest(key, diagnosis, plan);
+            : Requeue(key, diagnosis, plan);
     }
 
     public void Forget(ObjectKey key)
     {
         errors.TryRemove(key, out _);
-        done.TryRemove(key, out _);
-        refused.Forget(key);
+        lastSteps.TryRemove(key, out _);
+        rejected.Forget(key);
         metrics.Forget(key);
         tokens.ForgetAll(key);
         observer.Forget(key);
-        turns.Forget(key);
+        rollouts.Forget(key);
     }
 
     async Task<Result> ExecuteAsync(
@@ -126,70 +132,76 @@ sealed partial class StoreClusterController(
         {
             CertificateEvents.Record(events, entity, step);
             errors.TryRemove(key, out _);
-            refused.Remove(key, step);
-            // The same step again: the caches do not show yet what it did.
-            var again = done.GetValueOrDefault(key) == step.Identity();
-            done[key] = step.Identity();
+            rejected.Remove(key, step);
+            // If the same step repeats, the caches do not reflect its result yet.
+            var again = lastSteps.GetValueOrDefault(key) == step.Identity();
+            lastSteps[key] = step.Identity();
             if (again && IsPatch(step) && !plan.IsBlocking)
             {
-                var undone = $"{Words(step)} changes nothing: something undoes it, such as an admission webhook";
-                refused.Add(key, step, Reason.ChangeReverted, undone, view.ObservedAt);
+                var undone =
+                    $"{Describe(step)} has no effect, because another component, such as an admission webhook, reverts"
+                    + $" it";
+                rejected.Add(key, step, Reason.ChangeReverted, undone, view.ObservedAt);
                 return Result.Soon;
             }
 
             if (!again && step is Step.DeletePod deleted)
-                events.Normal(entity, "PodDeleted", $"pod {deleted.Pod} is deleted: {deleted.Why}");
-            return again ? Result.After(Waiting) : Result.Soon;
+                events.Normal(entity, "PodDeleted", $"deleted pod {deleted.Pod}: {deleted.Cause}");
+            return again ? Result.After(PollInterval) : Result.Soon;
         }
 
-        var told = $"{plan.Rule}: {error}";
-        // Members refuse some changes for a while, such as with "unhealthy cluster" in the first seconds of a new
-        // voter. That is no error: ask again each second.
-        var passes = step is MemberChange;
-        if (!passes)
-            refused.Add(key, step, Reason.ObjectRejected, error.Message, view.ObservedAt);
-        if (!passes && !plan.IsBlocking)
+        var message = $"{plan.Rule}: {error}";
+        // Members temporarily reject some changes, for example with "unhealthy cluster" in the first seconds after a
+        // voter joins. This is expected, so the step is retried every second.
+        var isTransient = step is MemberChange;
+        if (!isTransient)
+            rejected.Add(key, step, Reason.ObjectRejected, error.Message, view.ObservedAt);
+        if (!isTransient && !plan.IsBlocking)
         {
             LogStepFailed(key, plan.Rule, error);
-            events.Record(entity, Reason.ObjectRejected, told);
+            events.Record(entity, Reason.ObjectRejected, message);
             return Result.Soon;
         }
 
-        if (errors.GetValueOrDefault(key).Words != told)
+        if (errors.GetValueOrDefault(key).Message != message)
         {
             LogStepFailed(key, plan.Rule, error);
-            errors[key] = (told, view.ObservedAt);
+            errors[key] = (message, view.ObservedAt);
         }
 
-        if (!passes || Lasting(key, view.ObservedAt) is not null)
-            events.Record(entity, Reason.ObjectRejected, told);
-        return passes ? Result.After(Waiting) : Result.Fail(error) with { Logged = true };
+        if (!isTransient || PersistentError(key, view.ObservedAt) is not null)
+            events.Record(entity, Reason.ObjectRejected, message);
+        return isTransient ? Result.After(PollInterval) : Result.Fail(error) with { Logged = true };
     }
 
-    /// <summary>Whoever undoes what the step writes may do so again: the next pass sees whether it is still
-    /// wanted.</summary>
-    /// <returns>Whether there is news.</returns>
-    async Task<bool> TryAgainAsync(ObjectKey key, ClusterView view, Step step, CancellationToken cancellation)
+    /// <summary>
+    /// Retries a step that was rejected, or whose change was reverted. The change may be reverted again, so the next
+    /// reconcile checks whether the step is still needed.
+    /// </summary>
+    /// <returns><c>true</c> if a previously rejected step has succeeded.</returns>
+    async Task<bool> RetryStepAsync(ObjectKey key, ClusterView view, Step step, CancellationToken cancellation)
     {
-        var before = view.RefusedSteps[step.Identity()];
+        var before = view.RejectedSteps[step.Identity()];
         var error = await executor.ExecuteAsync(view, step, cancellation);
         OperatorMetrics.Steps.Increment(step.GetType().Name, error is null ? "success" : "error");
         if (error is null && before.Reason == Reason.ObjectRejected)
         {
-            refused.Remove(key, step);
+            rejected.Remove(key, step);
             return true;
         }
 
-        refused.Add(key, step, before.Reason, error?.Message ?? before.Why, view.ObservedAt);
+        rejected.Add(key, step, before.Reason, error?.Message ?? before.Message, view.ObservedAt);
         return false;
     }
 
-    /// <summary>An error is in status only when it lasts: Flux and Argo CD stop waiting when a StoreCluster is
-    /// stalled.</summary>
-    string? Lasting(ObjectKey key, DateTime now) =>
-        errors.TryGetValue(key, out var error) && now - error.Since >= Lasts ? error.Words : null;
+    /// <summary>
+    /// Returns the step error once it has persisted for a while. Transient errors are kept out of the status, because
+    /// Flux and Argo CD stop waiting when a StoreCluster is stalled.
+    /// </summary>
+    string? PersistentError(ObjectKey key, DateTime now) =>
+        errors.TryGetValue(key, out var error) && now - error.Since >= ReportErrorAfter ? error.Message : null;
 
-    void Measure(ObjectKey key, Diagnosis diagnosis, Plan plan)
+    void RecordMetrics(ObjectKey key, Diagnosis diagnosis, Plan plan)
     {
         var pods = diagnosis.Members.Where(member => member.Pod is not null).ToList();
         double? updated = pods.Count == 0 ? null : (double)pods.Count(member => !member.Outdated) / pods.Count;
@@ -198,43 +210,48 @@ sealed partial class StoreClusterController(
             OperatorMetrics.TerminalErrors.Increment(OperatorMetrics.ControllerName);
     }
 
-    static void Measure(OperationStatus? before, OperationStatus? now, DateTime at)
+    static void RecordMetrics(OperationStatus? before, OperationStatus? now, DateTime at)
     {
-        if (before is { StartedAt: { } began } && now is null)
+        if (before is { StartedAt: { } startedAt } && now is null)
         {
             OperatorMetrics.Operations.Increment(before.Kind, "success");
-            OperatorMetrics.OperationTime.Record(at - began, before.Kind);
+            OperatorMetrics.OperationTime.Record(at - startedAt, before.Kind);
         }
         if (before is null && now is not null)
             OperatorMetrics.Operations.Increment(now.Kind, "started");
     }
 
-    Result Rest(ObjectKey key, Diagnosis diagnosis, Plan plan)
+    Result Requeue(ObjectKey key, Diagnosis diagnosis, Plan plan)
     {
-        done.TryRemove(key, out _);
+        lastSteps.TryRemove(key, out _);
         var cleared = errors.TryRemove(key, out _);
         if (cleared)
             return Result.Soon;
         var waits =
             plan.Blocked.Any(blocked => blocked.Reason.IsTransient)
-            || diagnosis.View.RefusedSteps.Values.Any(step => diagnosis.View.ObservedAt - step.Since < Lasts)
+            || diagnosis.View.RejectedSteps.Values.Any(step =>
+                diagnosis.View.ObservedAt - step.Since < ReportErrorAfter
+            )
             || diagnosis.Members.Any(member => !member.Ready && member.Health.Reason.Class != ReasonClass.Waiting);
-        return waits ? Result.After(Waiting) : Result.After(Steady);
+        return waits ? Result.After(PollInterval) : Result.After(IdleInterval);
     }
 
-    /// <summary>Its answer is in the caches at once, so it is not wanted again unless somebody undoes it.</summary>
+    /// <summary>
+    /// Returns whether the step's result is cached immediately. Such a step is repeated only if another component
+    /// reverts the change.
+    /// </summary>
     static bool IsPatch(Step step) =>
         step
             is Step.Apply { Object: V1Secret }
-                or Step.Inherit { IsDrift: false }
+                or Step.PatchMetadata { IsDrift: false }
                 or Step.MarkClaim
-                or Step.OwnClaim
-                or Step.OwnSecret
+                or Step.SetClaimOwner
+                or Step.SetSecretOwner
                 or Step.ResizeClaim
                 or Step.ModifyClaim;
 
-    /// <summary>For the log: objects by their name.</summary>
-    static string Words(Step step) =>
+    /// <summary>Describes a step for the log, identifying objects by kind and name.</summary>
+    static string Describe(Step step) =>
         step switch
         {
             Step.Apply apply => $"Apply {apply.Object.Kind} {apply.Object.Metadata.Name}",
@@ -245,7 +262,7 @@ sealed partial class StoreClusterController(
     static string NewToken() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
     [LoggerMessage(LogLevel.Information, "{Cluster}: {Rule}: {Step}")]
-    partial void LogStepping(ObjectKey cluster, string rule, string step);
+    partial void LogStep(ObjectKey cluster, string rule, string step);
 
     [LoggerMessage(LogLevel.Warning, "{Cluster}: {Rule} failed: {Error}")]
     partial void LogStepFailed(ObjectKey cluster, string rule, ReconcileError error);

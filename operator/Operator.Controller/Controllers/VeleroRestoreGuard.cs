@@ -3,8 +3,10 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Controllers;
 
-/// <summary>Delays the first status write to an object that Velero has restored. Velero writes the saved status after
-/// it creates the object, and a write in between would make that fail.</summary>
+/// <summary>
+/// Delays the first status write to an object that Velero has restored. Velero creates the object first and restores
+/// its saved status afterward. If the operator wrote the status in between, Velero's write would fail.
+/// </summary>
 static class VeleroRestoreGuard
 {
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);

@@ -5,12 +5,15 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Crds;
 
-/// <summary>Makes a CustomResourceDefinition from an entity class and its attributes: the same class always gives the
-/// same text.</summary>
+/// <summary>
+/// Generates a CustomResourceDefinition from an entity class and its attributes. The output is deterministic.
+/// </summary>
 static class CrdBuilder
 {
-    /// <summary>Carries a hash of the schema, so that an operator can tell an older CRD in the cluster from the one it
-    /// was built with.</summary>
+    /// <summary>
+    /// The annotation that contains a hash of the schema. The operator uses it to detect that the installed CRD differs
+    /// from the CRD that the operator was built with.
+    /// </summary>
     public const string SchemaHashAnnotation = "storecluster.io/schema-hash";
 
     public static string Yaml<T>() =>
@@ -20,7 +23,7 @@ static class CrdBuilder
     public static JsonObject Build(Type entity)
     {
         var resource = entity.GetCustomAttribute<ResourceAttribute>()
-            ?? throw new InvalidOperationException($"{entity.Name} has no [Resource]");
+            ?? throw new InvalidOperationException($"{entity.Name} has no [Resource] attribute");
         var schema = RootSchema(entity);
         return new JsonObject
         {
@@ -31,7 +34,8 @@ static class CrdBuilder
                 ["name"] = $"{resource.Plural}.{resource.Group}",
                 ["annotations"] = new JsonObject
                 {
-                    // Without it an upgrade by Helm deletes a definition that kubectl has made anew, with all objects.
+                    // Without this annotation, a Helm upgrade would delete a CRD that was recreated with kubectl, along
+                    // with all of its custom resources.
                     ["helm.sh/resource-policy"] = "keep",
                     [SchemaHashAnnotation] = Fingerprint.Of(schema.ToJsonString()),
                 },
@@ -50,30 +54,38 @@ static class CrdBuilder
     {
         var schema = SchemaBuilder.Object(entity, member => member.Name is "Spec" or "Status");
         var properties = schema["properties"]!.AsObject();
-        // Server-side apply drops a spec that it has emptied.
+        // Server-side apply removes the spec when the last field of the spec is removed, so the spec needs a default
+        // value.
         if (schema["required"] is null)
             properties["spec"]!["default"] = new JsonObject();
         SchemaBuilder.CompleteDefault(properties["spec"]!.AsObject());
         DefaultLimits.Add(properties["spec"]!.AsObject());
-        AllowEmptying(properties["spec"]!.AsObject());
-        // Status repeats types of the spec with resolved values, which the rules for user input would reject.
+        MakeOptionalFieldsNullable(properties["spec"]!.AsObject());
+        // The status reuses spec types but stores resolved values in them. The validation rules for user input would
+        // reject those values.
         SchemaBuilder.RemoveRules(properties["status"]!.AsObject());
-        // Tools that wait for health treat an object without a status as healthy.
+        // Without this default, health checks would treat an object that has no status yet as healthy.
         if (properties["status"]!["properties"]!["observedGeneration"] is not null)
             properties["status"]!["default"] = new JsonObject { ["observedGeneration"] = -1 };
-        properties.Insert(0, "apiVersion", SchemaBuilder.Described<string>("Version of the schema of this object."));
-        properties.Insert(1, "kind", SchemaBuilder.Described<string>("Kind of this object."));
+        properties.Insert(
+            0,
+            "apiVersion",
+            SchemaBuilder.WithDescription<string>("The API version of this object's schema.")
+        );
+        properties.Insert(1, "kind", SchemaBuilder.WithDescription<string>("The kind of this object."));
         properties.Insert(2, "metadata", new JsonObject { ["type"] = "object" });
         return schema;
     }
 
-    /// <summary>When server-side apply removes the last entry of an object, as in a Helm upgrade to
-    /// <c>resources: {}</c>, the API server turns the object into null and validates that. So optional objects and
-    /// lists are nullable, and null means absent. See <see cref="AtomicAttribute"/> for the exceptions.</summary>
-    static void AllowEmptying(JsonObject schema)
+    /// <summary>
+    /// Makes optional objects and lists nullable, and null is treated as absent. When server-side apply removes the
+    /// last entry of an object, the API server sets the object to null and validates that value. This happens, for
+    /// example, when a Helm upgrade sets <c>resources: {}</c>. See <see cref="AtomicAttribute"/> for the exceptions.
+    /// </summary>
+    static void MakeOptionalFieldsNullable(JsonObject schema)
     {
         if (schema["items"] is JsonObject items)
-            AllowEmptying(items);
+            MakeOptionalFieldsNullable(items);
         var required = (schema["required"] as JsonArray)?.Select(name => (string?)name) ?? [];
         foreach (var (name, value) in schema["properties"] as JsonObject ?? [])
         {
@@ -81,7 +93,7 @@ static class CrdBuilder
             var canBeEmpty = (string?)property["type"] is "object" or "array" && property["required"] is null;
             if (canBeEmpty && property["default"] is null && !required.Contains(name))
                 property["nullable"] = true;
-            AllowEmptying(property);
+            MakeOptionalFieldsNullable(property);
         }
     }
 
@@ -131,7 +143,7 @@ static class CrdBuilder
         };
         if (column.Description is { } description)
             node["description"] = description;
-        // A priority of 0 is the API server's default: written out, it would show as a difference for ever.
+        // The API server omits the default priority of 0, so an explicit 0 would show up as a permanent diff.
         if (column.Priority != 0)
             node["priority"] = column.Priority;
         return node;

@@ -2,8 +2,10 @@ using Operator.Api;
 
 namespace Operator.Controller.Crds;
 
-/// <summary><c>store-operator crds FOLDER...</c> writes the generated CRDs, one file a kind. With no folder they go to
-/// the console.</summary>
+/// <summary>
+/// Implements <c>store-operator crds DIRECTORY...</c>, which writes one CRD file per kind. Without a directory, the
+/// CRDs are written to standard output.
+/// </summary>
 static class CrdFiles
 {
     public static IReadOnlyList<(string Name, string Yaml)> All =>
@@ -14,15 +16,15 @@ static class CrdFiles
             ("storerestores.yaml", CrdBuilder.Yaml<StoreRestore>()),
         ];
 
-    public static int Write(IReadOnlyList<string> folders)
+    public static int Write(IReadOnlyList<string> directories)
     {
-        if (folders.Count == 0)
+        if (directories.Count == 0)
             Console.Out.Write(string.Join("---\n", All.Select(file => file.Yaml)));
-        foreach (var folder in folders)
+        foreach (var directory in directories)
         {
-            Directory.CreateDirectory(folder);
+            Directory.CreateDirectory(directory);
             foreach (var (name, yaml) in All)
-                File.WriteAllText(Path.Combine(folder, name), yaml);
+                File.WriteAllText(Path.Combine(directory, name), yaml);
         }
 
         return 0;

@@ -2,15 +2,17 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Controller.Crds;
 
-/// <summary>What holds for every list, map and text of a spec that has no narrower limit of its own. A field that is
-/// added tomorrow is bounded without anybody thinking of it.</summary>
+/// <summary>
+/// Applies a default size limit to every list, map and string in a spec that has no explicit limit. This ensures that
+/// new fields are always bounded.
+/// </summary>
 static class DefaultLimits
 {
     public const int MaxItems = 64,
         MaxEntries = 64,
         MaxLength = 4096;
 
-    /// <summary>Adds them to a spec's schema, in place.</summary>
+    /// <summary>Adds the limits to the schema of a spec, in place.</summary>
     public static void Add(JsonObject schema)
     {
         switch ((string?)schema["type"])
@@ -27,7 +29,8 @@ static class DefaultLimits
                 Add(entries);
                 break;
             case "object":
-                // The only nested spec is that of podTemplate, where Kubernetes' own limits apply.
+                // Skip podTemplate.spec, because Kubernetes applies its own limits to pods. No other nested field is
+                // named spec.
                 foreach (var (name, property) in schema["properties"] as JsonObject ?? [])
                     if (name != "spec")
                         Add(property!.AsObject());

@@ -6,11 +6,16 @@ using Operator.Api;
 
 namespace Operator.Controller.Crds;
 
-/// <summary>The schema of a PodSpec, generated from KubernetesClient's models so that the API server rejects typos. It
-/// has no descriptions: with them the CRD would not fit into the annotation of a client-side kubectl apply.</summary>
+/// <summary>
+/// Generates the schema of a PodSpec from KubernetesClient's models, so that the API server rejects typos. Descriptions
+/// are omitted, because the CRD would otherwise exceed the annotation size limit of a client-side kubectl apply.
+/// </summary>
 static class PodSchemas
 {
-    /// <summary>Lists with a unique key. Their bounds keep the estimated cost of CEL rules within the limit.</summary>
+    /// <summary>
+    /// The lists whose items have a unique key. Each list has a size limit that keeps the estimated cost of the CEL
+    /// rules within the API server's budget.
+    /// </summary>
     static readonly Dictionary<Type, (string Key, int MaxItems)> KeyedLists = new()
     {
         [typeof(V1Container)] = ("name", 32),
@@ -22,19 +27,20 @@ static class PodSchemas
     const int MaxKeyLength = 512,
         MaxPorts = 64;
 
-    public static JsonObject Of(Type declared)
+    public static JsonObject ForType(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
         return type.GetGenericArguments() switch
         {
             [var item] => List(item),
-            [_, var value] => new JsonObject { ["type"] = "object", ["additionalProperties"] = Of(value) },
+            [_, var value] => new JsonObject { ["type"] = "object", ["additionalProperties"] = ForType(value) },
             _ when type == typeof(string) => new JsonObject { ["type"] = "string" },
             _ when type == typeof(bool) => new JsonObject { ["type"] = "boolean" },
             _ when type == typeof(int) => new JsonObject { ["type"] = "integer", ["format"] = "int32" },
             _ when type == typeof(long) => new JsonObject { ["type"] = "integer", ["format"] = "int64" },
             _ when type == typeof(IntOrString) => new JsonObject { ["x-kubernetes-int-or-string"] = true },
-            // Untyped, because int-or-string would reject cpu: 0.5. The pattern applies to strings only.
+            // The field has no type, because int-or-string would reject a value such as "cpu: 0.5". The pattern applies
+            // only to strings.
             _ when type == typeof(ResourceQuantity) => new JsonObject
             {
                 ["x-kubernetes-preserve-unknown-fields"] = true,
@@ -46,7 +52,7 @@ static class PodSchemas
 
     static JsonObject List(Type item)
     {
-        var items = Of(item);
+        var items = ForType(item);
         var schema = new JsonObject { ["type"] = "array", ["items"] = items };
         if (item == typeof(V1ContainerPort))
             schema["maxItems"] = MaxPorts;
@@ -67,8 +73,8 @@ static class PodSchemas
         {
             if (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name is not { } name || !IsUsed(type, name))
                 continue;
-            properties[name] = Of(property.PropertyType);
-            // An absent value would be read as 0.
+            properties[name] = ForType(property.PropertyType);
+            // The field is required, because an absent value would be deserialized as 0.
             if (property.PropertyType.IsPrimitive)
                 required.Add(name);
         }
@@ -81,7 +87,10 @@ static class PodSchemas
         return schema;
     }
 
-    /// <summary>Whether a template can have the field. An ephemeral volume has the only nested metadata.</summary>
+    /// <summary>
+    /// Returns whether a pod template may contain the field. Within a pod spec, only ephemeral volumes have a metadata
+    /// object.
+    /// </summary>
     static bool IsUsed(Type type, string field) =>
         type == typeof(V1ObjectMeta) ? field is "labels" or "annotations" : field != "ephemeralContainers";
 }

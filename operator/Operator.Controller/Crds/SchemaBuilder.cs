@@ -7,8 +7,10 @@ using Operator.Api.Schema;
 
 namespace Operator.Controller.Crds;
 
-/// <summary>The structural schema of a class: type, description, default and limits of each property, in the order
-/// written.</summary>
+/// <summary>
+/// Builds the structural schema of a class, with the type, description, default and limits of each property in
+/// declaration order.
+/// </summary>
 static class SchemaBuilder
 {
     const string Validations = "x-kubernetes-validations";
@@ -40,9 +42,11 @@ static class SchemaBuilder
 
     static JsonObject Property(string name, PropertyInfo property)
     {
-        var schema = property.IsDefined(typeof(OpaqueAttribute)) ? Anything() : OfType(property.PropertyType);
+        var schema = property.IsDefined(typeof(OpaqueAttribute)) ? OpaqueObject() : ForType(property.PropertyType);
         var doc = property.GetCustomAttribute<DocAttribute>()
-            ?? throw new InvalidOperationException($"{property.DeclaringType!.Name}.{property.Name} has no [Doc]");
+            ?? throw new InvalidOperationException(
+                $"{property.DeclaringType!.Name}.{property.Name} has no [Doc] attribute"
+            );
         schema["description"] = Description(property, doc.Text);
         if (property.GetCustomAttribute<DefaultAttribute>() is { Stored: true } stored)
             schema["default"] =
@@ -55,13 +59,13 @@ static class SchemaBuilder
         if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
             schema["enum"] = new JsonArray([.. choice.Values.Select(value => JsonSerializer.SerializeToNode(value))]);
         if (property.GetCustomAttribute<PatternAttribute>() is { } pattern)
-            Pattern(schema["items"] as JsonObject ?? schema, pattern.Regex, pattern.Like, pattern.MaxLength);
+            Pattern(schema["items"] as JsonObject ?? schema, pattern.Regex, pattern.Example, pattern.MaxLength);
         if (schema["additionalProperties"] is JsonObject entry)
         {
             if (LabelText.KeyRule(name) is { } keys)
                 Add(schema, keys);
             if (LabelText.IsLabels(name))
-                Pattern(entry, LabelText.Value, LabelText.ValueLike, LabelText.MaxValueLength);
+                Pattern(entry, LabelText.Value, LabelText.ValueExample, LabelText.MaxValueLength);
         }
 
         if (property.GetCustomAttribute<ListMapAttribute>() is { } map)
@@ -78,24 +82,29 @@ static class SchemaBuilder
         return schema;
     }
 
-    /// <summary><c>kubectl explain</c> shows descriptions, and neither limits nor defaults.</summary>
+    /// <summary>
+    /// Appends the allowed values and the default or an example to a description, because <c>kubectl explain</c> shows
+    /// neither limits nor defaults.
+    /// </summary>
     static string Description(PropertyInfo property, string text)
     {
-        var words = new List<string> { text };
+        var sentences = new List<string> { text };
         if (property.GetCustomAttribute<OneOfAttribute>() is { } choice)
-            words.Add($"One of: {string.Join(", ", choice.Values)}.");
+            sentences.Add($"One of: {string.Join(", ", choice.Values)}.");
         if (property.GetCustomAttribute<DefaultAttribute>() is { } assumed)
-            words.Add($"Default: {assumed.Value}.");
+            sentences.Add($"Default: {assumed.Value}.");
         else if (
             property.GetCustomAttribute<PatternAttribute>() is { } pattern
             && !text.Contains("such as", StringComparison.Ordinal)
         )
-            words.Add($"Example: {pattern.Like}.");
-        return string.Join(' ', words);
+            sentences.Add($"Example: {pattern.Example}.");
+        return string.Join(' ', sentences);
     }
 
-    /// <summary>The API server checks an object's default against the CEL rules before it fills in the defaults of its
-    /// fields.</summary>
+    /// <summary>
+    /// Copies the default values of an object's fields into the default value of the object itself. The API server
+    /// validates the object's default against the CEL rules before it applies the field defaults.
+    /// </summary>
     public static void CompleteDefault(JsonObject schema)
     {
         foreach (var (name, field) in schema["properties"]?.AsObject() ?? [])
@@ -105,11 +114,11 @@ static class SchemaBuilder
         }
     }
 
-    static void Pattern(JsonObject schema, string regex, string like, int maxLength)
+    static void Pattern(JsonObject schema, string regex, string example, int maxLength)
     {
         schema["pattern"] = regex;
-        // The API server's own error shows only the regular expression.
-        Add(schema, new CelRule($"self.matches('{regex}')", $"write it like {like}"));
+        // The API server's own error shows only the regular expression, so this rule adds an example.
+        Add(schema, new CelRule($"self.matches('{regex}')", $"must have a valid format, such as {example}"));
         if (maxLength > 0)
             schema["maxLength"] = maxLength;
     }
@@ -136,7 +145,7 @@ static class SchemaBuilder
             RemoveRules(child);
     }
 
-    static JsonObject OfType(Type declared)
+    static JsonObject ForType(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
         if (type == typeof(string) || type.IsEnum || type == typeof(Reason))
@@ -148,18 +157,23 @@ static class SchemaBuilder
         if (type == typeof(V1Condition))
             return Condition();
         if (type.GenericTypeArguments is [var item])
-            return new JsonObject { ["type"] = "array", ["items"] = OfType(item) };
+            return new JsonObject { ["type"] = "array", ["items"] = ForType(item) };
         if (type.GenericTypeArguments is [_, var value])
-            return new JsonObject { ["type"] = "object", ["additionalProperties"] = OfType(value) };
-        return type.IsPrimitive || type.Namespace == typeof(V1Condition).Namespace ? PodSchemas.Of(type) : Object(type);
+            return new JsonObject { ["type"] = "object", ["additionalProperties"] = ForType(value) };
+        return type.IsPrimitive || type.Namespace == typeof(V1Condition).Namespace
+            ? PodSchemas.ForType(type)
+            : Object(type);
     }
 
-    internal static JsonObject Anything() =>
+    internal static JsonObject OpaqueObject() =>
         new() { ["type"] = "object", ["x-kubernetes-preserve-unknown-fields"] = true };
 
-    /// <summary>A CRD field cannot be both a string and a fractional number, unless it has no type, which would hide it
-    /// from CEL. The type error also suppresses all CEL messages. So anyOf has an alternative that exists only for its
-    /// text: the API server prints it as the supported value when it rejects <c>cpu: 0.5</c>.</summary>
+    /// <summary>
+    /// Returns the schema of a quantity. A CRD field can accept both strings and fractional numbers only if it has no
+    /// type, but CEL rules cannot access an untyped field. A CEL rule cannot explain the restriction either, because a
+    /// type error suppresses all CEL messages. The anyOf list therefore includes an alternative that serves only as a
+    /// hint. The API server prints that alternative as the supported value when it rejects <c>cpu: 0.5</c>.
+    /// </summary>
     static JsonObject QuantitySchema() =>
         new()
         {
@@ -173,31 +187,38 @@ static class SchemaBuilder
             ["x-kubernetes-int-or-string"] = true,
         };
 
-    /// <summary>metav1.Condition: Kubernetes' own type, so its descriptions cannot be attributes of ours.</summary>
+    /// <summary>
+    /// Returns the schema of metav1.Condition. It is written by hand, because attributes cannot be added to a
+    /// KubernetesClient type.
+    /// </summary>
     static JsonObject Condition() =>
         new()
         {
             ["type"] = "object",
             ["properties"] = new JsonObject
             {
-                ["type"] = Described<string>("What the condition is about."),
+                ["type"] = WithDescription<string>("Type of the condition."),
                 ["status"] = new JsonObject
                 {
                     ["type"] = "string",
-                    ["description"] = "True, False or Unknown.",
+                    ["description"] = "Status of the condition: True, False or Unknown.",
                     ["enum"] = new JsonArray("True", "False", "Unknown"),
                 },
-                ["reason"] = Described<string>("Why, in one word."),
-                ["message"] = Described<string>("Why, in a sentence."),
-                ["observedGeneration"] = Described<long>("The spec's generation that was looked at."),
-                ["lastTransitionTime"] = Described<DateTime>("When status last changed."),
+                ["reason"] = WithDescription<string>("Machine-readable reason for the condition's status."),
+                ["message"] = WithDescription<string>("Human-readable explanation of the condition's status."),
+                ["observedGeneration"] = WithDescription<long>(
+                    "The generation of the spec that the condition is based on."
+                ),
+                ["lastTransitionTime"] = WithDescription<DateTime>(
+                    "Time at which the condition's status last changed."
+                ),
             },
             ["required"] = new JsonArray("type", "status", "reason", "message", "lastTransitionTime"),
         };
 
-    public static JsonObject Described<T>(string description)
+    public static JsonObject WithDescription<T>(string description)
     {
-        var schema = OfType(typeof(T));
+        var schema = ForType(typeof(T));
         schema["description"] = description;
         return schema;
     }

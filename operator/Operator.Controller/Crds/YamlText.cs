@@ -5,7 +5,9 @@ using YamlDotNet.RepresentationModel;
 
 namespace Operator.Controller.Crds;
 
-/// <summary>Writes JSON as block YAML in the given order, so that generated files have small diffs.</summary>
+/// <summary>
+/// Writes JSON as block-style YAML and preserves the field order, so that generated files have small diffs.
+/// </summary>
 static class YamlText
 {
     public static string Write(JsonNode node)
@@ -30,7 +32,10 @@ static class YamlText
     static YamlScalarNode Scalar(string text) =>
         new(text) { Style = IsPlain(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted };
 
-    /// <summary>Narrower than YAML's rule on purpose: what is not plainly a word or a sentence is quoted.</summary>
+    /// <summary>
+    /// Returns whether a string can be written without quotes. The check is deliberately stricter than YAML requires,
+    /// and accepts only plain words and sentences.
+    /// </summary>
     static bool IsPlain(string text) =>
         text.Length > 0
         && (char.IsAsciiLetter(text[0]) || text[0] == '/')
@@ -38,10 +43,10 @@ static class YamlText
         && text.All(letter =>
             char.IsAsciiLetterOrDigit(letter) || " _./,;()'=-".Contains(letter, StringComparison.Ordinal)
         )
-        && !OtherThings.Contains(text);
+        && !ReservedWords.Contains(text);
 
-    /// <summary>Words that YAML 1.1 or 1.2 reads as something else than text.</summary>
-    static readonly HashSet<string> OtherThings = new(
+    /// <summary>The words that YAML 1.1 or 1.2 parses as Booleans or null instead of strings.</summary>
+    static readonly HashSet<string> ReservedWords = new(
         ["true", "false", "yes", "no", "on", "off", "null", "y", "n"],
         StringComparer.OrdinalIgnoreCase
     );

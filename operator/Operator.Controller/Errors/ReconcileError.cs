@@ -7,7 +7,7 @@ abstract record ReconcileError(string Message)
     public sealed override string ToString() => Message;
 }
 
-/// <summary>An object that the cluster needs exists and belongs to another owner.</summary>
+/// <summary>An object that the cluster needs already exists and belongs to another owner.</summary>
 sealed record ResourceConflictError(string Kind, string Name, string Remedy = "remove it")
     : ReconcileError($"{Kind} {Name} exists and belongs to another owner; rename the StoreCluster or {Remedy}");
 
@@ -15,19 +15,23 @@ sealed record OwnerDeletedError() : ReconcileError("the StoreCluster has been de
 
 sealed record DriftLoopError(string Kind, string Name)
     : ReconcileError(
-        $"a controller or webhook changes {Kind} {Name} again after every correction; exclude the object from it"
+        $"a controller or webhook reverts every change that the operator makes to {Kind} {Name}; configure that"
+            + $" component to exclude this object"
     );
 
-sealed record PasswordMissingError(string User) : ReconcileError($"the Secret with the password of {User} is gone");
+sealed record PasswordMissingError(string User)
+    : ReconcileError($"the Secret with the password of user {User} no longer exists");
 
-/// <param name="Detail">Why the observer could not read them.</param>
+/// <summary>Required Secrets could not be read.</summary>
+/// <param name="Detail">The error that the observer encountered.</param>
 sealed record SecretsUnreadableError(string Secrets, string Detail)
     : ReconcileError($"{Secrets} cannot be read: {Detail}");
 
-sealed record NoMemberAvailableError() : ReconcileError("no member responds");
+sealed record NoMemberAvailableError() : ReconcileError("no member is responding");
 
-sealed record ForeignBackupError() : ReconcileError("it exists, and this schedule did not make it; delete it");
+sealed record ForeignBackupError()
+    : ReconcileError("it already exists and does not belong to this schedule; delete it");
 
-/// <summary>Adds what was attempted, and optionally what to do, to the error that caused the failure.</summary>
+/// <summary>Wraps an error with the operation that failed and an optional remedy.</summary>
 sealed record WrappedError(string Context, ReconcileError Cause, string? Remedy = null)
     : ReconcileError(Remedy is null ? $"{Context}: {Cause}" : $"{Context}: {Cause}; {Remedy}");

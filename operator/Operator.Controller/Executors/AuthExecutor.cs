@@ -10,8 +10,10 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Executes authentication steps with the passwords that the Secrets hold now. If they changed after the step
-/// was planned, the next reconcile corrects it.</summary>
+/// <summary>
+/// Executes authentication steps with the current passwords in the Secrets. If a password changed after the step was
+/// planned, the next reconcile corrects the result.
+/// </summary>
 sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginTokens tokens)
 {
     public async Task<ReconcileError?> ExecuteAsync(
@@ -26,7 +28,8 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         if (step is CreateLogin create)
         {
             var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
-            // The token stays: if the former Secret was lost, it is the only way to set the new password.
+            // Keep the cached token. If the previous Secret was lost, the operator needs that token to set the new
+            // password.
             return await writer.CreateAsync(create.Login.Build(view.Cluster, password)) is { Conflict: false } error
                 ? error
                 : null;
@@ -59,8 +62,8 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         return step switch
         {
             EnableAuth => await users.EnableAsync([new(UserClient.Root, root, SystemUser.RootRole), own, .. client]),
-            GiveClientRole => await users.EnsureAsync(client.Single()),
-            GiveAgentsRole => secrets.Agents.Password is { } agents
+            GrantClientRole => await users.EnsureAsync(client.Single()),
+            GrantAgentRole => secrets.Agents.Password is { } agents
                 ? await users.EnsureAsync(new(SystemUser.Agents.User, agents, SystemUser.BackupRole))
                 : new PasswordMissingError(SystemUser.Agents.User),
             RestoreLogin => ForgetToken(view, await users.EnsureAsync(own)),
@@ -69,7 +72,9 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         };
     }
 
-    /// <summary>A successful change of a user invalidates its token.</summary>
+    /// <summary>
+    /// Discards the cached token after the token's user has been changed, because the change invalidates the token.
+    /// </summary>
     ReconcileError? ForgetToken(ClusterView view, ReconcileError? error)
     {
         if (error is null)
@@ -77,16 +82,21 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         return error;
     }
 
-    /// <summary>Guards against a deposed leader that has not noticed yet:
-    ///   1. spec.auth is removed; the new leader disables authentication, and then removes status.journal.auth;
-    ///   2. the old leader, with a stale cache, would enable it again, and nothing would ever disable it.</summary>
+    /// <summary>
+    /// Returns whether the observed StoreCluster is outdated. This guards against an operator that has lost leadership
+    /// without noticing:
+    /// 1. spec.auth is removed. The new leader disables authentication, and then removes status.journal.auth.
+    /// 2. The old leader would enable authentication again from its stale cache, and nothing would ever disable it.
+    /// </summary>
     static async Task<bool> IsStaleAsync(ObjectWriter writer) =>
         (await writer.GetAsync<StoreCluster>(writer.View.Name)).Value is not { Status.Auth: not null } live
         || live.Uid() != writer.View.Cluster.Uid()
         || live.Generation() != writer.View.Cluster.Generation();
 
-    /// <summary>Of a voter that knows a leader. It is told passwords, so it has to say of authentication what most
-    /// say.</summary>
+    /// <summary>
+    /// Returns the endpoint of a voter that knows the current leader. Passwords are sent to this member, so it must
+    /// agree with the majority on whether authentication is enabled.
+    /// </summary>
     MemberEndpoint? AddressOf(ClusterView view) =>
         view
             .Reports.Where(report =>

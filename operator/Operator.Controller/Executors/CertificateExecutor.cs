@@ -7,7 +7,7 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Writes the Secrets of certificates, and deletes cert-manager's Certificates.</summary>
+/// <summary>Writes certificate Secrets, and deletes cert-manager Certificates.</summary>
 sealed class CertificateExecutor(ObjectWriter writer)
 {
     readonly ClusterView view = writer.View;
@@ -15,14 +15,14 @@ sealed class CertificateExecutor(ObjectWriter writer)
     public Task<ReconcileError?> ExecuteAsync(Step.CertificateChange step) =>
         step switch
         {
-            CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.Authority(view, ca)),
-            CreateCA ca => ApplyAsync(CertificateSecretBuilder.Authority(view, ca)),
-            IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.Leaf(view, issue)),
+            CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.BuildCA(view, ca)),
+            CreateCA ca => ApplyAsync(CertificateSecretBuilder.BuildCA(view, ca)),
+            IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.BuildLeaf(view, issue)),
             RefreshPod refresh => writer.PatchAsync<V1Pod>(
                 refresh.Pod,
-                Fields.Annotation(refresh.Uid, Annotations.Certificates, refresh.Contents)
+                Fields.Annotation(refresh.Uid, Annotations.CertificatesHash, refresh.Contents)
             ),
-            Step.OwnSecret own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
+            Step.SetSecretOwner own => writer.SetOwnedAsync<V1Secret>(own.Secret, own.Uid, own.Owned),
             DeleteSecret delete => writer.DeleteAsync<V1Secret>(delete.Secret, delete.Uid),
             DeleteManagedCertificate delete => writer.DeleteAsync<ManagedCertificate>(delete.Certificate, delete.Uid),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
@@ -37,8 +37,11 @@ sealed class CertificateExecutor(ObjectWriter writer)
         return ObjectWriter.IgnoreOutdated((await writer.ApplyAsync(rendered)).Error);
     }
 
-    /// <summary>If the CA exists after all, it has lost the labels by which it is found. They are restored, because
-    /// the members trust its key.</summary>
+    /// <summary>
+    /// Creates the Secret of a CA. If the Secret already exists, the operator did not observe it because its labels
+    /// were removed. In that case, this method restores the labels and keeps the existing CA, because the members trust
+    /// its key.
+    /// </summary>
     async Task<ReconcileError?> CreateCAAsync(V1Secret rendered)
     {
         var rejected = await writer.CreateAsync(rendered);
@@ -48,17 +51,23 @@ sealed class CertificateExecutor(ObjectWriter writer)
         return own is null ? error : await writer.PatchAsync<V1Secret>(own.Name(), Fields.Labels(own, rendered));
     }
 
-    /// <summary>A Secret that was not observed may have another owner. A forced apply would take it over.</summary>
+    /// <summary>
+    /// Reads a Secret that was not observed, and checks its owner. Without this check, a forced apply could take over a
+    /// Secret that belongs to another owner.
+    /// </summary>
     async Task<(V1Secret? Own, ReconcileError? Error)> FindOwnAsync(V1Secret rendered)
     {
         var (live, error) = await writer.GetAsync<V1Secret>(rendered.Name());
-        if (live is not null && !writer.IsOurs(live, rendered))
+        if (live is not null && !writer.BelongsToCluster(live, rendered))
             return (null, new ResourceConflictError(rendered.Kind, rendered.Name()));
         return (live, error is { NotFound: false } ? error : null);
     }
 
-    /// <summary>A CA's Secret is created rather than applied, so that only one writer succeeds. Its creator therefore
-    /// co-owns every entry, and only a merge patch can remove one.</summary>
+    /// <summary>
+    /// Replaces the data of a Secret with a merge patch. A CA's Secret is written with a create request instead of
+    /// server-side apply, so that only one writer succeeds. As a result, the field manager of that request co-owns
+    /// every entry, and only a merge patch can remove an entry.
+    /// </summary>
     Task<ReconcileError?> ReplaceDataAsync(V1Secret rendered)
     {
         var live = view.Secrets.FirstOrDefault(secret => secret.Name() == rendered.Name());

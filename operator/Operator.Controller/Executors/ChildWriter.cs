@@ -7,12 +7,17 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Writes rendered child objects of every kind, and records what the API server stored
-/// (<see cref="Drift"/>).</summary>
+/// <summary>
+/// Writes rendered child objects of every kind, and records a checksum of what the API server stored (see
+/// <see cref="Drift"/>).
+/// </summary>
 sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
 {
-    /// <summary>Controllers update the status of these objects at any time.</summary>
-    const int Attempts = 5;
+    /// <summary>
+    /// The maximum number of attempts for a write. Conflicts are expected, because other controllers update the status
+    /// of these objects at any time.
+    /// </summary>
+    const int MaxAttempts = 5;
 
     readonly ClusterView view = writer.View;
 
@@ -22,23 +27,27 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
         var name = rendered.Name();
         for (var attempt = 1; ; attempt++)
         {
-            var (live, unread) = await writer.GetAsync<T>(name);
-            if (unread is { NotFound: false })
-                return unread;
-            if (live is not null && !writer.IsOurs(live, rendered))
+            var (live, readError) = await writer.GetAsync<T>(name);
+            if (readError is { NotFound: false })
+                return readError;
+            if (live is not null && !writer.BelongsToCluster(live, rendered))
                 return new ResourceConflictError(rendered.Kind, name);
-            // It was rendered as a new one. The next reconcile finds it, and keeps its bootstrap mode and template.
-            var isUnseen = live is V1StatefulSet && view.StatefulSets.All(set => set.Uid() != live.Uid());
+            // If an existing StatefulSet was not observed, the planner rendered it as if it were new, so patch only its
+            // labels. The next reconcile then finds the StatefulSet and preserves its bootstrap mode and template.
+            var isUnobserved = live is V1StatefulSet && view.StatefulSets.All(set => set.Uid() != live.Uid());
             var (stored, error) = live is null
                 ? await writer.ApplyAsync(rendered)
-                : await writer.MergeAsync<T>(name, isUnseen ? Fields.Labels(live, rendered) : Patch(live, rendered));
-            if (error is { Conflict: true } && attempt < Attempts)
+                : await writer.MergeAsync<T>(
+                    name,
+                    isUnobserved ? Fields.Labels(live, rendered) : Patch(live, rendered)
+                );
+            if (error is { Conflict: true } && attempt < MaxAttempts)
                 continue;
             if (stored is null)
                 return error;
-            if (live is not null && Drift.IsOn(live) && Drift.Fields(live, stored) is [_, ..] fields)
+            if (live is not null && Drift.HasDrifted(live) && Drift.Fields(live, stored) is [_, ..] fields)
                 drift.Report(view, rendered.Kind, name, fields);
-            if (!isUnseen && Drift.IsOn(stored))
+            if (!isUnobserved && Drift.HasDrifted(stored))
             {
                 var checksum = Fields.Annotation(stored.Uid(), Annotations.Checksum, Drift.Checksum(stored));
                 (stored, error) = await writer.MergeAsync<T>(name, checksum);
@@ -46,17 +55,20 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
 
             if (stored is null || live is null)
                 return ObjectWriter.IgnoreOutdated(error);
-            return drift.Count(view, rendered.Kind, name, Drift.IsOn(stored) ? "unstable" : Drift.Checksum(live));
+            return drift.Count(view, rendered.Kind, name, Drift.HasDrifted(stored) ? "unstable" : Drift.Checksum(live));
         }
     }
 
-    /// <summary>Stops or starts a member. The rest of its StatefulSet stays as it is, including any drift.</summary>
+    /// <summary>
+    /// Stops or starts a member by scaling its StatefulSet. The other fields are left unchanged, even if they have
+    /// drifted.
+    /// </summary>
     public Task<ReconcileError?> ScaleAsync(Step.ScaleStatefulSet scale)
     {
         var set = KubernetesJson.Deserialize<V1StatefulSet>(
             KubernetesJson.Serialize(view.StatefulSets.First(set => set.Uid() == scale.Uid))
         );
-        var hasDrifted = Drift.IsOn(set);
+        var hasDrifted = Drift.HasDrifted(set);
         if (hasDrifted && !view.Spec.Suspend)
             drift.Report(view, V1StatefulSet.KubeKind, set.Name(), ["spec.replicas"]);
         set.Spec.Replicas = scale.Replicas;
@@ -66,18 +78,21 @@ sealed class ChildWriter(ObjectWriter writer, DriftReporter drift)
         return writer.PatchAsync<V1StatefulSet>(set.Name(), patch);
     }
 
-    /// <summary>The resource version keeps a concurrent change out of the checksum.</summary>
-    Fields Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> wanted)
+    /// <summary>
+    /// Builds the patch that corrects drift. It includes the resource version, so that a concurrent change cannot end
+    /// up in the checksum.
+    /// </summary>
+    Fields Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> desired)
     {
-        var patch = Drift.Patch(live, wanted);
+        var patch = Drift.Patch(live, desired);
         var metadata = patch["metadata"] ??= new JsonObject();
         var annotations = metadata["annotations"] ??= new JsonObject();
         metadata["resourceVersion"] = live.Metadata.ResourceVersion;
-        annotations[Annotations.Checksum] = wanted.GetAnnotation(Annotations.Checksum);
+        annotations[Annotations.Checksum] = desired.GetAnnotation(Annotations.Checksum);
         if (live is V1StatefulSet set)
         {
             var pod = view.Pods.FirstOrDefault(pod => pod.Name() == $"{set.Name()}-0");
-            annotations[Annotations.AcceptedRevisions] = PodRevision.AcceptedNext(set, pod);
+            annotations[Annotations.AcceptedRevisions] = PodRevision.NextAccepted(set, pod);
         }
 
         return new Fields(patch.Select(field => KeyValuePair.Create(field.Key, (object?)field.Value)));

@@ -5,7 +5,7 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Changes PVCs with merge patches, because other controllers own fields of them too.</summary>
+/// <summary>Changes PVCs with merge patches, because other controllers own some of their fields.</summary>
 sealed class ClaimExecutor(ObjectWriter writer)
 {
     public Task<ReconcileError?> ExecuteAsync(Step.ClaimChange step) =>
@@ -20,11 +20,14 @@ sealed class ClaimExecutor(ObjectWriter writer)
                 modify.AttributesClass
             ),
             Step.MarkClaim mark => MarkAsync(mark),
-            Step.OwnClaim own => writer.SetOwnedAsync<V1PersistentVolumeClaim>(own.Claim, own.Uid, own.Owned),
+            Step.SetClaimOwner own => writer.SetOwnedAsync<V1PersistentVolumeClaim>(own.Claim, own.Uid, own.Owned),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 
-    /// <summary>Queries the API server first, because a stale cache may not have a pod that was just created.</summary>
+    /// <summary>
+    /// Deletes a PVC if its pod does not exist. The pod is looked up on the API server, because a pod that was just
+    /// created may not be in the cache yet.
+    /// </summary>
     async Task<ReconcileError?> DeleteAsync(Step.DeleteClaim delete)
     {
         var pod = await writer.RefreshAsync<V1Pod>(delete.Member.Pod);
@@ -32,7 +35,7 @@ sealed class ClaimExecutor(ObjectWriter writer)
             return pod.Error;
         if (delete.UnboundVersion is not null)
         {
-            // The StatefulSet may be about to create a pod, which would wait for this PVC forever.
+            // If the StatefulSet exists, it may be about to create a pod, which would wait forever for the deleted PVC.
             var set = await writer.GetAsync<V1StatefulSet>(delete.Member.ToString());
             if (set.Error is not { NotFound: true })
                 return set.Error;
@@ -44,10 +47,10 @@ sealed class ClaimExecutor(ObjectWriter writer)
     async Task<ReconcileError?> ResizeAsync(Step.ResizeClaim resize)
     {
         const string remedy =
-            "where the StorageClass cannot grow volumes, set spec.storage.size back to what they have";
+            "if the StorageClass does not allow volume expansion, set spec.storage.size back to the current size";
         var resources = new Fields { ["requests"] = new Fields { ["storage"] = resize.Size.Text } };
         return await PatchSpecAsync(resize.Claim, resize.Uid, "resources", resources) is { } error
-            ? new WrappedError($"volume claim {resize.Claim} cannot have {resize.Size}", error, remedy)
+            ? new WrappedError($"cannot resize PVC {resize.Claim} to {resize.Size}", error, remedy)
             : null;
     }
 
@@ -63,7 +66,7 @@ sealed class ClaimExecutor(ObjectWriter writer)
 
     Task<ReconcileError?> MarkAsync(Step.MarkClaim mark)
     {
-        // A write based on a stale PVC could remove the annotation that says that its member is leaving.
+        // A write based on a stale PVC could remove the annotation that marks its member as leaving.
         var version = writer.View.Claims.First(claim => claim.Name() == mark.Claim).ResourceVersion();
         var metadata = new Fields { ["resourceVersion"] = version, ["annotations"] = mark.Mark.ToAnnotations() };
         return writer.PatchAsync<V1PersistentVolumeClaim>(mark.Claim, new Fields { ["metadata"] = metadata });

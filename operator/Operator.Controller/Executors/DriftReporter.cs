@@ -6,10 +6,15 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Reports corrected drift, and detects a fight with another controller over an object.</summary>
+/// <summary>
+/// Reports corrected drift, and detects when another controller keeps reverting the operator's changes to an object.
+/// </summary>
 sealed class DriftReporter(EventRecorder events)
 {
-    /// <summary>This many identical corrections in a row, each within <see cref="Window"/>, are a loop.</summary>
+    /// <summary>
+    /// The number of consecutive identical corrections that indicates a loop. Each correction must occur within
+    /// <see cref="Window"/> of the previous correction.
+    /// </summary>
     const int MaxRepeats = 5;
 
     static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
@@ -19,7 +24,10 @@ sealed class DriftReporter(EventRecorder events)
     public void Report(ClusterView view, string kind, string name, IEnumerable<string> fields) =>
         events.Record(view.Cluster, Reason.DriftCorrected, $"{kind} {name}: restored {string.Join(", ", fields)}");
 
-    /// <summary>Counts a write. A loop is an error, so that it is reported and retried with backoff.</summary>
+    /// <summary>
+    /// Records a drift correction. Returns an error if the correction is part of a loop, so that the reconcile reports
+    /// the loop and retries with backoff.
+    /// </summary>
     /// <param name="found">Identifies the change that the write corrected.</param>
     public DriftLoopError? Count(ClusterView view, string kind, string name, string found)
     {

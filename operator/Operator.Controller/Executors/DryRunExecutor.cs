@@ -10,39 +10,48 @@ using Operator.Core.Workload;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Checks with a server-side dry run that a replacement pod or PVC would be admitted, before a member is
-/// stopped. The next observation includes the verdict.</summary>
+/// <summary>
+/// Uses a server-side dry run to check that a replacement pod or PVC would be admitted before a member is stopped. The
+/// next observation includes the result.
+/// </summary>
 sealed class DryRunExecutor(KubeApi api, Caches caches)
 {
-    /// <summary>An operator that may not list quotas goes by the dry run alone.</summary>
-    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, TryPod attempt, CancellationToken cancellation)
+    /// <summary>
+    /// Checks a replacement pod. If the operator has no permission to list quotas, only the dry run is used.
+    /// </summary>
+    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, DryRunPod attempt, CancellationToken cancellation)
     {
         var error = await api.DryRunAsync(attempt.Pod, cancellation);
         var quotas = await api.ListAsync<V1ResourceQuota>(view.Namespace, labels: null, fields: null, cancellation);
         var ranges = await api.ListAsync<V1LimitRange>(view.Namespace, labels: null, fields: null, cancellation);
-        if ((quotas.Error ?? ranges.Error) is { Status: not HttpStatusCode.Forbidden } unread)
-            return unread;
+        if ((quotas.Error ?? ranges.Error) is { Status: not HttpStatusCode.Forbidden } readError)
+            return readError;
         var limiting = quotas.Value?.Items ?? [];
-        var shortfall = PodQuota.Shortfall(attempt.Admitted, attempt.Old, limiting, ranges.Value?.Items ?? []);
-        var kept = $"pod {attempt.Old.Name()} is not restarted, because its successor would be rejected";
-        // The dry run counts the old pod against the quota too, so PodQuota decides about quotas.
-        Decision.Decline? refusal =
+        var shortfall = PodQuota.Shortfall(attempt.Admitted, attempt.OldPod, limiting, ranges.Value?.Items ?? []);
+        var message = $"pod {attempt.OldPod.Name()} is not restarted, because its replacement would be rejected";
+        // Ignore quota errors from the dry run, which also counts the old pod against the quota. PodQuota evaluates
+        // quotas instead.
+        Decision.Decline? rejection =
             error is { ExceedsQuota: false }
-                ? new(Reason.PodRejected, $"{kept} ({PodHealth.ResourceAdvice(attempt.Pod.Spec)}): {error.Detail}")
-            : shortfall is not null ? new(Reason.QuotaExceeded, $"{kept}: {shortfall}")
+                ? new(Reason.PodRejected, $"{message} ({PodHealth.ResourceAdvice(attempt.Pod.Spec)}): {error.Detail}")
+            : shortfall is not null ? new(Reason.QuotaExceeded, $"{message}: {shortfall}")
             : null;
-        caches.Trials[ObjectKey.Of(view.Cluster)] = new PodDryRun(attempt.Template, refusal, view.ObservedAt)
+        caches.PodDryRuns[ObjectKey.Of(view.Cluster)] = new PodDryRun(attempt.Template, rejection, view.ObservedAt)
         {
-            Replaces = limiting.Count > 0 ? attempt.Old.Uid() : null,
+            ReplacedPodUid = limiting.Count > 0 ? attempt.OldPod.Uid() : null,
         };
         return null;
     }
 
-    public async Task<ReconcileError?> ExecuteAsync(ClusterView view, TryVolume attempt, CancellationToken cancellation)
+    public async Task<ReconcileError?> ExecuteAsync(
+        ClusterView view,
+        DryRunVolume attempt,
+        CancellationToken cancellation
+    )
     {
         if (await api.DryRunAsync(attempt.Claim, cancellation) is { } error)
             return new WrappedError(
-                $"Kubernetes rejects the additional PVC {attempt.Claim.Name()}, so no member is stopped",
+                $"no member is stopped, because Kubernetes rejects the additional PVC {attempt.Claim.Name()}",
                 error
             );
         caches.AcceptedVolumes[ObjectKey.Of(view.Cluster)] = view.ObservedAt;

@@ -39,8 +39,8 @@ sealed class Executor(
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
-            TryPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
-            TryVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            DryRunPod attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
+            DryRunVolume attempt => new DryRunExecutor(api, caches).ExecuteAsync(view, attempt, cancellation),
             _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
         };
     }

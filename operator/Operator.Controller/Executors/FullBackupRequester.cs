@@ -12,7 +12,8 @@ using Operator.Core.Tls;
 namespace Operator.Controller.Executors;
 
 /// <summary>
-/// Requests a full backup from an agent over mTLS. With authentication, the request also proves the agent's password.
+/// Requests a full backup from an agent over mTLS. If authentication is enabled, the request also proves knowledge of
+/// the agent's password.
 /// </summary>
 sealed class FullBackupRequester(
     KubeApi api,
@@ -32,7 +33,7 @@ sealed class FullBackupRequester(
     )
     {
         fence.Require();
-        // Certificates are read for each request: there are few.
+        // Backup requests are rare, so the certificates are read again for every request.
         var view = await new CertificateObserver(api).AddToAsync(
             new ClusterView
             {
@@ -44,13 +45,19 @@ sealed class FullBackupRequester(
             },
             cancellation
         );
-        if (view.Tls.SecretsError is { } unread)
-            return new SecretsUnreadableError("the Secrets of the cluster's certificates", unread);
-        if (members.AgentOf(view, member) is not { } address)
+        if (view.Tls.SecretsError is { } readError)
+            return new SecretsUnreadableError("the cluster's certificate Secrets", readError);
+        if (members.AgentEndpointOf(view, member) is not { } address)
             return null;
         var login = (await authentication.ReadSecretsAsync(view, cancellation))?.Agents;
-        if (login?.Unread is { } refused)
-            return new SecretsUnreadableError("the Secret of the agent's login", refused);
-        return await agents.RequestFullBackupAsync(address, member, status.After ?? "", login?.Password, cancellation);
+        if (login?.ReadError is { } rejected)
+            return new SecretsUnreadableError("the Secret with the backup agent's password", rejected);
+        return await agents.RequestFullBackupAsync(
+            address,
+            member,
+            status.PreviousFullBackup ?? "",
+            login?.Password,
+            cancellation
+        );
     }
 }

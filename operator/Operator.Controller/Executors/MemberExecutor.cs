@@ -5,7 +5,7 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Changes the membership, or transfers the leadership.</summary>
+/// <summary>Executes membership changes and leadership transfers.</summary>
 sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
 {
     public async Task<ReconcileError?> ExecuteAsync(ClusterView view, MemberChange step, CancellationToken cancellation)
@@ -19,26 +19,29 @@ sealed class MemberExecutor(MemberClient members, LoginTokens tokens)
         };
         if (address is null)
             return new NoMemberAvailableError();
-        var member = members.Session(address, tokens.Of(view.Cluster)?.Token, cancellation);
+        var member = members.Session(address, tokens.Find(view.Cluster)?.Token, cancellation);
         Func<Task> change = step switch
         {
             AddLearner add => async () =>
                 await member.Cluster.MemberAddAsync(
                     new() { PeerURLs = { add.PeerUrl }, IsLearner = true },
-                    member.Slow
+                    member.LongTimeout
                 ),
             Promote promote => async () =>
-                await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.Slow),
+                await member.Cluster.MemberPromoteAsync(new() { ID = promote.Id }, member.LongTimeout),
             RemoveMember remove => async () =>
-                await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.Slow),
+                await member.Cluster.MemberRemoveAsync(new() { ID = remove.Id }, member.LongTimeout),
             MoveLeader move => async () =>
-                await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.Slow),
+                await member.Maintenance.MoveLeaderAsync(new() { TargetID = move.ToId }, member.LongTimeout),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
         return await member.ChangeAsync(change);
     }
 
-    /// <summary>Every member forwards a change to the leader. The subject of the change is the last choice.</summary>
+    /// <summary>
+    /// Returns the member to which a membership change is sent. Any member can be used, because every member forwards
+    /// changes to the leader. The member that is being changed is used only as a last resort.
+    /// </summary>
     MemberEndpoint? AnyMember(ClusterView view, MemberName? subject) =>
         view
             .Reports.Where(report => report.Value.Leader != 0)

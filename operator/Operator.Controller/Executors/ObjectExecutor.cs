@@ -26,13 +26,13 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             Step.Apply { Object: PodMonitor monitor } => children.WriteAsync(monitor),
             Step.Apply { Object: ManagedCertificate certificate } => children.WriteAsync(certificate),
             Step.ScaleStatefulSet scale => children.ScaleAsync(scale),
-            TellSwitchOver tell => writer.PatchAsync<V1Pod>(
-                tell.Pod,
-                Fields.Annotation(tell.Uid, Annotations.SwitchOver, tell.SwitchOver ? "true" : "false")
+            SetSwitchOver signal => writer.PatchAsync<V1Pod>(
+                signal.Pod,
+                Fields.Annotation(signal.Uid, Annotations.SwitchOver, signal.SwitchOver ? "true" : "false")
             ),
-            Step.Inherit { Kind: V1Secret.KubeKind } inherit => InheritAsync<V1Secret>(inherit),
-            Step.Inherit { Kind: V1Pod.KubeKind } inherit => InheritAsync<V1Pod>(inherit),
-            Step.Inherit inherit => InheritAsync<V1PersistentVolumeClaim>(inherit),
+            Step.PatchMetadata { Kind: V1Secret.KubeKind } inherit => InheritAsync<V1Secret>(inherit),
+            Step.PatchMetadata { Kind: V1Pod.KubeKind } inherit => InheritAsync<V1Pod>(inherit),
+            Step.PatchMetadata inherit => InheritAsync<V1PersistentVolumeClaim>(inherit),
             Step.Adopt { Child: V1StatefulSet set } => AdoptAsync(set),
             Step.Adopt { Child: V1Service service } => AdoptAsync(service),
             Step.Adopt { Child: V1PodDisruptionBudget budget } => AdoptAsync(budget),
@@ -51,7 +51,10 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
     async Task<ReconcileError?> ApplyAsync(V1StatefulSet set) =>
         await CheckClaimsAsync(set) ?? await children.WriteAsync(set);
 
-    /// <summary>A StatefulSet uses any PVC of the expected name, even one with another application's data.</summary>
+    /// <summary>
+    /// Checks that existing PVCs belong to this cluster before a StatefulSet is created. A StatefulSet uses any PVC
+    /// with the expected name, even one that contains another application's data.
+    /// </summary>
     async Task<ReconcileError?> CheckClaimsAsync(V1StatefulSet set)
     {
         if (
@@ -59,13 +62,14 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
             || MemberName.Parse(view.Name, set.Name()) is not { } member
         )
             return null;
-        // The first member checks the PVCs of all. If its own were lost, it would bootstrap beside the others' data.
-        var others = view is { Formed: false, Status.Restoration: null } ? view.Spec.Replicas : 0;
+        // Before the first member starts, check the PVCs of all members. If only the first member's PVC had been lost,
+        // that member would bootstrap a new cluster while the other PVCs still contain data.
+        var others = view is { IsBootstrapped: false, Status.Restoration: null } ? view.Spec.Replicas : 0;
         var members = Enumerable.Range(1, others).Select(number => new MemberName(view.Name, number));
         foreach (var needed in members.Prepend(member).Distinct())
         {
             var (claim, error) = await writer.GetAsync<V1PersistentVolumeClaim>(needed.Claim);
-            if (claim is not null && !Labels.AreOn(claim.Metadata, view.Name))
+            if (claim is not null && !Labels.MatchCluster(claim.Metadata, view.Name))
                 return new ResourceConflictError(claim.Kind, needed.Claim, "delete the PVC if its data is not needed");
             if (error is { NotFound: false })
                 return error;
@@ -77,7 +81,7 @@ sealed class ObjectExecutor(ObjectWriter writer, Caches caches, DriftReporter dr
     Task<ReconcileError?> DeleteAsync<T>(T child)
         where T : IMetadata<V1ObjectMeta> => writer.DeleteAsync<T>(child.Name(), child.Uid());
 
-    async Task<ReconcileError?> InheritAsync<T>(Step.Inherit inherit)
+    async Task<ReconcileError?> InheritAsync<T>(Step.PatchMetadata inherit)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var metadata = new Fields

@@ -8,8 +8,10 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>The requests of one step to the API server, in the namespace of its cluster. Responses to writes go into
-/// the caches, so that the next reconcile sees what this one did.</summary>
+/// <summary>
+/// Sends the API requests of one step, in the namespace of its cluster. Responses to writes are stored in the caches,
+/// so that the next reconcile sees the changes.
+/// </summary>
 sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, CancellationToken cancellation)
 {
     public ClusterView View => view;
@@ -31,7 +33,13 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         caches.Update(await api.MergePatchAsync<T>(Key(name), patch, cancellation));
 
-    /// <param name="patch">Includes the observed UID or resource version, so that it cannot hit a successor.</param>
+    /// <summary>
+    /// Applies a merge patch. Errors caused by a concurrent change or deletion of the object are ignored.
+    /// </summary>
+    /// <param name="patch">
+    /// The patch. It must include the observed UID or resource version, so that it cannot modify a newer object with
+    /// the same name.
+    /// </param>
     public async Task<ReconcileError?> PatchAsync<T>(string name, Fields patch)
         where T : class, IKubernetesObject<V1ObjectMeta> => IgnoreOutdated((await MergeAsync<T>(name, patch)).Error);
 
@@ -42,17 +50,22 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
         long? grace = null
     ) => IgnoreOutdated(await api.DeleteAsync<T>(Key(name), uid, cancellation, version, grace));
 
-    /// <summary>Whether it belongs to this cluster, even if its labels and its owner have been removed.</summary>
-    public bool IsOurs<T>(T live, T rendered)
+    /// <summary>
+    /// Returns whether the live object belongs to this cluster, even if its labels and owner reference have been
+    /// removed.
+    /// </summary>
+    public bool BelongsToCluster<T>(T live, T rendered)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         (var found, live.Metadata.Labels) = (live.Metadata.Labels, rendered.Metadata.Labels);
-        var isOurs = view.Owns(live) || RetainedData.IsOrphan(view, live) || SecretRetention.IsReleased(view, live);
+        var belongs = view.Owns(live) || RetainedData.IsOrphan(view, live) || SecretRetention.IsReleased(view, live);
         live.Metadata.Labels = found;
-        return isOurs;
+        return belongs;
     }
 
-    /// <summary>Makes an object be deleted with the StoreCluster, or outlive it.</summary>
+    /// <summary>
+    /// Sets or removes the owner reference, which determines whether the object is deleted with the StoreCluster.
+    /// </summary>
     public async Task<ReconcileError?> SetOwnedAsync<T>(string name, string uid, bool owned)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -62,8 +75,11 @@ sealed class ObjectWriter(KubeApi api, Caches caches, ClusterView view, Cancella
         return await PatchAsync<T>(name, Fields.Metadata(uid, "ownerReferences", owners));
     }
 
-    /// <summary>A stale cache may still hold a StoreCluster that was deleted with --cascade=orphan. The garbage
-    /// collector would delete any object that got it as its owner, so the API server is queried first.</summary>
+    /// <summary>
+    /// Checks with the API server that the StoreCluster still exists. A stale cache may still contain a StoreCluster
+    /// that was deleted with --cascade=orphan. The garbage collector would delete any object whose owner reference
+    /// points to that StoreCluster.
+    /// </summary>
     public async Task<ReconcileError?> CheckOwnerAsync()
     {
         var (owner, error) = await GetAsync<StoreCluster>(view.Name);

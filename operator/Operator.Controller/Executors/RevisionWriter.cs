@@ -7,18 +7,22 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Executors;
 
-/// <summary>Keeps the ControllerRevisions that a status names. A revision is created before status names it and deleted
-/// after status has stopped naming it, so a crash loses nothing. A failed write does not stop the reconcile: revisions
-/// are only a fallback, and the next reconcile retries.</summary>
+/// <summary>
+/// Maintains the ControllerRevisions that a status references. Each revision is created before the status references
+/// it, and is deleted only after the reference is removed. A crash therefore cannot lose a referenced revision. A
+/// failed write does not stop the reconcile, because revisions are only a fallback and the next reconcile retries the
+/// write.
+/// </summary>
 sealed class RevisionWriter(KubeApi api, ObjectCache<V1ControllerRevision> cache, Fence fence, EventRecorder events)
 {
     public async Task StoreAsync(ClusterView view, StoreClusterStatus status, CancellationToken cancellation)
     {
-        foreach (var revision in SpecRevisions.Wanted(view, status))
+        foreach (var revision in SpecRevisions.Required(view, status))
         {
             fence.Require();
-            // Apply stores the data with sorted keys. Otherwise every later patch, such as the garbage collector's for
-            // --cascade=orphan, would reorder them and be rejected as a change of immutable data.
+            // Use server-side apply, which stores the data with sorted keys. Otherwise, any later patch would reorder
+            // the keys and be rejected as a change to immutable data. For example, the garbage collector sends such a
+            // patch for --cascade=orphan.
             var response = await api.ApplyAsync(revision, cancellation);
             if (response.Value is { } stored)
                 cache.Upsert(stored);

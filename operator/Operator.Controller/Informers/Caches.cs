@@ -9,14 +9,17 @@ using Operator.Core.Workload;
 
 namespace Operator.Controller.Informers;
 
-/// <summary>What the operator watches: StoreClusters, and of everything else only what carries its label. Secrets and
-/// ConfigMaps are not among them.</summary>
+/// <summary>
+/// The informer caches. They contain all of the operator's custom resources, and the built-in objects that carry the
+/// operator's label. Secrets and ConfigMaps are not cached.
+/// </summary>
 sealed class Caches
 {
     readonly List<IReflector> reflectors = [];
 
-    /// <param name="queues">Get what a change concerns.</param>
-    /// <param name="networkPolicies">Whether the operator keeps any.</param>
+    /// <summary>Creates the caches and the reflectors that fill them.</summary>
+    /// <param name="queues">The queues that receive the key of each object that is affected by a change.</param>
+    /// <param name="networkPolicies">Whether the operator manages NetworkPolicies.</param>
     public Caches(
         KubeApi api,
         IReadOnlyList<string> namespaces,
@@ -26,8 +29,8 @@ sealed class Caches
         bool networkPolicies = false
     )
     {
-        var quota = CacheQuota.OfProcess();
-        // No namespace listed means all of them, with one watch a kind.
+        var quota = CacheQuota.FromProcessMemory();
+        // An empty list means all namespaces, with a single watch per kind.
         foreach (var scope in namespaces.Count == 0 ? [null] : namespaces.Select(name => (string?)name))
         {
             void Watch<T>(ObjectCache<T> store, WorkQueue queue, string? labels = null)
@@ -52,10 +55,10 @@ sealed class Caches
         }
     }
 
-    /// <summary>By StoreCluster.</summary>
-    public ConcurrentDictionary<ObjectKey, PodDryRun> Trials { get; } = new();
+    /// <summary>The result of the latest pod dry run, by StoreCluster.</summary>
+    public ConcurrentDictionary<ObjectKey, PodDryRun> PodDryRuns { get; } = new();
 
-    /// <summary>By StoreCluster: when Kubernetes last said that it would take one more volume claim.</summary>
+    /// <summary>The time of the latest successful dry run for an additional PVC, by StoreCluster.</summary>
     public ConcurrentDictionary<ObjectKey, DateTime> AcceptedVolumes { get; } = new();
 
     public ObjectCache<StoreCluster> Clusters { get; } = new(cluster => ObjectKey.Of(cluster));
@@ -72,8 +75,10 @@ sealed class Caches
 
     public IReadOnlyList<IReflector> Reflectors => reflectors;
 
-    /// <summary>Stores the response to a write, so that the next reconcile sees it before the watch delivers it.
-    /// Objects of a kind without a cache are ignored.</summary>
+    /// <summary>
+    /// Caches the response to a write, so that the next reconcile sees the change even before the watch delivers it.
+    /// Objects of a kind that is not cached are ignored.
+    /// </summary>
     public ApiResult<T> Update<T>(ApiResult<T> response)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -96,14 +101,17 @@ sealed class Caches
         return response;
     }
 
-    /// <summary>Of the cluster's members: made by a StatefulSet of the member's name, and by the one that is there now
-    /// unless the pod is on its way out. Anybody who may make pods can write the labels, and what answers there would
-    /// be asked, and told passwords.</summary>
-    public IReadOnlyList<V1Pod> MembersPods(ObjectKey cluster) =>
+    /// <summary>
+    /// Returns the pods of the cluster's members. A pod is included only if it is controlled by a StatefulSet that has
+    /// the member's name. Unless the pod is terminating, its controller must also be the current StatefulSet with that
+    /// name. Labels are not sufficient, because any user who can create pods could set them and would then receive the
+    /// operator's requests and passwords.
+    /// </summary>
+    public IReadOnlyList<V1Pod> MemberPods(ObjectKey cluster) =>
         [
             .. Pods.OwnedBy(cluster)
                 .Where(pod =>
-                    MemberName.OfPod(cluster.Name, pod.Metadata.Name) is { } member
+                    MemberName.FromPodName(cluster.Name, pod.Metadata.Name) is { } member
                     && pod.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller == true)
                         is { Kind: "StatefulSet" } owner
                     && owner.Name == member.ToString()
@@ -118,7 +126,7 @@ sealed class Caches
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
 
-    /// <summary>Objects of a cluster that cannot be read, and why.</summary>
+    /// <summary>Returns a message for each of the cluster's objects that cannot be read.</summary>
     public IReadOnlyList<string> UnreadableOf(ObjectKey cluster) =>
         [
             .. StatefulSets
@@ -128,27 +136,29 @@ sealed class Caches
                 .Concat(Services.UnreadableOf(cluster))
                 .Concat(Budgets.UnreadableOf(cluster))
                 .Concat(NetworkPolicies.UnreadableOf(cluster))
-                .Where(flaw => ReservedNames.Contains(cluster.Name, flaw.Key.Name))
-                .Select(flaw => $"{flaw.Kind} {flaw.Key.Name} cannot be read: {flaw.Why}"),
+                .Where(unreadable => ReservedNames.Contains(cluster.Name, unreadable.Key.Name))
+                .Select(unreadable => $"{unreadable.Kind} {unreadable.Key.Name} cannot be read: {unreadable.Message}"),
             .. from reflector in reflectors
-            where reflector.Refusal is not null && reflector.Namespace == cluster.Namespace
-            select $"objects of kind {reflector.Kind} cannot be read: {reflector.Refusal}",
+            where reflector.AccessError is not null && reflector.Namespace == cluster.Namespace
+            select $"objects of kind {reflector.Kind} cannot be read: {reflector.AccessError}",
         ];
 
     public Task Synced => Task.WhenAll(reflectors.Select(reflector => reflector.Synced));
 
-    /// <summary>Until it is cancelled. Should one watch end before, all do, with what was wrong: an operator that no
-    /// longer sees one kind would decide from old objects.</summary>
+    /// <summary>
+    /// Runs all reflectors until canceled. If one reflector fails, this method stops the others and throws the error.
+    /// The operator would otherwise keep acting on a stale cache.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var running = reflectors.Select(reflector => reflector.RunAsync(all.Token)).ToList();
         await Task.WhenAny(running);
-        var byItself = !cancellation.IsCancellationRequested;
+        var stoppedEarly = !cancellation.IsCancellationRequested;
         await all.CancelAsync();
         await Task.WhenAll(running);
-        if (byItself)
-            throw new InvalidOperationException("a watch has ended by itself");
+        if (stoppedEarly)
+            throw new InvalidOperationException("a watch stopped unexpectedly");
     }
 
     static ObjectKey? ByLabel(IKubernetesObject<V1ObjectMeta> item) =>

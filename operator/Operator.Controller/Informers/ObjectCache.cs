@@ -6,20 +6,20 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.Informers;
 
-/// <summary>The objects of one kind as last seen, with an index by the StoreCluster they belong to. Readers see one
-/// immutable snapshot.</summary>
+/// <summary>
+/// Caches the objects of one kind, indexed by the StoreCluster that they belong to. Readers see an immutable snapshot.
+/// </summary>
 /// <remarks>
-/// Answers to the operator's own writes go in here too, so that the next pass does not decide from what was before
-/// them. That is safe because an object never goes back: of two versions of one object the one with the higher resource
-/// version stays.
-///   1. a pass applies a StatefulSet, the answer (version 12) is put in;
-///   2. the watch, a little behind, delivers version 11: ignored;
-///   3. the watch delivers 12, or 13: taken.
-/// Nor does it come back from its end:
-///   1. status is written (version 12), and the answer is on its way;
-///   2. somebody deletes the StoreCluster, and the watch is faster: it is gone at version 13;
-///   3. the answer arrives. Were it put in, no watch would ever take it out again, and it would be looked after until
-///      the next list.
+/// Responses to the operator's own writes are also stored, so that the next reconcile does not act on the state before
+/// the write. This is safe because the cache always keeps the higher resource version of an object:
+/// 1. A reconcile applies a StatefulSet, and the response (version 12) is stored.
+/// 2. The lagging watch delivers version 11, which is ignored.
+/// 3. The watch delivers version 12 or 13, which is stored.
+/// Tombstones keep a deleted object from reappearing:
+/// 1. A status is written (version 12), and the response is in flight.
+/// 2. A user deletes the StoreCluster, and the watch delivers the deletion (version 13) first.
+/// 3. The response arrives. If it were stored, no watch event would remove it, and the object would be reconciled until
+///    the next list.
 /// </remarks>
 sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -29,76 +29,85 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         ImmutableDictionary<ObjectKey, ImmutableSortedDictionary<string, T>> ByOwner
     );
 
-    /// <summary>Far more than can end while an answer is on its way.</summary>
+    /// <summary>
+    /// The maximum number of tombstones. It far exceeds the number of objects that can be deleted while a response is
+    /// in flight.
+    /// </summary>
     const int MaxTombstones = 1000;
 
     readonly Lock gate = new();
 
-    /// <summary>The versions at which the last objects ended.</summary>
-    readonly Dictionary<ObjectKey, ulong> ends = [];
+    /// <summary>The resource versions at which the most recently deleted objects were removed.</summary>
+    readonly Dictionary<ObjectKey, ulong> tombstones = [];
     volatile Snapshot snapshot = new([], []);
     volatile ImmutableDictionary<ObjectKey, Unreadable> unreadable = [];
 
     public int Count => snapshot.Items.Count;
 
-    /// <summary>What is wrong with the present version of an object; null when nothing is. The last version that could
-    /// be read stays where it was.</summary>
+    /// <summary>
+    /// Returns the error for an object whose current version is unreadable, or <c>null</c> if it is readable. The last
+    /// readable version stays in the cache.
+    /// </summary>
     public Unreadable? UnreadableAt(ObjectKey key) => unreadable.GetValueOrDefault(key);
 
-    /// <summary>Those that concern this StoreCluster.</summary>
+    /// <summary>Returns the unreadable objects that belong to a StoreCluster.</summary>
     public IEnumerable<Unreadable> UnreadableOf(ObjectKey cluster) =>
-        unreadable.IsEmpty ? [] : unreadable.Values.Where(flaw => flaw.Cluster == cluster);
+        unreadable.IsEmpty ? [] : unreadable.Values.Where(entry => entry.Cluster == cluster);
 
     public IEnumerable<T> All => snapshot.Items.Values;
 
     public T? Get(ObjectKey key) => snapshot.Items.GetValueOrDefault(key);
 
-    /// <summary>In order of name.</summary>
+    /// <summary>Returns the objects that belong to a StoreCluster, ordered by name.</summary>
     public IReadOnlyList<T> OwnedBy(ObjectKey key) =>
         snapshot.ByOwner.TryGetValue(key, out var owned) ? [.. owned.Values] : [];
 
-    /// <summary>Whom a change of this object concerns.</summary>
+    /// <summary>Returns the key to reconcile when <paramref name="item"/> changes.</summary>
     public ObjectKey? OwnerOf(T item) => owner(item);
 
-    /// <summary>False when a newer version is there already, or it has ended since.</summary>
+    /// <summary>
+    /// Stores an object. Returns <c>false</c> if a newer version is cached or the object has already been deleted.
+    /// </summary>
     public bool Upsert(T item)
     {
-        // Nobody here reads them, and they are half of an object's memory.
+        // Managed fields are never read from the cache, and they account for half of an object's memory.
         item.Metadata.ManagedFields = null;
         lock (gate)
         {
             var key = ObjectKey.Of(item);
-            if (snapshot.Items.TryGetValue(key, out var there) && Version(there) > Version(item))
+            if (snapshot.Items.TryGetValue(key, out var existing) && Version(existing) > Version(item))
                 return false;
-            if (ends.TryGetValue(key, out var end) && end >= Version(item))
+            if (tombstones.TryGetValue(key, out var end) && end >= Version(item))
                 return false;
-            ends.Remove(key);
-            if (unreadable.TryGetValue(key, out var flaw) && Parse(flaw.Version) <= Version(item))
+            tombstones.Remove(key);
+            if (unreadable.TryGetValue(key, out var entry) && Parse(entry.Version) <= Version(item))
                 unreadable = unreadable.Remove(key);
             snapshot = Put(snapshot, key, item);
             return true;
         }
     }
 
-    /// <summary>Whether some could be read if there were room for them.</summary>
-    public bool OverQuota => unreadable.Values.Any(flaw => flaw.OverQuota);
+    /// <summary>Whether any object is unreadable only because it exceeds the cache quota.</summary>
+    public bool OverQuota => unreadable.Values.Any(entry => entry.OverQuota);
 
-    /// <summary>Notes an object that cannot be read, unless a newer version of it is there already. Where there is no
-    /// room for it, the version before goes, too: our own writes put it there. Of a StoreCluster and its like it stays:
-    /// else they would be taken for deleted.</summary>
-    public void Reject(Unreadable flaw)
+    /// <summary>
+    /// Records an unreadable object, unless a newer version is cached. If the object exceeds the quota, any previous
+    /// version that was cached from the operator's own writes is evicted. The previous version of a custom resource is
+    /// always kept, because the resource would otherwise appear to be deleted.
+    /// </summary>
+    public void Reject(Unreadable entry)
     {
         lock (gate)
         {
-            var version = Parse(flaw.Version);
+            var version = Parse(entry.Version);
             if (
-                (snapshot.Items.TryGetValue(flaw.Key, out var there) && Version(there) > version)
-                || (ends.TryGetValue(flaw.Key, out var end) && end >= version)
+                (snapshot.Items.TryGetValue(entry.Key, out var existing) && Version(existing) > version)
+                || (tombstones.TryGetValue(entry.Key, out var end) && end >= version)
             )
                 return;
-            if (flaw.OverQuota && there is not null && !ObjectReader.IsCustom<T>())
-                snapshot = Drop(snapshot, flaw.Key, there);
-            unreadable = unreadable.SetItem(flaw.Key, flaw);
+            if (entry.OverQuota && existing is not null && !ObjectReader.IsCustom<T>())
+                snapshot = Drop(snapshot, entry.Key, existing);
+            unreadable = unreadable.SetItem(entry.Key, entry);
         }
     }
 
@@ -117,12 +126,15 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
                 snapshot = Drop(snapshot, key, cached);
             }
 
-            End(key, version);
+            AddTombstone(key, version);
         }
     }
 
-    /// <summary>Nobody may say any more what became of them. They may be back at any version.</summary>
-    /// <returns>Those that were there.</returns>
+    /// <summary>
+    /// Removes all objects of a namespace that can no longer be watched. No tombstones are kept, so the objects can
+    /// reappear at any version.
+    /// </summary>
+    /// <returns>The removed objects.</returns>
     public IReadOnlyList<T> Forget(string @namespace)
     {
         lock (gate)
@@ -134,60 +146,66 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
         }
     }
 
-    /// <summary>Takes a whole list made at <paramref name="resourceVersion"/>. What is newer than the list stays: the
-    /// watch that follows the list tells its end.</summary>
-    /// <returns>The objects that are no longer there.</returns>
-    /// <param name="flaws">Of the same list, those that could not be read.</param>
-    /// <param name="scope">The namespace that was listed; null for all.</param>
+    /// <summary>
+    /// Replaces the contents of the cache with a list that was read at <paramref name="resourceVersion"/>. Cached
+    /// objects that are newer than the list are kept. If such an object has been deleted, the subsequent watch reports
+    /// the deletion.
+    /// </summary>
+    /// <param name="unreadableItems">The unreadable objects in the same list.</param>
+    /// <param name="scope">The namespace that was listed, or <c>null</c> for all namespaces.</param>
+    /// <returns>The objects that no longer exist.</returns>
     public IReadOnlyList<T> Replace(
         IReadOnlyList<T> items,
         string resourceVersion,
-        IReadOnlyList<Unreadable>? flaws = null,
+        IReadOnlyList<Unreadable>? unreadableItems = null,
         string? scope = null
     )
     {
         var listedAt = Parse(resourceVersion);
         bool IsCovered(ObjectKey key, ulong version) =>
             (scope is null || key.Namespace == scope) && version <= listedAt;
-        List<T> gone;
+        List<T> removed;
         lock (gate)
         {
-            var listed = items.Select(ObjectKey.Of).Concat(flaws?.Select(flaw => flaw.Key) ?? []).ToHashSet();
+            var listed = items
+                .Select(ObjectKey.Of)
+                .Concat(unreadableItems?.Select(entry => entry.Key) ?? [])
+                .ToHashSet();
             unreadable = unreadable.RemoveRange(
                 unreadable.Keys.Where(key => IsCovered(key, Parse(unreadable[key].Version)))
             );
-            gone =
+            removed =
             [
                 .. All.Where(item =>
                     !listed.Contains(ObjectKey.Of(item)) && IsCovered(ObjectKey.Of(item), Version(item))
                 ),
             ];
-            foreach (var item in gone)
+            foreach (var item in removed)
             {
                 snapshot = Drop(snapshot, ObjectKey.Of(item), item);
-                End(ObjectKey.Of(item), listedAt);
+                AddTombstone(ObjectKey.Of(item), listedAt);
             }
         }
 
         foreach (var item in items)
             Upsert(item);
-        foreach (var flaw in flaws ?? [])
-            Reject(flaw);
-        return gone;
+        foreach (var entry in unreadableItems ?? [])
+            Reject(entry);
+        return removed;
     }
 
-    void End(ObjectKey key, ulong version)
+    void AddTombstone(ObjectKey key, ulong version)
     {
         unreadable = unreadable.Remove(key);
-        ends[key] = version;
-        if (ends.Count > MaxTombstones)
-            ends.Remove(ends.MinBy(end => end.Value).Key);
+        tombstones[key] = version;
+        if (tombstones.Count > MaxTombstones)
+            tombstones.Remove(tombstones.MinBy(end => end.Value).Key);
     }
 
     Snapshot Put(Snapshot snapshot, ObjectKey key, T item)
     {
-        if (snapshot.Items.TryGetValue(key, out var there))
-            snapshot = Drop(snapshot, key, there);
+        if (snapshot.Items.TryGetValue(key, out var existing))
+            snapshot = Drop(snapshot, key, existing);
         var index = snapshot.ByOwner;
         if (owner(item) is { } owning)
             index = index.SetItem(
@@ -213,8 +231,10 @@ sealed class ObjectCache<T>(Func<T, ObjectKey?> owner)
 
     static ulong Version(T item) => Parse(item.Metadata.ResourceVersion);
 
-    /// <summary>Resource versions of one resource are ordered numbers: Kubernetes says so since 1.35, and etcd's
-    /// revisions always were.</summary>
+    /// <summary>
+    /// Parses a resource version as a number. Kubernetes 1.35 and later guarantee that the versions of a resource are
+    /// ordered numbers. Earlier releases use etcd revisions, which are also ordered.
+    /// </summary>
     static ulong Parse(string? version) =>
         ulong.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

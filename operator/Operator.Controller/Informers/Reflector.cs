@@ -9,8 +9,10 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Informers;
 
-/// <summary>Keeps a store equal to a collection of the API server: lists, watches from there, and never stops
-/// trying.</summary>
+/// <summary>
+/// Keeps a cache in sync with a collection on the API server. The reflector lists the collection, then watches for
+/// changes from the resource version of the list. Failures are retried indefinitely.
+/// </summary>
 sealed partial class Reflector<T>(
     KubeApi api,
     string? @namespace,
@@ -23,8 +25,10 @@ sealed partial class Reflector<T>(
 ) : IReflector
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
-    /// <summary>Bookmarks come about once a minute where anything is written at all; a watch without a line for 90 s is
-    /// opened anew.</summary>
+    /// <summary>
+    /// How long a watch may receive no events before it is reopened. The API server sends a bookmark about once a
+    /// minute, but only if there have been writes.
+    /// </summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(90);
 
     readonly TaskCompletionSource synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,20 +37,23 @@ sealed partial class Reflector<T>(
 
     public string? Namespace => @namespace;
 
-    public string? Refusal { get; private set; }
+    public string? AccessError { get; private set; }
 
     public string Kind { get; } = ResourceKind.Of<T>().Kind;
 
-    /// <summary>Completes when the first list is in the store.</summary>
+    /// <summary>Completes when the first list has been stored in the cache.</summary>
     public Task Synced => synced.Task;
 
-    public TimeSpan Silence => time.GetElapsedTime(Interlocked.Read(ref lastSeen));
+    public TimeSpan IdleTime => time.GetElapsedTime(Interlocked.Read(ref lastSeen));
 
     public async Task RunAsync(CancellationToken cancellation)
     {
         OperatorMetrics.CachedObjects.Observe(() => store.Count, Kind);
-        OperatorMetrics.WatchSilence.Observe(() => Silence.TotalSeconds, Kind);
-        OperatorMetrics.LastWatchEvent.Observe(() => (time.GetUtcNow() - Silence).ToUnixTimeMilliseconds() / 1e3, Kind);
+        OperatorMetrics.WatchIdleTime.Observe(() => IdleTime.TotalSeconds, Kind);
+        OperatorMetrics.LastWatchEvent.Observe(
+            () => (time.GetUtcNow() - IdleTime).ToUnixTimeMilliseconds() / 1e3,
+            Kind
+        );
         string? version = null;
         while (!cancellation.IsCancellationRequested)
         {
@@ -62,9 +69,10 @@ sealed partial class Reflector<T>(
             catch (Exception failure)
                 when (failure is HttpRequestException or IOException or TimeoutException or JsonException)
             {
-                // From the last version seen; if the server has forgotten it, it says so, and the next turn lists.
+                // The watch resumes from the last version seen. If that version has expired, the server reports it, and
+                // the next iteration relists.
                 LogWatchFailed(Kind, failure.Message);
-                await PauseAsync(cancellation);
+                await BackOffAsync(cancellation);
             }
         }
     }
@@ -75,101 +83,110 @@ sealed partial class Reflector<T>(
         var response = await api.ListAsync<T>(@namespace, labels, fields: null, cancellation, quota: quota);
         if (response.Error is { } error)
         {
-            if (IsClosed(error))
-                Close(error);
+            if (IsNamespaceUnavailable(error))
+                MarkNamespaceUnavailable(error);
             LogListFailed(Kind, error.ToString());
-            await PauseAsync(cancellation);
+            await BackOffAsync(cancellation);
             return null;
         }
 
         var (items, version, unreadable) = response.Value!;
-        Refusal = null;
+        AccessError = null;
         OperatorMetrics.Relists.Increment(Kind);
-        var gone = store.Replace(items, version, unreadable, @namespace);
-        quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
-        foreach (var item in items.Concat(gone))
-            Announce(item);
-        foreach (var flaw in unreadable)
-            Announce(flaw);
-        Seen();
+        var removed = store.Replace(items, version, unreadable, @namespace);
+        quota?.ReleaseMissing<T>(@namespace, key => store.Get(key) is not null);
+        foreach (var item in items.Concat(removed))
+            Notify(item);
+        foreach (var entry in unreadable)
+            Notify(entry);
+        RecordActivity();
         synced.TrySetResult();
         return version;
     }
 
-    bool IsClosed(ApiError error) =>
+    bool IsNamespaceUnavailable(ApiError error) =>
         @namespace is not null && error.Status is (HttpStatusCode.Forbidden or HttpStatusCode.NotFound);
 
-    /// <summary>A namespace that is watched by its name was deleted, and the operator's rights there with it; or it is
-    /// not there yet. The others go on. It is asked for again and again, and goes on when it is there.</summary>
-    void Close(ApiError error)
+    /// <summary>
+    /// Handles a configured namespace that does not exist yet, or that was deleted along with the operator's
+    /// permissions in it. Other namespaces are unaffected. The list request is retried until the namespace is
+    /// available.
+    /// </summary>
+    void MarkNamespaceUnavailable(ApiError error)
     {
-        Refusal = error.ToString();
-        // What is left of other kinds belongs to no StoreCluster that anybody looks after.
+        AccessError = error.ToString();
+        // Objects of other kinds can stay cached, because their StoreClusters are no longer reconciled.
         if (ObjectReader.IsCustom<T>())
         {
-            foreach (var gone in store.Forget(@namespace!))
-                Announce(gone);
-            quota?.KeepOnly<T>(@namespace, key => store.Get(key) is not null);
+            foreach (var removed in store.Forget(@namespace!))
+                Notify(removed);
+            quota?.ReleaseMissing<T>(@namespace, key => store.Get(key) is not null);
         }
 
-        Seen();
+        RecordActivity();
         synced.TrySetResult();
     }
 
-    /// <returns>The version to go on from, or null when the server no longer knows it.</returns>
+    /// <summary>Watches the collection from <paramref name="version"/> until the stream ends.</summary>
+    /// <returns>The version to resume from, or <c>null</c> if a new list is required.</returns>
     async Task<string?> WatchAsync(string version, CancellationToken cancellation)
     {
-        // Not all at once: the server ends each watch after a different time.
+        // The timeout is randomized so that the watches do not all reconnect at once.
         var seconds = Random.Shared.Next(240, 480);
         using var response = await api.OpenWatchAsync<T>(@namespace, labels, version, seconds, cancellation);
         if (!response.IsSuccessStatusCode)
-            return await RefusedAsync(await KubeApi.ReadErrorAsync(response, cancellation), version, cancellation);
-        // A server that opens the watch is there, also when it has nothing to tell: of a kind that nobody writes there
-        // are no bookmarks either.
-        Seen();
+            return await HandleWatchErrorAsync(
+                await KubeApi.ReadErrorAsync(response, cancellation),
+                version,
+                cancellation
+            );
+        // Opening the watch counts as activity, because a resource type that never changes produces neither events nor
+        // bookmarks.
+        RecordActivity();
         using var stream = await response.Content.ReadAsStreamAsync(cancellation);
         await foreach (var change in WatchReader.ReadAsync<T>(stream, IdleTimeout, time, quota, cancellation))
         {
             if (change.Error is { } error)
-                return await RefusedAsync(error, version, cancellation);
-            Seen();
-            Take(change);
+                return await HandleWatchErrorAsync(error, version, cancellation);
+            RecordActivity();
+            Apply(change);
             version = change.ResourceVersion ?? version;
         }
 
-        // There may be room by now, and no watch tells of objects that have not changed.
+        // Objects that exceeded the cache quota may fit now. A watch does not resend unchanged objects, so a new list
+        // request is required.
         return store.OverQuota || quota?.HasUnreported<T>(@namespace) == true ? null : version;
     }
 
-    async Task<string?> RefusedAsync(ApiError error, string version, CancellationToken cancellation)
+    async Task<string?> HandleWatchErrorAsync(ApiError error, string version, CancellationToken cancellation)
     {
         LogWatchFailed(Kind, error.ToString());
-        if (IsClosed(error))
+        if (IsNamespaceUnavailable(error))
         {
-            Close(error);
-            await PauseAsync(cancellation);
+            MarkNamespaceUnavailable(error);
+            await BackOffAsync(cancellation);
             return null;
         }
 
-        // 410 as a status or as a line in the stream; 504 and its like mean try again.
+        // A 410 can arrive as the HTTP status or as an event in the stream. Other errors, such as 504, are retried.
         if (error.Gone || error.Status == HttpStatusCode.BadRequest)
             return null;
-        await PauseAsync(cancellation);
+        await BackOffAsync(cancellation);
         return version;
     }
 
-    void Take(WatchEvent<T> change)
+    void Apply(WatchEvent<T> change)
     {
-        if (change.Read.Flaw is { } flaw)
+        if (change.Read.Error is { } entry)
         {
             if (change.IsDeletion)
             {
-                quota?.Free<T>(flaw.Key);
-                store.Remove(flaw);
+                quota?.Free<T>(entry.Key);
+                store.Remove(entry);
             }
             else
-                store.Reject(flaw);
-            Announce(flaw);
+                store.Reject(entry);
+            Notify(entry);
             return;
         }
 
@@ -183,60 +200,63 @@ sealed partial class Reflector<T>(
         }
         else
             store.Upsert(item);
-        Announce(item);
+        Notify(item);
     }
 
-    /// <summary>Its status says the same, where it has one of ours.</summary>
-    void Announce(Unreadable flaw)
+    /// <summary>
+    /// Logs an unreadable object and enqueues its owner. For a custom resource, the reconcile also reports the error in
+    /// the status.
+    /// </summary>
+    void Notify(Unreadable entry)
     {
         OperatorMetrics.UnreadableObjects.Increment(Kind);
-        LogUnreadable(Kind, flaw.Key, flaw.Why);
-        if (flaw.Cluster is { } owner)
+        LogUnreadable(Kind, entry.Key, entry.Message);
+        if (entry.Cluster is { } owner)
             changed(owner);
     }
 
-    void Announce(T item)
+    void Notify(T item)
     {
-        if (item is StoreCluster { Flaw: not null })
+        if (item is StoreCluster { SpecDecodeError: not null })
             OperatorMetrics.UnreadableObjects.Increment(Kind);
         if (store.OwnerOf(item) is { } owner)
             changed(owner);
     }
 
-    void Seen()
+    void RecordActivity()
     {
         failures = 0;
         Interlocked.Exchange(ref lastSeen, time.GetTimestamp());
     }
 
-    Task PauseAsync(CancellationToken cancellation)
+    Task BackOffAsync(CancellationToken cancellation)
     {
         var jitter = 0.5 + Random.Shared.NextDouble() / 2;
         return Task.Delay(jitter * ExponentialBackoff.Delay(++failures, firstMilliseconds: 200), time, cancellation);
     }
 
-    [LoggerMessage(LogLevel.Warning, "watch of {Kind} ended: {Error}; trying again")]
+    [LoggerMessage(LogLevel.Warning, "watch of {Kind} failed: {Error}; retrying")]
     partial void LogWatchFailed(string kind, string error);
 
-    [LoggerMessage(LogLevel.Warning, "list of {Kind} failed: {Error}; trying again")]
+    [LoggerMessage(LogLevel.Warning, "list of {Kind} failed: {Error}; retrying")]
     partial void LogListFailed(string kind, string error);
 
-    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity} cannot be read: {Why}; all others are looked after")]
-    partial void LogUnreadable(string kind, ObjectKey entity, string why);
+    [LoggerMessage(LogLevel.Warning, "{Kind} {Entity} cannot be read: {Reason}; other objects are not affected")]
+    partial void LogUnreadable(string kind, ObjectKey entity, string reason);
 }
 
-/// <summary>A reflector whatever its kind: what health and start-up ask of it.</summary>
+/// <summary>The non-generic interface of a reflector, which is used for startup and health checks.</summary>
 interface IReflector
 {
     string Kind { get; }
 
-    /// <summary>Null when all are watched.</summary>
+    /// <summary>The watched namespace, or <c>null</c> if all namespaces are watched.</summary>
     string? Namespace { get; }
 
-    /// <summary>Why nothing of the namespace can be read; null when it can.</summary>
-    string? Refusal { get; }
+    /// <summary>The error that prevents reading the namespace, or <c>null</c> if it is readable.</summary>
+    string? AccessError { get; }
     Task Synced { get; }
-    TimeSpan Silence { get; }
+    TimeSpan IdleTime { get; }
 
     Task RunAsync(CancellationToken cancellation);
 }

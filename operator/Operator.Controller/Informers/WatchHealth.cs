@@ -2,44 +2,56 @@ using Operator.Api;
 
 namespace Operator.Controller.Informers;
 
-/// <summary>Whether the operator is ill, so that Kubernetes restarts it: a watch hears nothing although the API server
-/// speaks.</summary>
-/// <remarks>While the API server is away, everything is silent and a restart does not help. It would harm: Kubernetes
-/// waits longer before each next start, and the operator would not run when the API server is back.</remarks>
-/// <param name="sinceSuccess">How long ago a request to the API server last succeeded.</param>
+/// <summary>
+/// Implements the liveness check, which fails if a watch is stuck although the API server is reachable.
+/// </summary>
+/// <remarks>
+/// During an API server outage, all watches are idle and a restart does not help. It would even be harmful, because the
+/// restart backoff could keep the operator down after the API server has recovered.
+/// </remarks>
+/// <param name="sinceSuccess">Returns the time since the last successful request to the API server.</param>
 sealed class WatchHealth(IReadOnlyList<IReflector> reflectors, Func<TimeSpan> sinceSuccess, TimeProvider time)
 {
     static readonly TimeSpan IdleTimeout = Reflector<StoreCluster>.IdleTimeout;
 
-    /// <summary>For this long a watch can repair itself.</summary>
-    static readonly TimeSpan MaxSilence = 3 * IdleTimeout;
+    /// <summary>The time that an idle watch is given to recover before the check fails.</summary>
+    static readonly TimeSpan MaxIdleTime = 3 * IdleTimeout;
 
-    /// <summary>When nothing at all is heard for this long, the API server is away. One watch that is well can be
-    /// silent for half of it.</summary>
+    /// <summary>
+    /// How long there must be no activity before the API server is considered unreachable. This is twice as long as a
+    /// healthy watch can be idle.
+    /// </summary>
     static readonly TimeSpan OutageAfter = 2 * IdleTimeout;
 
-    /// <summary>Then a restart is worth a try: certificates of the API server are read at the start. Once an hour,
-    /// Kubernetes does it at once.</summary>
+    /// <summary>
+    /// How long the API server may be unreachable before the liveness check fails. A restart can help in this case,
+    /// because the operator reads the API server's certificates only at startup. One restart per hour does not trigger
+    /// the kubelet's backoff.
+    /// </summary>
     static readonly TimeSpan MaxOutage = TimeSpan.FromHours(1);
 
-    /// <summary>When the API server was last seen to be away, or this process began.</summary>
-    long awayAt = time.GetTimestamp();
+    /// <summary>
+    /// The timestamp at which the API server was last seen to be unreachable, or at which the process started.
+    /// </summary>
+    long lastOutageAt = time.GetTimestamp();
 
-    /// <summary>To be asked every few seconds.</summary>
-    /// <returns>Null when well; else what is not.</returns>
+    /// <summary>Runs the check. It must be called every few seconds.</summary>
+    /// <returns><c>null</c> if the operator is healthy; otherwise a description of the problem.</returns>
     public string? Check()
     {
-        var heard = reflectors.Select(reflector => reflector.Silence).Append(sinceSuccess()).Min();
-        if (heard > OutageAfter)
+        var sinceContact = reflectors.Select(reflector => reflector.IdleTime).Append(sinceSuccess()).Min();
+        if (sinceContact > OutageAfter)
         {
-            Interlocked.Exchange(ref awayAt, time.GetTimestamp());
-            return heard > MaxOutage ? $"the API server has not been heard for {heard.TotalMinutes:0} minutes" : null;
+            Interlocked.Exchange(ref lastOutageAt, time.GetTimestamp());
+            return sinceContact > MaxOutage
+                ? $"the API server has been unreachable for {sinceContact.TotalMinutes:0} minutes"
+                : null;
         }
 
         return
-            time.GetElapsedTime(Interlocked.Read(ref awayAt)) > MaxSilence
-            && reflectors.FirstOrDefault(reflector => reflector.Silence > MaxSilence) is { } silent
-            ? $"the watch of {silent.Kind} has been silent for {silent.Silence.TotalSeconds:0} s"
+            time.GetElapsedTime(Interlocked.Read(ref lastOutageAt)) > MaxIdleTime
+            && reflectors.FirstOrDefault(reflector => reflector.IdleTime > MaxIdleTime) is { } silent
+            ? $"the watch of {silent.Kind} has received no events for {silent.IdleTime.TotalSeconds:0} s"
             : null;
     }
 }

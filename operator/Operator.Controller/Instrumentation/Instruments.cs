@@ -8,10 +8,13 @@ sealed class CounterVec(string name, string help, params string[] labels)
 {
     readonly Counter<long> counter = OperatorMetrics.Source.CreateCounter<long>(name, null, help);
 
-    public void Increment(params string[] values) => counter.Add(1, Tags.Of(labels, values));
+    public void Increment(params string[] values) => counter.Add(1, Tags.Create(labels, values));
 
-    /// <summary>Exports the series as 0. Otherwise it would start at 1, and rate() would miss that increment.</summary>
-    public void Initialize(params string[] values) => counter.Add(0, Tags.Of(labels, values));
+    /// <summary>
+    /// Exports a series with an initial value of 0. Otherwise, the series would first appear with a value of 1, and
+    /// rate() would miss that increment.
+    /// </summary>
+    public void Initialize(params string[] values) => counter.Add(0, Tags.Create(labels, values));
 }
 
 /// <summary>A histogram of durations in seconds.</summary>
@@ -26,7 +29,7 @@ sealed class HistogramVec(string name, string help, double[] buckets, params str
     );
 
     public void Record(TimeSpan time, params string[] values) =>
-        histogram.Record(time.TotalSeconds, Tags.Of(labels, values));
+        histogram.Record(time.TotalSeconds, Tags.Create(labels, values));
 }
 
 /// <summary>A gauge whose series are computed by callbacks at each scrape.</summary>
@@ -47,11 +50,11 @@ sealed class GaugeVec
     }
 
     public void Observe(Func<double> value, params string[] values) =>
-        series[string.Join('\n', values)] = () => new(value(), Tags.Of(labels, values));
+        series[string.Join('\n', values)] = () => new(value(), Tags.Create(labels, values));
 }
 
 static class Tags
 {
-    public static KeyValuePair<string, object?>[] Of(IEnumerable<string> labels, IEnumerable<string> values) =>
+    public static KeyValuePair<string, object?>[] Create(IEnumerable<string> labels, IEnumerable<string> values) =>
         [.. labels.Zip(values, KeyValuePair.Create<string, object?>)];
 }

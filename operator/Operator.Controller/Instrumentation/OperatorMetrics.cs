@@ -2,167 +2,186 @@ using System.Diagnostics.Metrics;
 
 namespace Operator.Controller.Instrumentation;
 
-/// <summary>The metrics of the process, with their full Prometheus names. Those that controller-runtime and client-go
-/// also have are spelled the same, so that dashboards and alerts for Go operators work.</summary>
+/// <summary>
+/// The metrics of the operator process, with their full Prometheus names. Metrics that also exist in controller-runtime
+/// and client-go use the same names, so that dashboards and alerts for Go operators work.
+/// </summary>
 static class OperatorMetrics
 {
     public const string Meter = "StoreOperator";
     public const string ControllerName = "storecluster";
 
-    /// <summary>The invariant that every member reports the cluster ID that was bootstrapped.</summary>
-    public const string OneIdentity = "one_identity";
+    /// <summary>
+    /// The name of the invariant that requires every member to report the cluster ID that was recorded at bootstrap.
+    /// </summary>
+    public const string SingleClusterId = "single_cluster_id";
 
     public static readonly string Version = typeof(OperatorMetrics).Assembly.GetName().Version!.ToString(3);
 
-    /// <summary>Declared before the instruments, which add themselves to it.</summary>
+    /// <summary>
+    /// The meter for all instruments. This field must be declared before the instruments, because their constructors
+    /// use it.
+    /// </summary>
     public static readonly Meter Source = new(Meter);
 
     static readonly string[] QueueLabels = ["name", "controller"];
-    static readonly double[] Seconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
-    static readonly double[] Minutes = [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
+    static readonly double[] ShortBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+    static readonly double[] LongBuckets = [1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
     static int activeWorkers;
 
     public static readonly CounterVec Reconciles = new(
         "controller_runtime_reconcile_total",
-        "Reconciles by result",
+        "Total number of reconciles, by result",
         "controller",
         "result"
     );
     public static readonly CounterVec ReconcileErrors = new(
         "controller_runtime_reconcile_errors_total",
-        "Reconciles that failed",
+        "Total number of reconciles that failed",
         "controller"
     );
     public static readonly CounterVec Panics = new(
         "controller_runtime_reconcile_panics_total",
-        "Reconciles that threw an unexpected exception",
+        "Total number of reconciles that threw an unexpected exception",
         "controller"
     );
     public static readonly CounterVec TerminalErrors = new(
         "controller_runtime_terminal_reconcile_errors_total",
-        "Reconciles that found an invalid spec",
+        "Total number of reconciles that failed with a terminal error, such as an invalid spec",
         "controller"
     );
     public static readonly CounterVec Timeouts = new(
         "controller_runtime_reconcile_timeouts_total",
-        "Reconciles that timed out",
+        "Total number of reconciles that timed out",
         "controller"
     );
     public static readonly HistogramVec ReconcileTime = new(
         "controller_runtime_reconcile_time_seconds",
-        "Duration of a reconcile",
-        Seconds,
+        "Duration of reconciles in seconds",
+        ShortBuckets,
         "controller"
     );
     public static readonly GaugeVec ActiveWorkers = new(
         "controller_runtime_active_workers",
-        "Reconciles in progress",
+        "Number of reconciles in progress",
         "controller"
     );
     public static readonly GaugeVec MaxWorkers = new(
         "controller_runtime_max_concurrent_reconciles",
-        "Maximum concurrent reconciles",
+        "Maximum number of concurrent reconciles",
         "controller"
     );
 
-    public static readonly CounterVec QueueAdds = new("workqueue_adds_total", "Keys added", QueueLabels);
+    public static readonly CounterVec QueueAdds = new(
+        "workqueue_adds_total",
+        "Total number of keys added to the work queue",
+        QueueLabels
+    );
     public static readonly CounterVec QueueRetries = new(
         "workqueue_retries_total",
-        "Keys requeued after a failure",
+        "Total number of keys requeued after a failure",
         QueueLabels
     );
     public static readonly HistogramVec QueueTime = new(
         "workqueue_queue_duration_seconds",
-        "Time in the queue",
-        Seconds,
+        "Time in seconds that a key waits in the work queue",
+        ShortBuckets,
         QueueLabels
     );
     public static readonly HistogramVec QueueWork = new(
         "workqueue_work_duration_seconds",
-        "Processing time of a key",
-        Seconds,
+        "Time in seconds taken to process a key",
+        ShortBuckets,
         QueueLabels
     );
-    public static readonly GaugeVec QueueDepth = new("workqueue_depth", "Keys that wait for a worker", QueueLabels);
+    public static readonly GaugeVec QueueDepth = new(
+        "workqueue_depth",
+        "Number of keys waiting for a worker",
+        QueueLabels
+    );
     public static readonly GaugeVec QueueUnfinished = new(
         "workqueue_unfinished_work_seconds",
-        "Total running time of the reconciles in progress",
+        "Combined running time in seconds of the reconciles in progress",
         QueueLabels
     );
     public static readonly GaugeVec QueueLongest = new(
         "workqueue_longest_running_processor_seconds",
-        "Running time of the oldest reconcile in progress",
+        "Running time in seconds of the oldest reconcile in progress",
         QueueLabels
     );
 
     public static readonly CounterVec Requests = new(
         "rest_client_requests_total",
-        "Requests to the API server",
+        "Total number of requests to the API server",
         "code",
         "method",
         "host"
     );
     public static readonly HistogramVec RequestTime = new(
         "rest_client_request_duration_seconds",
-        "Time until the response headers arrive",
-        Seconds,
+        "Time in seconds until the API server returns the response headers",
+        ShortBuckets,
         "verb",
         "host"
     );
     public static readonly GaugeVec Leader = new(
         "leader_election_master_status",
-        "1 on the process that holds the Lease",
+        "Whether this process holds the leader election Lease (1) or not (0)",
         "name"
     );
 
-    public static readonly CounterVec Relists = new("storeoperator_reflector_relists_total", "Full lists", "kind");
-    public static readonly CounterVec UnreadableObjects = new(
-        "storeoperator_unreadable_objects_total",
-        "Received objects that could not be decoded completely",
+    public static readonly CounterVec Relists = new(
+        "storeoperator_reflector_relists_total",
+        "Total number of full list requests to the API server, by kind",
         "kind"
     );
-    public static readonly GaugeVec WatchSilence = new(
-        "storeoperator_reflector_silence_seconds",
-        "Time since the last watch event",
+    public static readonly CounterVec UnreadableObjects = new(
+        "storeoperator_unreadable_objects_total",
+        "Total number of received objects that could not be decoded completely",
+        "kind"
+    );
+    public static readonly GaugeVec WatchIdleTime = new(
+        "storeoperator_reflector_idle_seconds",
+        "Time in seconds since the last watch event",
         "kind"
     );
     public static readonly GaugeVec LastWatchEvent = new(
         "storeoperator_reflector_last_event_timestamp_seconds",
-        "Time of the last watch event",
+        "Unix time of the last watch event",
         "kind"
     );
     public static readonly GaugeVec CachedObjects = new(
         "storeoperator_reflector_items",
-        "Objects in the cache",
+        "Number of objects in the cache",
         "kind"
     );
 
     public static readonly CounterVec Steps = new(
         "storeoperator_steps_total",
-        "Executed steps, by kind and result",
+        "Total number of executed reconcile steps, by kind and result",
         "step",
         "result"
     );
     public static readonly CounterVec Operations = new(
         "storeoperator_operation_total",
-        "Membership operations that started or succeeded, by kind and result",
+        "Total number of membership operations that started or succeeded, by kind and result",
         "operation",
         "result"
     );
     public static readonly HistogramVec OperationTime = new(
         "storeoperator_operation_duration_seconds",
-        "Duration of a membership operation",
-        Minutes,
+        "Duration of membership operations in seconds",
+        LongBuckets,
         "operation"
     );
     public static readonly CounterVec Violations = new(
         "storeoperator_invariant_violations_total",
-        "Violated safety invariants; always 0",
+        "Total number of safety invariant violations, which should always be 0",
         "invariant"
     );
     public static readonly GaugeVec BuildInfo = new(
         "storeoperator_build_info",
-        "1, with the version of the operator",
+        "Always 1, labeled with the operator version",
         "version"
     );
 
@@ -171,7 +190,7 @@ static class OperatorMetrics
         Panics.Initialize(ControllerName);
         TerminalErrors.Initialize(ControllerName);
         Timeouts.Initialize(ControllerName);
-        Violations.Initialize(OneIdentity);
+        Violations.Initialize(SingleClusterId);
         UnreadableObjects.Initialize("StoreCluster");
         ActiveWorkers.Observe(() => Volatile.Read(ref activeWorkers), ControllerName);
         BuildInfo.Observe(() => 1, Version);
@@ -179,7 +198,10 @@ static class OperatorMetrics
 
     public static void ReconcileStarted() => Interlocked.Increment(ref activeWorkers);
 
-    /// <param name="result">success, error, requeue or requeue_after.</param>
+    /// <summary>Records the result and duration of a reconcile.</summary>
+    /// <param name="result">
+    /// The result label: <c>success</c>, <c>error</c>, <c>requeue</c> or <c>requeue_after</c>.
+    /// </param>
     public static void ReconcileFinished(string result, TimeSpan duration)
     {
         Interlocked.Decrement(ref activeWorkers);

@@ -3,32 +3,45 @@ using Operator.Controller.Errors;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>An error response of the API server, as a value: conflicts and missing objects are expected.</summary>
+/// <summary>
+/// An error response from the API server. It is a value rather than an exception, because conflicts and missing objects
+/// are expected.
+/// </summary>
 /// <param name="Reason">The machine-readable reason of the Status object.</param>
 sealed record ApiError(HttpStatusCode Status, string Reason, string Detail)
     : ReconcileError($"{(int)Status} {Reason}: {Detail}")
 {
-    /// <summary>The request succeeded, but its response is malformed or exceeds a limit of the operator.</summary>
+    /// <summary>
+    /// Creates the error for a request that succeeded, but whose response is malformed or exceeds one of the operator's
+    /// limits.
+    /// </summary>
     public static ApiError Unreadable(string detail) => new(HttpStatusCode.OK, nameof(Unreadable), detail);
 
     public bool IsUnreadable => Status == HttpStatusCode.OK;
 
     public bool NotFound => Status == HttpStatusCode.NotFound;
 
-    /// <summary>Another writer was first, or the object to create exists.</summary>
+    /// <summary>Whether the object was modified concurrently, or the object to create already exists.</summary>
     public bool Conflict => Status == HttpStatusCode.Conflict;
 
-    /// <summary>The object changed or disappeared after it was observed. The next reconcile sees that.</summary>
+    /// <summary>
+    /// Whether the object changed or was deleted after it was observed. The next reconcile sees the new state.
+    /// </summary>
     public bool IsOutdated => NotFound || Conflict;
 
-    /// <summary>The resource version has been compacted, so a new list is needed.</summary>
+    /// <summary>Whether the resource version has been compacted, so that a new list is needed.</summary>
     public bool Gone => Status == HttpStatusCode.Gone;
 
-    /// <summary>For a dry run, this means that admission passed: the name is checked last.</summary>
+    /// <summary>
+    /// Whether the object already exists. In a dry run, this error means that the object passed admission, because the
+    /// API server checks for a name conflict last.
+    /// </summary>
     public bool AlreadyExists => Reason == "AlreadyExists";
 
-    /// <summary>The only place that reads the text of a Status. The ResourceQuota admission plugin responds with a
-    /// plain 403 that has neither a reason nor a cause of its own.</summary>
+    /// <summary>
+    /// Whether a ResourceQuota rejected the request. This is the only place that inspects the text of a Status, because
+    /// the admission plugin returns a plain 403 without a specific reason or cause.
+    /// </summary>
     public bool ExceedsQuota => Detail.Contains("exceeded quota", StringComparison.Ordinal);
 }
 
@@ -41,6 +54,8 @@ readonly record struct ApiResult<T>(T? Value, ApiError? Error)
     public static implicit operator ApiResult<T>(ApiError error) => new(null, error);
 }
 
-/// <summary>Items that could not be read stand by themselves: one odd object must not blind the operator to all
-/// others.</summary>
+/// <summary>
+/// The result of a list request. Unreadable items are reported separately, so that one malformed object does not hide
+/// all the others.
+/// </summary>
 sealed record Listing<T>(IReadOnlyList<T> Items, string ResourceVersion, IReadOnlyList<Unreadable> Unreadable);

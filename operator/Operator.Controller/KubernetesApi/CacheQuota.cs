@@ -5,82 +5,104 @@ using k8s.Models;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>Limits the bytes that the caches hold, per namespace and in total. Otherwise one tenant could exhaust the
-/// operator's memory with many objects that are each within their own limit.</summary>
-/// <param name="maxBytes">Of JSON of one namespace; in memory it is two to three times as much.</param>
+/// <summary>
+/// Limits the size of the caches, per namespace and in total. Otherwise, one tenant could exhaust the operator's memory
+/// by creating many objects, each within the size limit for a single object.
+/// </summary>
+/// <param name="maxBytes">
+/// The limit for one namespace, in bytes of JSON. In memory, an object takes two to three times its JSON size.
+/// </param>
 sealed class CacheQuota(long maxBytes)
 {
-    /// <summary>What a small object takes besides its text.</summary>
+    /// <summary>The estimated memory overhead of an object, in addition to its JSON size.</summary>
     const int ObjectBytes = 1 << 10;
 
-    /// <summary>Of those of one kind and namespace that find no room, so many are named in their status. What is wrong
-    /// with each takes a kilobyte, and a tenant can make a hundred thousand.</summary>
+    /// <summary>
+    /// The maximum number of over-quota objects, per kind and namespace, for which an error is reported in the status.
+    /// Each error uses a kilobyte of memory, and a tenant could create a hundred thousand objects.
+    /// </summary>
     internal const int MaxReported = 1000;
 
     readonly Lock gate = new();
     readonly Dictionary<(string Kind, ObjectKey Key), long> sizes = [];
     readonly Dictionary<string, long> used = [];
 
-    /// <summary>How often an object of our own kinds found no room since the last list.</summary>
-    readonly Dictionary<(string Kind, string Namespace), int> refused = [];
+    /// <summary>
+    /// The number of custom resources that were rejected for exceeding the quota since the last list request.
+    /// </summary>
+    readonly Dictionary<(string Kind, string Namespace), int> rejections = [];
 
-    /// <summary>By all namespaces together.</summary>
+    /// <summary>The bytes used by all namespaces together.</summary>
     long total;
 
-    /// <summary>An eighth of the process's memory: with the chart's limit that is room for some 300 StoreClusters with
-    /// three members each.</summary>
-    public static CacheQuota OfProcess() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+    /// <summary>
+    /// Creates a quota of one eighth of the memory available to the process. With the Helm chart's memory limit, the
+    /// quota is enough for about 300 StoreClusters with three members each.
+    /// </summary>
+    public static CacheQuota FromProcessMemory() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
-    /// <returns>What was read, or that there is no room for it. Neither where too many have none: it is as if there
-    /// were no such object.</returns>
-    public Reading<T> Take<T>(Reading<T> read, JsonElement item)
+    /// <summary>Charges an object against the quota.</summary>
+    /// <returns>
+    /// The object if it fits in the quota; otherwise, an over-quota error. If too many objects are over quota, the
+    /// result is empty and the object is treated as nonexistent.
+    /// </returns>
+    public Decoded<T> Admit<T>(Decoded<T> read, JsonElement item)
         where T : class
     {
         if (read.Object is not IKubernetesObject<V1ObjectMeta> { Metadata: { } metadata })
             return read;
         var (kind, key) = (ResourceKind.Of<T>().Kind, new ObjectKey(metadata.NamespaceProperty ?? "", metadata.Name));
-        if (HasTaken(kind, key, BytesOf<T>(item), keepsFormer: ObjectReader.IsCustom<T>()))
+        if (TryReserve(kind, key, BytesOf<T>(item), keepsPrevious: ObjectReader.IsCustom<T>()))
             return read;
-        // Others are made by the operator as well, and it would make again what it does not see.
-        if (ObjectReader.IsCustom<T>() && IsOneTooMany(kind, key))
+        // Only custom resources can be dropped silently. If a child object were dropped, the operator would try to
+        // recreate it.
+        if (ObjectReader.IsCustom<T>() && ExceedsReportLimit(kind, key))
             return default;
-        var why =
-            $"there is no room for it: the operator keeps no more than {maxBytes >> 20} MiB of the"
-            + $" objects of a namespace, and {2 * maxBytes >> 20} MiB of those of all; delete some,"
-            + " take long annotations away, or give the operator more memory. It looks again every few minutes";
-        return new Reading<T>(null, ObjectReader.Name<T>(item, why) with { OverQuota = true });
+        var message =
+            $"the operator's cache is full; it is limited to {maxBytes >> 20} MiB of objects per namespace and"
+            + $" {2 * maxBytes >> 20} MiB in total. Delete objects, remove large annotations, or increase the"
+            + $" operator's memory limit. The operator retries every few minutes";
+        return new Decoded<T>(null, ObjectReader.DescribeUnreadable<T>(item, message) with { OverQuota = true });
     }
 
-    /// <summary>Before a list, which tells of all anew.</summary>
-    /// <param name="namespace">That is listed; null for all.</param>
+    /// <summary>
+    /// Resets the rejection counts before a list request, because the response contains all objects again.
+    /// </summary>
+    /// <param name="namespace">The namespace that is listed, or <c>null</c> for all namespaces.</param>
     public void ResetRejections<T>(string? @namespace)
     {
         lock (gate)
         {
-            foreach (var counted in refused.Keys.Where(counted => IsIn<T>(counted, @namespace)).ToList())
-                refused.Remove(counted);
+            foreach (var counted in rejections.Keys.Where(counted => IsInScope<T>(counted, @namespace)).ToList())
+                rejections.Remove(counted);
         }
     }
 
-    /// <summary>Whether there are objects that nobody was told of. Only a list finds them when there is room.</summary>
+    /// <summary>
+    /// Returns whether any objects were dropped without being reported. Once quota is available, a new list request is
+    /// required to find those objects.
+    /// </summary>
     /// <inheritdoc cref="ResetRejections"/>
     public bool HasUnreported<T>(string? @namespace)
     {
         lock (gate)
-            return refused.Any(counted => counted.Value > MaxReported && IsIn<T>(counted.Key, @namespace));
+            return rejections.Any(counted => counted.Value > MaxReported && IsInScope<T>(counted.Key, @namespace));
     }
 
-    static bool IsIn<T>((string Kind, string Namespace) counted, string? @namespace) =>
+    static bool IsInScope<T>((string Kind, string Namespace) counted, string? @namespace) =>
         counted.Kind == ResourceKind.Of<T>().Kind && (@namespace ?? counted.Namespace) == counted.Namespace;
 
-    /// <summary>One whose version before is kept is always named: else it would be taken for deleted.</summary>
-    bool IsOneTooMany(string kind, ObjectKey key)
+    /// <summary>
+    /// Counts a rejection, and returns whether the number of rejections exceeds the reporting limit. An object whose
+    /// previous version is cached is always reported, because it would otherwise appear to be deleted.
+    /// </summary>
+    bool ExceedsReportLimit(string kind, ObjectKey key)
     {
         lock (gate)
         {
             if (sizes.ContainsKey((kind, key)))
                 return false;
-            var count = refused[(kind, key.Namespace)] = refused.GetValueOrDefault((kind, key.Namespace)) + 1;
+            var count = rejections[(kind, key.Namespace)] = rejections.GetValueOrDefault((kind, key.Namespace)) + 1;
             return count > MaxReported;
         }
     }
@@ -91,49 +113,58 @@ sealed class CacheQuota(long maxBytes)
             Free((ResourceKind.Of<T>().Kind, key));
     }
 
-    /// <summary>After a list: nobody will say of the others that they are gone.</summary>
-    /// <param name="namespace">That was listed; null for all.</param>
-    public void KeepOnly<T>(string? @namespace, Func<ObjectKey, bool> isThere)
+    /// <summary>
+    /// Releases the quota used by objects that are missing from a list response, because no watch event will report
+    /// their deletion.
+    /// </summary>
+    /// <param name="namespace">The namespace that was listed, or <c>null</c> for all namespaces.</param>
+    public void ReleaseMissing<T>(string? @namespace, Func<ObjectKey, bool> exists)
     {
         var kind = ResourceKind.Of<T>().Kind;
         lock (gate)
         {
-            var gone = sizes.Keys.Where(item =>
-                item.Kind == kind && (@namespace ?? item.Key.Namespace) == item.Key.Namespace && !isThere(item.Key)
+            var missing = sizes.Keys.Where(item =>
+                item.Kind == kind && (@namespace ?? item.Key.Namespace) == item.Key.Namespace && !exists(item.Key)
             );
-            foreach (var item in gone.ToList())
+            foreach (var item in missing.ToList())
                 Free(item);
         }
     }
 
-    /// <param name="keepsFormer">The cache goes on with the version before: see
-    /// <see cref="ObjectCache{T}.Reject"/>.</param>
-    bool HasTaken(string kind, ObjectKey key, long bytes, bool keepsFormer)
+    /// <summary>Reserves quota for an object. Returns <c>false</c> if the object does not fit.</summary>
+    /// <param name="keepsPrevious">
+    /// Whether the cache keeps the previous version of an object that does not fit. See
+    /// <see cref="ObjectCache{T}.Reject"/>.
+    /// </param>
+    bool TryReserve(string kind, ObjectKey key, long bytes, bool keepsPrevious)
     {
         lock (gate)
         {
             var more = bytes - sizes.GetValueOrDefault((kind, key));
-            var ofNamespace = used.GetValueOrDefault(key.Namespace) + more;
-            if (more > 0 && !HasCapacity(ofNamespace, total + more))
+            var namespaceBytes = used.GetValueOrDefault(key.Namespace) + more;
+            if (more > 0 && !HasCapacity(namespaceBytes, total + more))
             {
-                if (!keepsFormer)
+                if (!keepsPrevious)
                     Free((kind, key));
                 return false;
             }
 
             sizes[(kind, key)] = bytes;
-            used[key.Namespace] = ofNamespace;
+            used[key.Namespace] = namespaceBytes;
             total += more;
             return true;
         }
     }
 
-    /// <summary>All namespaces together hold as much as two that are full. Half of one more is for those that hold
-    /// little. So the fullest give way first: however many tenants fill theirs, a small one finds room.</summary>
-    bool HasCapacity(long ofNamespace, long ofAll)
+    /// <summary>
+    /// Returns whether the given usage is within the limits. The total limit is twice the namespace limit. For
+    /// namespaces with low usage, the total limit is 2.5 times the namespace limit. A small namespace therefore has
+    /// room regardless of how many tenants fill their quota.
+    /// </summary>
+    bool HasCapacity(long namespaceBytes, long totalBytes)
     {
-        var isSmall = ofNamespace <= maxBytes / 16;
-        return ofNamespace <= maxBytes && ofAll <= (isSmall ? 5 : 4) * maxBytes / 2;
+        var isSmall = namespaceBytes <= maxBytes / 16;
+        return namespaceBytes <= maxBytes && totalBytes <= (isSmall ? 5 : 4) * maxBytes / 2;
     }
 
     void Free((string Kind, ObjectKey Key) item)
@@ -146,16 +177,20 @@ sealed class CacheQuota(long maxBytes)
             used.Remove(@namespace);
     }
 
-    /// <summary>Without what is not kept: see <see cref="ObjectReader"/> and <see cref="ObjectCache{T}"/>.</summary>
+    /// <summary>
+    /// Estimates the cached size of an object, excluding the fields that <see cref="ObjectReader"/> and
+    /// <see cref="ObjectCache{T}"/> discard.
+    /// </summary>
     static long BytesOf<T>(JsonElement item)
     {
-        static long Of(JsonElement parent, string field) =>
+        static long FieldBytes(JsonElement parent, string field) =>
             parent.TryGetProperty(field, out var value) ? JsonMarshal.GetRawUtf8Value(value).Length : 0;
         return ObjectBytes
             + (
                 ObjectReader.IsCustom<T>()
-                    ? Of(item, "spec") + Of(item, "status")
-                    : JsonMarshal.GetRawUtf8Value(item).Length - Of(item.GetProperty("metadata"), "managedFields")
+                    ? FieldBytes(item, "spec") + FieldBytes(item, "status")
+                    : JsonMarshal.GetRawUtf8Value(item).Length
+                        - FieldBytes(item.GetProperty("metadata"), "managedFields")
             );
     }
 }

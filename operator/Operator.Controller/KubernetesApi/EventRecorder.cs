@@ -6,24 +6,33 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>Tells people what happened, as events.k8s.io events on the object that it is about. No pass waits for an
-/// event, or fails because of one.</summary>
+/// <summary>
+/// Records Kubernetes events (events.k8s.io) for objects. Events are sent in the background, so a slow or failed
+/// request never delays or fails a reconcile.
+/// </summary>
 sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider time, ILogger log)
 {
-    static readonly TimeSpan Quiet = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan DeduplicationWindow = TimeSpan.FromMinutes(5);
 
     const int MaxNoteLength = 1024;
 
-    /// <summary>Events that are remembered. A tenant who goes on changing his objects has new words said without
-    /// end.</summary>
+    /// <summary>
+    /// The maximum number of events tracked for deduplication. A tenant that keeps changing its objects could otherwise
+    /// produce an unlimited number of distinct messages.
+    /// </summary>
     const int MaxRecent = 4096;
 
-    /// <summary>Events that wait while the API server is slow. What one namespace says too much keeps nothing of others
-    /// from being sent.</summary>
+    /// <summary>
+    /// The limits on the number of events that are queued while the API server is slow. The per-namespace limit keeps
+    /// one namespace from blocking the events of other namespaces.
+    /// </summary>
     const int MaxPending = 2048,
         MaxPendingPerNamespace = 64;
 
-    /// <summary>Of an event's own name. It ends with a point and 32 digits, and may have 253 characters.</summary>
+    /// <summary>
+    /// The maximum length of the object name within an event name. A dot and 32 digits are appended, and the result is
+    /// limited to 253 characters.
+    /// </summary>
     const int MaxNameLength = 220;
 
     readonly Channel<Eventsv1Event> events = Channel.CreateUnbounded<Eventsv1Event>(
@@ -32,13 +41,13 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
 
     readonly Lock gate = new();
 
-    /// <summary>How many wait, by namespace.</summary>
-    readonly Dictionary<string, int> waiting = new(StringComparer.Ordinal);
+    /// <summary>The number of queued events, by namespace.</summary>
+    readonly Dictionary<string, int> pending = new(StringComparer.Ordinal);
 
     readonly Dictionary<(string Uid, string Reason, string Note), long> recent = [];
 
-    /// <summary>How many events are remembered.</summary>
-    internal int Remembered
+    /// <summary>The number of events that are tracked for deduplication.</summary>
+    internal int TrackedCount
     {
         get
         {
@@ -47,15 +56,15 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
         }
     }
 
-    /// <summary>Records a Warning if the reason is a fault, and a Normal event otherwise.</summary>
-    public void Record(IKubernetesObject<V1ObjectMeta> about, Reason reason, string note) =>
-        Record(about, reason.IsFault ? "Warning" : "Normal", reason.ToString(), note);
+    /// <summary>Records a Warning event if the reason indicates a fault, and a Normal event otherwise.</summary>
+    public void Record(IKubernetesObject<V1ObjectMeta> regarding, Reason reason, string note) =>
+        Record(regarding, reason.IsFault ? "Warning" : "Normal", reason.ToString(), note);
 
-    public void Normal(IKubernetesObject<V1ObjectMeta> about, string reason, string note) =>
-        Record(about, "Normal", reason, note);
+    public void Normal(IKubernetesObject<V1ObjectMeta> regarding, string reason, string note) =>
+        Record(regarding, "Normal", reason, note);
 
-    public void Warning(IKubernetesObject<V1ObjectMeta> about, string reason, string note) =>
-        Record(about, "Warning", reason, note);
+    public void Warning(IKubernetesObject<V1ObjectMeta> regarding, string reason, string note) =>
+        Record(regarding, "Warning", reason, note);
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -63,13 +72,13 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
         {
             await foreach (var item in events.Reader.ReadAllAsync(cancellation))
             {
-                Leave(item.Metadata.NamespaceProperty ?? "");
+                DecrementPending(item.Metadata.NamespaceProperty ?? "");
                 await SendAsync(item, cancellation);
             }
         }
         catch (OperationCanceledException)
         {
-            // The process ends; what was not sent is lost.
+            // The process is shutting down, and unsent events are dropped.
         }
     }
 
@@ -87,45 +96,47 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
         }
     }
 
-    /// <summary>Objects may have names that leave no room for more.</summary>
-    internal static string NameFor(string about) =>
-        $"{about[..Math.Min(about.Length, MaxNameLength)].TrimEnd('-', '.')}.{Guid.NewGuid():n}";
+    /// <summary>
+    /// Returns a unique event name. The object name is truncated if necessary to leave room for the suffix.
+    /// </summary>
+    internal static string NameFor(string regarding) =>
+        $"{regarding[..Math.Min(regarding.Length, MaxNameLength)].TrimEnd('-', '.')}.{Guid.NewGuid():n}";
 
-    void Leave(string @namespace)
+    void DecrementPending(string @namespace)
     {
         lock (gate)
         {
-            var left = waiting[@namespace] - 1;
+            var left = pending[@namespace] - 1;
             if (left == 0)
-                waiting.Remove(@namespace);
+                pending.Remove(@namespace);
             else
-                waiting[@namespace] = left;
+                pending[@namespace] = left;
         }
     }
 
-    void Record(IKubernetesObject<V1ObjectMeta> about, string type, string reason, string note)
+    void Record(IKubernetesObject<V1ObjectMeta> regarding, string type, string reason, string note)
     {
-        var (now, @namespace) = (time.GetTimestamp(), about.Metadata.NamespaceProperty ?? "");
+        var (now, @namespace) = (time.GetTimestamp(), regarding.Metadata.NamespaceProperty ?? "");
         note = note.Length <= MaxNoteLength ? note : note[..(MaxNoteLength - 3)] + "...";
         lock (gate)
         {
-            var ofNamespace = waiting.GetValueOrDefault(@namespace);
-            // It is not remembered either, so it is told when it happens again.
-            if (ofNamespace >= MaxPendingPerNamespace || waiting.Values.Sum() >= MaxPending)
+            var namespaceCount = pending.GetValueOrDefault(@namespace);
+            // A dropped event is not tracked, so it is recorded if it occurs again.
+            if (namespaceCount >= MaxPendingPerNamespace || pending.Values.Sum() >= MaxPending)
                 return;
             foreach (var (old, at) in recent.ToList())
             {
-                if (time.GetElapsedTime(at, now) > Quiet)
+                if (time.GetElapsedTime(at, now) > DeduplicationWindow)
                     recent.Remove(old);
             }
 
-            // Then some are told twice.
+            // It is safe to clear the set. At worst, some events are recorded twice.
             if (recent.Count >= MaxRecent)
                 recent.Clear();
-            // The same words about the same object are sent once in five minutes.
-            if (!recent.TryAdd((about.Metadata.Uid, reason, note), now))
+            // Identical events for the same object are sent at most once every five minutes.
+            if (!recent.TryAdd((regarding.Metadata.Uid, reason, note), now))
                 return;
-            waiting[@namespace] = ofNamespace + 1;
+            pending[@namespace] = namespaceCount + 1;
         }
 
         events.Writer.TryWrite(
@@ -135,8 +146,8 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
                 Kind = "Event",
                 Metadata = new V1ObjectMeta
                 {
-                    Name = NameFor(about.Metadata.Name),
-                    NamespaceProperty = about.Metadata.NamespaceProperty,
+                    Name = NameFor(regarding.Metadata.Name),
+                    NamespaceProperty = regarding.Metadata.NamespaceProperty,
                 },
                 EventTime = time.GetUtcNow().UtcDateTime,
                 Type = type,
@@ -147,16 +158,16 @@ sealed partial class EventRecorder(KubeApi api, string identity, TimeProvider ti
                 ReportingInstance = identity,
                 Regarding = new V1ObjectReference
                 {
-                    ApiVersion = about.ApiVersion,
-                    Kind = about.Kind,
-                    Name = about.Metadata.Name,
-                    NamespaceProperty = about.Metadata.NamespaceProperty,
-                    Uid = about.Metadata.Uid,
+                    ApiVersion = regarding.ApiVersion,
+                    Kind = regarding.Kind,
+                    Name = regarding.Metadata.Name,
+                    NamespaceProperty = regarding.Metadata.NamespaceProperty,
+                    Uid = regarding.Metadata.Uid,
                 },
             }
         );
     }
 
-    [LoggerMessage(LogLevel.Debug, "event {Reason} could not be written: {Error}")]
+    [LoggerMessage(LogLevel.Debug, "failed to record event {Reason}: {Error}")]
     partial void LogEventFailed(string reason, string error);
 }

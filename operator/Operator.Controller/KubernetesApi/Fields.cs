@@ -6,14 +6,14 @@ namespace Operator.Controller.KubernetesApi;
 sealed class Fields(IEnumerable<KeyValuePair<string, object?>>? fields = null)
     : Dictionary<string, object?>(fields ?? [], StringComparer.Ordinal)
 {
-    /// <summary>Sets one field of the metadata, provided that the object still has this UID.</summary>
+    /// <summary>Returns a patch that sets one metadata field, provided that the object still has this UID.</summary>
     public static Fields Metadata(string uid, string field, object? value) =>
         new()
         {
             ["metadata"] = new Fields { ["uid"] = uid, [field] = value },
         };
 
-    /// <summary>Gives the live object the labels of the rendered one.</summary>
+    /// <summary>Returns a patch that sets the labels of the rendered object on the live object.</summary>
     public static Fields Labels(IMetadata<V1ObjectMeta> live, IMetadata<V1ObjectMeta> rendered) =>
         Metadata(live.Uid(), "labels", rendered.Labels());
 

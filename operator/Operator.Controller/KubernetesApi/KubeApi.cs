@@ -12,23 +12,29 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>All requests to the API server: typed verbs over KubernetesClient's connection and credentials. Network
-/// failures are HttpRequestException or IOException; whatever is answered is a value.</summary>
+/// <summary>
+/// Sends typed requests to the API server, using KubernetesClient's connection and credentials. Network failures throw
+/// HttpRequestException or IOException. Every response, including an error, is returned as a value.
+/// </summary>
 sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? credentials)
 {
-    /// <summary>A page is in memory as text, twice, when it is read, and buffers are kept: of 500 pods they would be a
-    /// tenth of the process.</summary>
+    /// <summary>
+    /// The number of objects per page of a list response. Each page is buffered twice while it is read, and the buffers
+    /// are retained afterward. A page of 500 pods would use a tenth of the process's memory.
+    /// </summary>
     const int PageLimit = 100;
 
-    /// <summary>Of what one pass reads of a namespace at a time. A cluster of nine members has some twenty Secrets with
-    /// 10 KiB each.</summary>
+    /// <summary>
+    /// The maximum size in bytes of a namespaced list response that is not cached. For comparison, a cluster with nine
+    /// members has about twenty Secrets of 10 KiB each.
+    /// </summary>
     const int MaxUncachedBytes = 1 << 20;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     long succeededAt = Stopwatch.GetTimestamp();
 
-    /// <summary>How long ago a request last succeeded, or this began.</summary>
+    /// <summary>The time since the last successful request, or since this client was created.</summary>
     public TimeSpan SinceSuccess => Stopwatch.GetElapsedTime(Interlocked.Read(ref succeededAt));
 
     public static KubeApi Connect(KubernetesClientConfiguration configuration)
@@ -40,26 +46,33 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     public Task<ApiResult<T>> GetAsync<T>(ObjectKey key, CancellationToken cancellation)
         where T : class => GetAsync<T>(key.Namespace, key.Name, cancellation);
 
-    /// <summary>Of a kind that is in no namespace.</summary>
+    /// <summary>Gets a cluster-scoped object.</summary>
     public Task<ApiResult<T>> GetClusterWideAsync<T>(string name, CancellationToken cancellation)
         where T : class => GetAsync<T>(@namespace: null, name, cancellation);
 
-    /// <summary>A name that a tenant gives and no object can have is not found: in an address it would lead elsewhere,
-    /// as a blank one does to the list of all. Kubernetes takes any text for the name of a claim's volume.</summary>
+    /// <summary>
+    /// Gets an object. If the name is invalid, this method returns NotFound without sending a request, because such a
+    /// name could change the meaning of the URL. For example, an empty name would list the collection. Tenants can
+    /// supply invalid names, because Kubernetes accepts any string as the volume name of a PVC.
+    /// </summary>
     async Task<ApiResult<T>> GetAsync<T>(string? @namespace, string name, CancellationToken cancellation)
         where T : class
     {
         var kind = ResourceKind.Of<T>();
         if (!IsName(name) || (@namespace is not null && !IsName(@namespace)))
-            return new ApiError(HttpStatusCode.NotFound, "NotFound", $"no {kind.Kind} can have the name \"{name}\"");
+            return new ApiError(HttpStatusCode.NotFound, "NotFound", $"\"{name}\" is not a valid {kind.Kind} name");
         return await SendAsync<T>(HttpMethod.Get, kind.Path(@namespace, name), null, cancellation);
     }
 
     static bool IsName(string name) => name.Length > 0 && name[0] != '.' && Uri.EscapeDataString(name) == name;
 
-    /// <summary>All of them, page after page: who decides from a part of them overlooks the others.</summary>
-    /// <param name="quota">Of the caches. Without it, a namespace's list is limited to <see cref="MaxUncachedBytes"/>,
-    /// because any tenant can set the label and could exhaust the operator's memory.</param>
+    /// <summary>
+    /// Lists all matching objects across all pages, because decisions must not be based on a partial list.
+    /// </summary>
+    /// <param name="quota">
+    /// The cache quota. If no quota is given, a namespaced list is limited to <see cref="MaxUncachedBytes"/>.
+    /// Otherwise, a tenant could exhaust the operator's memory by adding the operator's label to many objects.
+    /// </param>
     public async Task<ApiResult<Listing<T>>> ListAsync<T>(
         string? @namespace,
         string? labels,
@@ -71,14 +84,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
     {
         var selection = $"?limit={PageLimit}{Query("labelSelector", labels)}{Query("fieldSelector", fields)}";
         var (items, unreadable, bytes) = (new List<T>(), new List<Unreadable>(), 0L);
-        void Take(JsonElement item)
+        void Collect(JsonElement item)
         {
             var read = ObjectReader.Read<T>(item);
-            read = quota?.Take(read, item) ?? read;
+            read = quota?.Admit(read, item) ?? read;
             if (read.Object is not { } value)
             {
-                if (read.Flaw is { } flaw)
-                    unreadable.Add(flaw);
+                if (read.Error is { } entry)
+                    unreadable.Add(entry);
                 return;
             }
 
@@ -92,13 +105,13 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         while (true)
         {
             var path = ResourceKind.Of<T>().Path(@namespace) + selection + Query("continue", next);
-            var page = await SendAsync(HttpMethod.Get, path, null, new ListReader(Take).ReadAsync, cancellation);
+            var page = await SendAsync(HttpMethod.Get, path, null, new ListReader(Collect).ReadAsync, cancellation);
             if (page.Error is { } error)
                 return error;
             if (bytes > MaxUncachedBytes)
                 return ApiError.Unreadable(
-                    $"the {ResourceKind.Of<T>().Kind}s with {labels ?? fields} have more than"
-                        + $" {MaxUncachedBytes >> 20} MiB together; delete those that are not the operator's"
+                    $"the {ResourceKind.Of<T>().Kind}s that match {labels ?? fields} exceed {MaxUncachedBytes >> 20}"
+                        + $" MiB in total; delete those that the operator did not create"
                 );
             next = page.Value!.Continue;
             if (next is null)
@@ -120,7 +133,9 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(HttpMethod.Post, ResourceKind.Of<T>().Path(value.Namespace()), Json(value), cancellation);
 
-    /// <summary>A server-side dry run of a create. An existing object of that name is not an error.</summary>
+    /// <summary>
+    /// Performs a server-side dry run of a create request. An existing object with the same name is not an error.
+    /// </summary>
     public async Task<ApiError?> DryRunAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -129,15 +144,19 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         return error is { AlreadyExists: false } ? error : null;
     }
 
-    /// <summary>Compare-and-swap on the resource version that the value carries.</summary>
+    /// <summary>
+    /// Replaces an object, as a compare-and-swap on the resource version of <paramref name="value"/>.
+    /// </summary>
     public Task<ApiResult<T>> ReplaceAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(HttpMethod.Put, PathOf<T>(ObjectKey.Of(value)), Json(value), cancellation);
 
-    /// <summary>Replaces the whole status, as a compare-and-swap on the resource version of the value.</summary>
-    /// <remarks>The request is a JSON patch that contains nothing but the status, so the operator cannot become the
-    /// manager of a user's field. Server-side apply would keep stale status fields that another manager wrote, such as
-    /// a previous operator or Velero.</remarks>
+    /// <summary>Replaces the whole status of an object, as a compare-and-swap on its resource version.</summary>
+    /// <remarks>
+    /// The request is a JSON patch that contains only the status, so the operator cannot become the field manager of a
+    /// user's field. Server-side apply is not used, because it would keep stale status fields written by another
+    /// manager, such as Velero or a previous operator.
+    /// </remarks>
     public Task<ApiResult<T>> ReplaceStatusAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>, IHasStatus
     {
@@ -157,8 +176,10 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         return SendAsync<T>(HttpMethod.Patch, path, Json(patch, "application/json-patch+json"), cancellation);
     }
 
-    /// <summary>Server-side apply: the value holds exactly the fields that this operator owns; those it no longer holds
-    /// are removed.</summary>
+    /// <summary>
+    /// Applies an object with server-side apply. The object must contain exactly the fields that the operator owns. If
+    /// it omits a field that the operator owned before, that field is removed.
+    /// </summary>
     public Task<ApiResult<T>> ApplyAsync<T>(T value, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         SendAsync<T>(
@@ -172,11 +193,13 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         where T : class =>
         SendAsync<T>(HttpMethod.Patch, PatchPathOf<T>(key), Json(patch, "application/merge-patch+json"), cancellation);
 
-    /// <summary>Of an object that may be unreadable as a <typeparamref name="T"/>.</summary>
-    public Task<ApiResult<JsonDocument>> GetTextAsync<T>(ObjectKey key, CancellationToken cancellation) =>
+    /// <summary>Gets the raw JSON of an object that may not be decodable as <typeparamref name="T"/>.</summary>
+    public Task<ApiResult<JsonDocument>> GetJsonAsync<T>(ObjectKey key, CancellationToken cancellation) =>
         SendAsync<JsonDocument>(HttpMethod.Get, PathOf<T>(key), null, cancellation);
 
-    /// <inheritdoc cref="GetTextAsync"/>
+    /// <summary>
+    /// Applies a raw JSON merge patch to the status of an object that may not be decodable as <typeparamref name="T"/>.
+    /// </summary>
     public Task<ApiError?> PatchStatusAsync<T>(ObjectKey key, string json, CancellationToken cancellation) =>
         SendIgnoringBodyAsync(
             HttpMethod.Patch,
@@ -185,10 +208,14 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             cancellation
         );
 
-    /// <summary>Deletes the object with this UID, but not a later one of the same name. Its dependents are deleted in
-    /// the background.</summary>
+    /// <summary>
+    /// Deletes the object with the given UID. A newer object with the same name is not affected. The object's
+    /// dependents are deleted in the background.
+    /// </summary>
     /// <param name="version">The resource version that the object must still have.</param>
-    /// <param name="graceSeconds">Overrides a pod's grace period; 0 deletes it without waiting for the kubelet.</param>
+    /// <param name="graceSeconds">
+    /// Overrides a pod's grace period. A value of 0 deletes the pod without waiting for the kubelet.
+    /// </param>
     public Task<ApiError?> DeleteAsync<T>(
         ObjectKey key,
         string uid,
@@ -208,8 +235,10 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         return SendIgnoringBodyAsync(HttpMethod.Delete, PathOf<T>(key), Json(options), cancellation);
     }
 
-    /// <summary>Opens a watch; the caller reads its lines and disposes the response. KubernetesClient's own watch does
-    /// not return before the first event and loses a 410 without a callback, so it is not used.</summary>
+    /// <summary>
+    /// Opens a watch. The caller reads the stream and disposes the response. KubernetesClient's watch implementation is
+    /// not used, because it blocks until the first event arrives. It also drops 410 errors without invoking a callback.
+    /// </summary>
     public async Task<HttpResponseMessage> OpenWatchAsync<T>(
         string? @namespace,
         string? labels,
@@ -258,7 +287,7 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
             var read = ObjectReader.Read<T>(document.RootElement);
             return read.Object is { } value
                 ? value
-                : ApiError.Unreadable($"{read.Flaw!.Kind} {read.Flaw.Key} cannot be read: {read.Flaw.Why}");
+                : ApiError.Unreadable($"{read.Error!.Kind} {read.Error.Key} cannot be read: {read.Error.Message}");
         }
     }
 
@@ -283,15 +312,17 @@ sealed class KubeApi(HttpClient http, Uri server, ServiceClientCredentials? cred
         }
         catch (JsonException unreadable)
         {
-            // A proxy says something of its own, and says that all is well.
-            return ApiError.Unreadable($"the answer to {method} {path} is none of an API server: {unreadable.Message}");
+            // A proxy may return its own page with a success status.
+            return ApiError.Unreadable(
+                $"the response to {method} {path} is not a valid API server response: {unreadable.Message}"
+            );
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return new ApiError(
                 HttpStatusCode.RequestTimeout,
                 "Timeout",
-                $"{method} {path} took longer than {Timeout.TotalSeconds:0} s"
+                $"{method} {path} timed out after {Timeout.TotalSeconds:0} s"
             );
         }
     }

@@ -4,22 +4,24 @@ using System.Text.Json;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>Reads the text of a list object by object: one is in memory at a time, whatever tenants have written into
-/// all the others.</summary>
-sealed class ListReader(Action<JsonElement> take)
+/// <summary>
+/// Reads a list response as a stream, so that only one object is in memory at a time, regardless of the size of the
+/// list.
+/// </summary>
+sealed class ListReader(Action<JsonElement> onItem)
 {
     const int BufferBytes = 64 << 10;
 
-    /// <summary>Several times what an API server stores of one object.</summary>
+    /// <summary>The maximum size of one object. It is several times the API server's own limit.</summary>
     public const int MaxObjectBytes = 16 << 20;
 
     JsonReaderState state = new(new JsonReaderOptions { MaxDepth = int.MaxValue });
     bool inItems;
 
-    /// <summary>Of the whole list.</summary>
+    /// <summary>The resource version of the list.</summary>
     public string ResourceVersion { get; private set; } = "";
 
-    /// <summary>Where the next page begins; null on the last one.</summary>
+    /// <summary>The continue token for the next page, or <c>null</c> on the last page.</summary>
     public string? Continue { get; private set; }
 
     public async Task<ApiResult<ListReader>> ReadAsync(Stream body, CancellationToken cancellation)
@@ -30,21 +32,22 @@ sealed class ListReader(Action<JsonElement> take)
             long left = 0;
             while (true)
             {
-                // Twice as much as did not suffice, so that a long object is not parsed again with each packet.
+                // Wait until the amount of unconsumed data has doubled, so that a large object is not reparsed for each
+                // packet.
                 var result = await reader.ReadAtLeastAsync((int)(2 * left) + 1, cancellation);
                 var buffer = result.Buffer;
-                while (TryTake(ref buffer, result.IsCompleted)) { }
+                while (TryReadNext(ref buffer, result.IsCompleted)) { }
                 if (result.IsCompleted)
                 {
-                    // Taken for an empty list, it would say that everything is gone.
+                    // Treating this response as an empty list would imply that all objects were deleted.
                     if (ResourceVersion.Length == 0)
-                        throw new JsonException("it is no list");
+                        throw new JsonException("the response is not a list");
                     return this;
                 }
 
                 left = buffer.Length;
                 if (left > MaxObjectBytes)
-                    throw new IOException($"an object of the list is larger than {MaxObjectBytes >> 20} MiB");
+                    throw new IOException($"an object in the list is larger than {MaxObjectBytes >> 20} MiB");
                 reader.AdvanceTo(buffer.Start, buffer.End);
             }
         }
@@ -54,8 +57,8 @@ sealed class ListReader(Action<JsonElement> take)
         }
     }
 
-    /// <summary>The next object or field of the list; false when more has to be read first.</summary>
-    bool TryTake(ref ReadOnlySequence<byte> buffer, bool isLast)
+    /// <summary>Consumes the next object or field of the list. Returns <c>false</c> if more data is needed.</summary>
+    bool TryReadNext(ref ReadOnlySequence<byte> buffer, bool isLast)
     {
         var json = new Utf8JsonReader(buffer, isLast, state);
         if (!json.Read())
@@ -67,16 +70,16 @@ sealed class ListReader(Action<JsonElement> take)
             if (Value(ref json, buffer) is not { } item)
                 return false;
             using (item)
-                take(item.RootElement);
+                onItem(item.RootElement);
         }
-        else if (json.TokenType == JsonTokenType.PropertyName && !TryTakeField(ref json, buffer))
+        else if (json.TokenType == JsonTokenType.PropertyName && !TryReadField(ref json, buffer))
             return false;
         state = json.CurrentState;
         buffer = buffer.Slice(json.Position);
         return true;
     }
 
-    bool TryTakeField(ref Utf8JsonReader json, ReadOnlySequence<byte> buffer)
+    bool TryReadField(ref Utf8JsonReader json, ReadOnlySequence<byte> buffer)
     {
         var (isItems, isMetadata) = (json.ValueTextEquals("items"), json.ValueTextEquals("metadata"));
         if (!json.Read())
@@ -96,7 +99,9 @@ sealed class ListReader(Action<JsonElement> take)
         return true;
     }
 
-    /// <summary>From the token where the reader is to its end; null when that has yet to arrive.</summary>
+    /// <summary>
+    /// Parses the value at the reader's current token. Returns <c>null</c> if the value is incomplete.
+    /// </summary>
     static JsonDocument? Value(ref Utf8JsonReader json, ReadOnlySequence<byte> buffer)
     {
         var from = json.TokenStartIndex;

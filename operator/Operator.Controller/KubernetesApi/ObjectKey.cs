@@ -2,7 +2,7 @@ using k8s.Models;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>The namespace and name of an object whose kind follows from the context.</summary>
+/// <summary>Identifies an object by namespace and name. The key does not include the object's kind.</summary>
 readonly record struct ObjectKey(string Namespace, string Name)
 {
     public static ObjectKey Of(IMetadata<V1ObjectMeta> item) => new(item.Namespace() ?? "", item.Name());

@@ -10,71 +10,84 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>An object that cannot be read, and what tells it from others all the same.</summary>
-/// <param name="Cluster">The StoreCluster that it concerns; null when it concerns none.</param>
-/// <param name="Why">Which field is wrong, and what is right.</param>
-sealed record Unreadable(string Kind, ObjectKey Key, string? Version, ObjectKey? Cluster, string Why)
+/// <summary>Identifies an object that cannot be decoded, and describes the error.</summary>
+/// <param name="Cluster">The StoreCluster that the object belongs to, or <c>null</c> if there is none.</param>
+/// <param name="Message">Describes the invalid field and the expected value.</param>
+sealed record Unreadable(string Kind, ObjectKey Key, string? Version, ObjectKey? Cluster, string Message)
 {
-    /// <summary>Nothing is wrong with it: see <see cref="CacheQuota"/>.</summary>
+    /// <summary>Whether the object is valid but exceeds the <see cref="CacheQuota"/>.</summary>
     public bool OverQuota { get; init; }
 }
 
-/// <summary>Either an object or what is wrong with it. Neither where it is passed over: see
-/// <see cref="CacheQuota"/>.</summary>
-readonly record struct Reading<T>(T? Object, Unreadable? Flaw)
+/// <summary>
+/// Either a decoded object or the decoding error. Both are <c>null</c> if the <see cref="CacheQuota"/> dropped the
+/// object.
+/// </summary>
+readonly record struct Decoded<T>(T? Object, Unreadable? Error)
     where T : class;
 
-/// <summary>Reads one object at a time, so that one that cannot be read affects no other. Whatever it holds, the answer
-/// is a value and comes soon.</summary>
-/// <remarks>The schema does not bound the size of a pod template or the type of its quantities.</remarks>
+/// <summary>
+/// Decodes objects individually, so that an unreadable object does not affect other objects. Decoding never throws and
+/// finishes in bounded time for any input.
+/// </summary>
+/// <remarks>The CRD schema does not limit the size of a pod template or restrict the type of its quantities.</remarks>
 static class ObjectReader
 {
-    /// <summary>No size of a document is too deep to be parsed: only the object that is too deep is refused.</summary>
+    /// <summary>
+    /// Parser options without a depth limit, so that one deeply nested object does not cause the whole response to be
+    /// rejected.
+    /// </summary>
     public static readonly JsonDocumentOptions Documents = new() { MaxDepth = int.MaxValue };
 
-    /// <summary>Specs of hundreds of StoreClusters are in memory at once, and their pods hold parts of them
-    /// again.</summary>
+    /// <summary>
+    /// The maximum size of a spec, in bytes. Hundreds of specs are in memory at once, and parts of each spec are
+    /// duplicated in its pods.
+    /// </summary>
     const int MaxSpecBytes = 64 << 10;
 
-    /// <summary>More than the operator ever writes there.</summary>
+    /// <summary>The maximum size of a status. It exceeds anything that the operator writes.</summary>
     const int MaxStatusBytes = 256 << 10;
 
-    /// <summary>Of one pod, Secret or other object of Kubernetes' own. With a label of the operator's, anybody may have
-    /// it read what takes a megabyte.</summary>
+    /// <summary>
+    /// The maximum size of a built-in object such as a pod or Secret. Without this limit, any user could make the
+    /// operator read a megabyte-sized object by adding the operator's label to it.
+    /// </summary>
     const int MaxBuiltInBytes = 256 << 10;
 
     const int MaxMessageLength = 1000;
 
-    /// <summary>Of what is shown of a path: names of fields are the tenant's, too.</summary>
+    /// <summary>The maximum length of a field path in a message, because tenants also control field names.</summary>
     const int MaxPathLength = 200;
 
-    /// <summary>Kubernetes' own have 36 characters.</summary>
+    /// <summary>The maximum length of a UID. The UIDs that Kubernetes generates have 36 characters.</summary>
     const int MaxUidLength = 64;
 
-    /// <summary>Of levels below spec and status. A pod's own affinity has ten.</summary>
-    const int MaxLevels = 32;
+    /// <summary>The maximum nesting depth below spec and status. A pod affinity needs ten levels.</summary>
+    const int MaxDepth = 32;
 
-    public static Reading<T> Read<T>(JsonElement item)
+    public static Decoded<T> Read<T>(JsonElement item)
         where T : class
     {
-        var read = ReadAsItIs<T>(item);
+        var read = Decode<T>(item);
         if (read.Object is not IKubernetesObject<V1ObjectMeta> own)
             return read;
-        // The items of a list have no kind.
+        // The items of a list do not include their kind.
         own.Kind ??= ResourceKind.Of<T>().Kind;
         if (!IsCustom<T>())
             return read;
-        own.Metadata = Kept(own.Metadata);
+        own.Metadata = TrimMetadata(own.Metadata);
         return own is StoreCluster cluster
-            ? new((T)(object)(cluster with { Status = cluster.Status?.Bounded() }), Flaw: null)
+            ? new((T)(object)(cluster with { Status = cluster.Status?.Bounded() }), Error: null)
             : read;
     }
 
     const int MaxAnnotationLength = 128;
 
-    /// <summary>What is read of the metadata of our own kinds. A tenant may write a megabyte into all the rest of it,
-    /// and hundreds of objects are in memory at once.</summary>
-    static V1ObjectMeta Kept(V1ObjectMeta all) =>
+    /// <summary>
+    /// Trims the metadata of a custom resource to the fields that the operator uses. A tenant could write a megabyte
+    /// into the other fields, and hundreds of objects are in memory at once.
+    /// </summary>
+    static V1ObjectMeta TrimMetadata(V1ObjectMeta all) =>
         new()
         {
             Name = all.Name,
@@ -84,7 +97,7 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
-            Labels = Labels.IsRestoredByVelero(all) ? Labels.BroughtBack : null,
+            Labels = Labels.IsRestoredByVelero(all) ? Labels.VeleroMarker : null,
             Annotations = all
                 .Annotations?.Where(pair =>
                     Annotations.Requests.Contains(pair.Key) && pair.Value?.Length <= MaxAnnotationLength
@@ -97,26 +110,27 @@ static class ObjectReader
                 .ToList(),
         };
 
-    static Reading<T> ReadAsItIs<T>(JsonElement item)
+    static Decoded<T> Decode<T>(JsonElement item)
         where T : class
     {
-        if (TryRead<T>(item, out var why) is { } value)
-            return new Reading<T>(value, Flaw: null);
-        // Without what is wrong it can be observed and reported on like any other; nothing is changed meanwhile.
+        if (TryRead<T>(item, out var problem) is { } value)
+            return new Decoded<T>(value, Error: null);
+        // Try again without the pod template, so that the operator can still observe the cluster and report its status.
+        // The operator makes no changes until the template is fixed.
         if (
             typeof(T) == typeof(StoreCluster)
             && WithoutPodTemplate(item) is { } rest
             && TryRead<StoreCluster>(rest, out _) is { } cluster
         )
-            return new Reading<T>((T)(object)(cluster with { Flaw = why }), Flaw: null);
-        return new Reading<T>(null, Name<T>(item, why!));
+            return new Decoded<T>((T)(object)(cluster with { SpecDecodeError = problem }), Error: null);
+        return new Decoded<T>(null, DescribeUnreadable<T>(item, problem!));
     }
 
-    static T? TryRead<T>(JsonElement item, out string? why)
+    static T? TryRead<T>(JsonElement item, out string? problem)
         where T : class
     {
-        why = IsCustom<T>() ? OutOfBounds(item) : TooLarge(item);
-        if (why is not null)
+        problem = IsCustom<T>() ? OutOfBounds(item) : TooLarge(item);
+        if (problem is not null)
             return null;
         try
         {
@@ -124,36 +138,39 @@ static class ObjectReader
             {
                 if (value is not IKubernetesObject<V1ObjectMeta> { Metadata: null })
                     return value;
-                why = "metadata is missing";
+                problem = "metadata is missing";
                 return null;
             }
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // Converters throw what they like: the fields are looked at one by one below.
+            // Converters can throw any exception type. The code below locates the invalid field.
         }
 
-        // Names of entries are the tenant's, and may be long.
-        why = BoundedText.Of(DecodeError.Find(typeof(T), item, ""), MaxMessageLength);
+        // Tenants control map keys, so the message may be long.
+        problem = BoundedText.Truncate(DecodeError.Find(typeof(T), item, ""), MaxMessageLength);
         return null;
     }
 
-    /// <summary>One of the operator's own kinds, as opposed to those of cert-manager and Prometheus.</summary>
+    /// <summary>
+    /// Returns whether the type is one of the operator's own kinds, as opposed to a built-in, cert-manager or
+    /// Prometheus kind.
+    /// </summary>
     public static bool IsCustom<T>() => typeof(T).GetCustomAttribute<ResourceAttribute>()?.Group == "storecluster.io";
 
     static string? TooLarge(JsonElement item) =>
         JsonMarshal.GetRawUtf8Value(item).Length is var bytes && bytes > MaxBuiltInBytes
-            ? $"it has {bytes >> 10} KiB, and the operator reads no more than {MaxBuiltInBytes >> 10} KiB of one"
-                + " object; take something away"
+            ? $"its size of {bytes >> 10} KiB exceeds the operator's limit of {MaxBuiltInBytes >> 10} KiB per object;"
+                + $" reduce its size"
             : null;
 
     static string? OutOfBounds(JsonElement item) =>
-        OutOfBounds(item, "spec", MaxSpecBytes, "put long texts into a ConfigMap")
+        OutOfBounds(item, "spec", MaxSpecBytes, "move large values to a ConfigMap")
         ?? OutOfBounds(
             item,
             "status",
             MaxStatusBytes,
-            "take away what is not the operator's with kubectl edit --subresource=status"
+            "use 'kubectl edit --subresource=status' to remove entries that the operator did not write"
         );
 
     static string? OutOfBounds(JsonElement item, string part, int maxBytes, string advice)
@@ -162,24 +179,26 @@ static class ObjectReader
             return null;
         var bytes = JsonMarshal.GetRawUtf8Value(value).Length;
         if (bytes > maxBytes)
-            return $"{part} has {bytes >> 10} KiB; make it smaller than {maxBytes >> 10} KiB, and {advice}";
-        return OutOfBounds(value, level: 0) is { } wrong
-            ? $"{BoundedText.Of(part + wrong.Path, MaxPathLength)} {wrong.Words}"
+            return $"{part} is {bytes >> 10} KiB, which exceeds the limit of {maxBytes >> 10} KiB; {advice}";
+        return OutOfBounds(value, level: 0) is { } violation
+            ? $"{BoundedText.Truncate(part + violation.Path, MaxPathLength)} {violation.Problem}"
             : null;
     }
 
-    /// <summary>The path is put together on the way back, once something is wrong. On the way down, a long name would
-    /// be copied for each of thousands of values below it.</summary>
-    static (string Path, string Words)? OutOfBounds(JsonElement value, int level)
+    /// <summary>
+    /// Finds a null list item or a value that is nested too deeply. The field path is built only after an error is
+    /// found. Building it during the traversal would copy a long name for each of thousands of values.
+    /// </summary>
+    static (string Path, string Problem)? OutOfBounds(JsonElement value, int level)
     {
-        if (level > MaxLevels)
-            return ("", $"is nested deeper than {MaxLevels} levels; take levels away");
+        if (level > MaxDepth)
+            return ("", $"is nested deeper than {MaxDepth} levels; reduce the nesting");
         if (value.ValueKind == JsonValueKind.Object)
         {
             foreach (var field in value.EnumerateObject())
             {
-                if (OutOfBounds(field.Value, level + 1) is { } wrong)
-                    return ($".{field.Name}{wrong.Path}", wrong.Words);
+                if (OutOfBounds(field.Value, level + 1) is { } violation)
+                    return ($".{field.Name}{violation.Path}", violation.Problem);
             }
         }
         else if (value.ValueKind == JsonValueKind.Array)
@@ -188,9 +207,9 @@ static class ObjectReader
             foreach (var entry in value.EnumerateArray())
             {
                 if (entry.ValueKind == JsonValueKind.Null)
-                    return ($"[{index}]", "is null; take it away, or give it a value");
-                if (OutOfBounds(entry, level + 1) is { } wrong)
-                    return ($"[{index}]{wrong.Path}", wrong.Words);
+                    return ($"[{index}]", "is null; remove it or set a value");
+                if (OutOfBounds(entry, level + 1) is { } violation)
+                    return ($"[{index}]{violation.Path}", violation.Problem);
                 index++;
             }
         }
@@ -198,7 +217,10 @@ static class ObjectReader
         return null;
     }
 
-    /// <summary>It is the only field of a StoreCluster's spec that the schema does not check completely.</summary>
+    /// <summary>
+    /// Returns the object without spec.podTemplate, which is the only field of a StoreCluster's spec that the schema
+    /// does not validate completely.
+    /// </summary>
     static JsonElement? WithoutPodTemplate(JsonElement item)
     {
         if (Field(item, "spec").ValueKind != JsonValueKind.Object)
@@ -215,7 +237,7 @@ static class ObjectReader
         }
     }
 
-    public static Unreadable Name<T>(JsonElement item, string why)
+    public static Unreadable DescribeUnreadable<T>(JsonElement item, string problem)
     {
         var metadata = Field(item, "metadata");
         var key = new ObjectKey(Text(metadata, "namespace") ?? "", Text(metadata, "name") ?? "");
@@ -223,14 +245,18 @@ static class ObjectReader
             IsCustom<T>() ? key
             : Text(Field(metadata, "labels"), Labels.Cluster) is { } name ? new ObjectKey(key.Namespace, name)
             : (ObjectKey?)null;
-        return new Unreadable(ResourceKind.Of<T>().Kind, key, Text(metadata, "resourceVersion"), cluster, why);
+        return new Unreadable(ResourceKind.Of<T>().Kind, key, Text(metadata, "resourceVersion"), cluster, problem);
     }
 
-    /// <summary>Of a field; null when there is none, or it is no text.</summary>
+    /// <summary>
+    /// Returns the value of a string field, or <c>null</c> if the field is missing or is not a string.
+    /// </summary>
     public static string? Text(JsonElement value, string name) =>
         Field(value, name) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
 
-    /// <summary>Undefined when there is none, or the value is not an object.</summary>
+    /// <summary>
+    /// Returns a field, or an undefined element if the field is missing or <paramref name="value"/> is not an object.
+    /// </summary>
     public static JsonElement Field(JsonElement value, string name) =>
         value.ValueKind == JsonValueKind.Object && value.TryGetProperty(name, out var found) ? found : default;
 }

@@ -5,15 +5,20 @@ using Operator.Api.Schema;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>Where the API server serves a type: read off KubernetesClient's attribute, or off ours for custom
-/// resources.</summary>
+/// <summary>
+/// The API group, version and names of a type. They come from KubernetesClient's attribute, or from
+/// <see cref="ResourceAttribute"/> for custom resources.
+/// </summary>
 sealed record ResourceKind(string Group, string Version, string Kind, string Plural)
 {
     static readonly ConcurrentDictionary<Type, ResourceKind> Kinds = new();
 
     public static ResourceKind Of<T>() => Kinds.GetOrAdd(typeof(T), Read);
 
-    /// <summary>The path below the server's address; no namespace means all of them, no name the collection.</summary>
+    /// <summary>
+    /// Returns the API path, relative to the server URL. If no namespace is given, the path covers all namespaces. If
+    /// no name is given, the path refers to the collection.
+    /// </summary>
     public string Path(string? @namespace, string? name = null, string? subresource = null)
     {
         var root = Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
@@ -27,7 +32,7 @@ sealed record ResourceKind(string Group, string Version, string Kind, string Plu
         if (type.GetCustomAttribute<ResourceAttribute>() is { } custom)
             return new ResourceKind(custom.Group, custom.Version, custom.Kind, custom.Plural);
         var built = type.GetCustomAttribute<KubernetesEntityAttribute>()
-            ?? throw new InvalidOperationException($"{type.Name} says nowhere which resource it is");
+            ?? throw new InvalidOperationException($"{type.Name} has no [Resource] or [KubernetesEntity] attribute");
         return new ResourceKind(built.Group, built.ApiVersion, built.Kind, built.PluralName);
     }
 }

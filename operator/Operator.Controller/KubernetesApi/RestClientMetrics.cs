@@ -3,8 +3,10 @@ using Operator.Controller.Instrumentation;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>client-go's two metrics of requests to the API server. KubernetesClient's own handler records milliseconds
-/// under a name that says seconds.</summary>
+/// <summary>
+/// Records the two metrics that client-go defines for API server requests. KubernetesClient's own handler is not used,
+/// because it records milliseconds in a metric whose name specifies seconds.
+/// </summary>
 sealed class RestClientMetrics : DelegatingHandler
 {
     protected override async Task<HttpResponseMessage> SendAsync(

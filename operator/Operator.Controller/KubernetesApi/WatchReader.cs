@@ -8,12 +8,17 @@ using k8s.Models;
 
 namespace Operator.Controller.KubernetesApi;
 
-/// <summary>One line of a watch. A bookmark has only a resource version, an error only <see cref="Error"/>.</summary>
-sealed record WatchEvent<T>(Reading<T> Read, string? ResourceVersion, bool IsDeletion = false, ApiError? Error = null)
+/// <summary>
+/// A single watch event. A bookmark event contains only a resource version, and an error event contains only
+/// <see cref="Error"/>.
+/// </summary>
+sealed record WatchEvent<T>(Decoded<T> Read, string? ResourceVersion, bool IsDeletion = false, ApiError? Error = null)
     where T : class;
 
-/// <summary>Reads a watch line by line, and gives up on one that has been silent for too long: a connection whose other
-/// end is gone says nothing.</summary>
+/// <summary>
+/// Reads a watch stream line by line. The reader times out if the stream is idle for too long, because a half-open
+/// connection reports no error.
+/// </summary>
 static class WatchReader
 {
     public static async IAsyncEnumerable<WatchEvent<T>> ReadAsync<T>(
@@ -41,7 +46,7 @@ static class WatchReader
                 }
 
                 if (buffer.Length > ListReader.MaxObjectBytes)
-                    throw new IOException($"a line of the watch is longer than {ListReader.MaxObjectBytes >> 20} MiB");
+                    throw new IOException($"a watch event is larger than {ListReader.MaxObjectBytes >> 20} MiB");
                 reader.AdvanceTo(buffer.Start, buffer.End);
                 if (result.IsCompleted)
                     yield break;
@@ -60,27 +65,29 @@ static class WatchReader
         CancellationToken cancellation
     )
     {
-        using var silence = new CancellationTokenSource(idle, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token);
+        using var idleTimeout = new CancellationTokenSource(idle, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, idleTimeout.Token);
         try
         {
-            return await reader.ReadAsync(either.Token);
+            return await reader.ReadAsync(linked.Token);
         }
         catch (OperationCanceledException)
-            when (silence.IsCancellationRequested && !cancellation.IsCancellationRequested)
+            when (idleTimeout.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"the watch was silent for {idle.TotalSeconds:0} s");
+            throw new TimeoutException($"the watch received no events for {idle.TotalSeconds:0} s");
         }
     }
 
-    /// <summary>An object that cannot be read comes with what is wrong with it, and its resource version is not
-    /// lost.</summary>
+    /// <summary>
+    /// Parses one event. For an unreadable object, the event still includes the resource version and the decoding
+    /// error.
+    /// </summary>
     static WatchEvent<T> Parse<T>(ReadOnlySequence<byte> line, CacheQuota? quota)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         using var document = JsonDocument.Parse(line, ObjectReader.Documents);
         if (ObjectReader.Field(document.RootElement, "object") is not { ValueKind: JsonValueKind.Object } item)
-            throw new JsonException("a line of the watch is no event");
+            throw new JsonException("the watch returned a line that is not an event");
         var version = ObjectReader.Text(ObjectReader.Field(item, "metadata"), "resourceVersion");
         switch (ObjectReader.Text(document.RootElement, "type"))
         {
@@ -94,7 +101,7 @@ static class WatchReader
                 return new(ObjectReader.Read<T>(item), version, IsDeletion: true);
             default:
                 var read = ObjectReader.Read<T>(item);
-                return new(quota?.Take(read, item) ?? read, version);
+                return new(quota?.Admit(read, item) ?? read, version);
         }
     }
 }

@@ -1,42 +1,46 @@
 namespace Operator.Controller.LeaderElection;
 
-/// <summary>The right to write, up to a time. Every write asks it; work is cancelled by it.</summary>
+/// <summary>
+/// Grants permission to write until a deadline. Every write checks the fence, and work is canceled when it expires.
+/// </summary>
 sealed class Fence : IDisposable
 {
     readonly TimeProvider time;
     readonly CancellationTokenSource lost;
     readonly ITimer timer;
-    long until;
+    long deadline;
 
-    public Fence(TimeProvider time, long until, CancellationToken stopping)
+    public Fence(TimeProvider time, long deadline, CancellationToken stopping)
     {
         this.time = time;
-        this.until = until;
+        this.deadline = deadline;
         lost = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Lost = lost.Token;
         timer = time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Rearm();
     }
 
-    /// <summary>Cancelled when the right has ended, or the process is asked to stop.</summary>
+    /// <summary>A token that is canceled when the fence expires or the process is shutting down.</summary>
     public CancellationToken Lost { get; }
 
-    public bool Held => !Lost.IsCancellationRequested && time.GetTimestamp() < Interlocked.Read(ref until);
+    public bool IsHeld => !Lost.IsCancellationRequested && time.GetTimestamp() < Interlocked.Read(ref deadline);
 
-    /// <summary>Never for a process without rivals.</summary>
+    /// <summary>Creates a fence that never expires, for use without leader election.</summary>
     public static Fence Open(TimeProvider time, CancellationToken stopping) => new(time, long.MaxValue, stopping);
 
-    /// <summary>Stands before every write. A process that was frozen wakes up here, with its deadline long
-    /// past.</summary>
+    /// <summary>
+    /// Throws if the fence has expired. Call this method before every write, so that a process that was paused past its
+    /// deadline cannot write.
+    /// </summary>
     public void Require()
     {
-        if (!Held)
-            throw new OperationCanceledException("leadership has ended", Lost);
+        if (!IsHeld)
+            throw new OperationCanceledException("leadership was lost", Lost);
     }
 
     public void Extend(long since, TimeSpan duration)
     {
-        Interlocked.Exchange(ref until, since + (long)(duration.TotalSeconds * time.TimestampFrequency));
+        Interlocked.Exchange(ref deadline, since + (long)(duration.TotalSeconds * time.TimestampFrequency));
         Rearm();
     }
 
@@ -48,7 +52,7 @@ sealed class Fence : IDisposable
 
     void Check()
     {
-        if (time.GetTimestamp() >= Interlocked.Read(ref until))
+        if (time.GetTimestamp() >= Interlocked.Read(ref deadline))
             lost.Cancel();
         else
             Rearm();
@@ -56,10 +60,10 @@ sealed class Fence : IDisposable
 
     void Rearm()
     {
-        var until = Interlocked.Read(ref this.until);
-        if (until == long.MaxValue)
+        var deadline = Interlocked.Read(ref this.deadline);
+        if (deadline == long.MaxValue)
             return;
-        var left = Math.Max(0, (until - time.GetTimestamp()) / (double)time.TimestampFrequency);
+        var left = Math.Max(0, (deadline - time.GetTimestamp()) / (double)time.TimestampFrequency);
         timer.Change(TimeSpan.FromSeconds(left) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
     }
 }

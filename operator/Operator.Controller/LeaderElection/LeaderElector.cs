@@ -5,29 +5,33 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.LeaderElection;
 
-/// <summary>Elects one active operator process through a Lease, acquired and renewed by compare-and-swap.</summary>
+/// <summary>
+/// Elects one active operator process through a Lease, which is acquired and renewed by compare-and-swap.
+/// </summary>
 /// <remarks>
-/// What is believed and what is not:
-///   - The other holder's wall clock is never believed. A lease has run out when <em>this</em> process has seen the
-///     same version of it for its whole duration.
-///   - Leadership is held up to a deadline on the monotonic clock, counted from <em>before</em> the renewal was sent,
-///     and shorter than the lease: the holder stops writing before anybody else may start, also when the renewal hangs
-///     or the process was stopped for a while.
-///   - A renewal that fails is tried again until that deadline. One lost packet must not cost the leadership.
+/// The election relies on these rules:
+/// - The wall clock of another holder is never trusted. A Lease is considered expired when <em>this</em> process has
+///   observed no change to it for the full Lease duration.
+/// - Leadership lasts until a deadline on the monotonic clock. The deadline is measured from just <em>before</em> the
+///   renewal was sent, and it passes before the Lease expires. The holder therefore stops writing before another
+///   process can start, even if the renewal hangs or the process is paused.
+/// - A failed renewal is retried until that deadline, so that one lost packet does not cause a failover.
 /// </remarks>
 sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, TimeProvider time, ILogger log)
 {
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(15);
     public static readonly TimeSpan RenewDeadline = TimeSpan.FromSeconds(10);
-    public static readonly TimeSpan Retry = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(2);
 
-    string? seenVersion;
-    long seenAt;
+    string? observedVersion;
+    long observedAt;
     V1Lease? lease;
 
-    /// <summary>Waits for the lease, runs <paramref name="lead"/> while it is held, and gives it back when that has
-    /// ended.</summary>
-    /// <returns>True when the lease was lost, false when <paramref name="cancellation"/> ended it.</returns>
+    /// <summary>
+    /// Acquires the Lease, runs the <paramref name="lead"/> callback while holding the Lease, and releases the Lease on
+    /// shutdown.
+    /// </summary>
+    /// <returns><c>true</c> if the Lease was lost, or <c>false</c> if cancellation was requested.</returns>
     public async Task<bool> RunAsync(Func<Fence, Task> lead, CancellationToken cancellation)
     {
         var held = await AcquireAsync(cancellation);
@@ -57,13 +61,14 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         return false;
     }
 
-    /// <returns>The timestamp from which the lease counts.</returns>
+    /// <summary>Waits until the Lease is acquired.</summary>
+    /// <returns>The timestamp from which the Lease duration is counted.</returns>
     async Task<long> AcquireAsync(CancellationToken cancellation)
     {
         while (true)
         {
             var started = time.GetTimestamp();
-            if (await TryAsync(TakeAsync, cancellation))
+            if (await TryAsync(TryAcquireAsync, cancellation))
                 return started;
             await Task.Delay(Jittered(), time, cancellation);
         }
@@ -75,15 +80,15 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         {
             while (true)
             {
-                await Task.Delay(Retry, time, cancellation);
+                await Task.Delay(RetryPeriod, time, cancellation);
                 var started = time.GetTimestamp();
-                if (await TryAsync(KeepAsync, cancellation))
+                if (await TryAsync(TryRenewAsync, cancellation))
                     fence.Extend(started, RenewDeadline);
             }
         }
         catch (OperationCanceledException)
         {
-            // Leadership ended, one way or the other.
+            // Leadership was lost, or the process is shutting down.
         }
     }
 
@@ -100,40 +105,40 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         }
     }
 
-    async Task<bool> TakeAsync(CancellationToken cancellation)
+    async Task<bool> TryAcquireAsync(CancellationToken cancellation)
     {
-        var there = await api.GetAsync<V1Lease>(key, cancellation);
-        if (there.Error is { NotFound: true })
-            return Kept(await api.CreateAsync(Fresh(transitions: 0), cancellation));
-        if (there.Value is not { } lease)
-            return Refused(there.Error!);
-        if (lease.Metadata.ResourceVersion != seenVersion)
-            (seenVersion, seenAt) = (lease.Metadata.ResourceVersion, time.GetTimestamp());
-        // One that somebody made by hand need not have any.
+        var current = await api.GetAsync<V1Lease>(key, cancellation);
+        if (current.Error is { NotFound: true })
+            return HandleResponse(await api.CreateAsync(CreateLease(transitions: 0), cancellation));
+        if (current.Value is not { } lease)
+            return HandleError(current.Error!);
+        if (lease.Metadata.ResourceVersion != observedVersion)
+            (observedVersion, observedAt) = (lease.Metadata.ResourceVersion, time.GetTimestamp());
+        // A manually created Lease may have no spec.
         var held = lease.Spec ?? new V1LeaseSpec();
         var free =
             string.IsNullOrEmpty(held.HolderIdentity)
             || held.HolderIdentity == identity
-            || time.GetElapsedTime(seenAt) > TimeSpan.FromSeconds(held.LeaseDurationSeconds ?? 0);
+            || time.GetElapsedTime(observedAt) > TimeSpan.FromSeconds(held.LeaseDurationSeconds ?? 0);
         if (!free)
             return false;
-        lease.Spec = Fresh((held.LeaseTransitions ?? 0) + 1).Spec;
+        lease.Spec = CreateLease((held.LeaseTransitions ?? 0) + 1).Spec;
         lease.Metadata.EnsureLabels()[Labels.ManagedBy] = Labels.Operator;
-        return Kept(await api.ReplaceAsync(lease, cancellation));
+        return HandleResponse(await api.ReplaceAsync(lease, cancellation));
     }
 
-    async Task<bool> KeepAsync(CancellationToken cancellation)
+    async Task<bool> TryRenewAsync(CancellationToken cancellation)
     {
-        var mine = lease!;
-        mine.Spec.RenewTime = time.GetUtcNow().UtcDateTime;
-        var response = await api.ReplaceAsync(mine, cancellation);
+        var currentLease = lease!;
+        currentLease.Spec.RenewTime = time.GetUtcNow().UtcDateTime;
+        var response = await api.ReplaceAsync(currentLease, cancellation);
         if (response.Error is not { Conflict: true })
-            return Kept(response);
-        // An earlier renewal may have arrived although its answer was lost. Then the Lease is still ours, in a newer
-        // version.
-        var there = await api.GetAsync<V1Lease>(key, cancellation);
-        if (there.Value?.Spec?.HolderIdentity == identity)
-            lease = there.Value;
+            return HandleResponse(response);
+        // An earlier renewal may have succeeded even though its response was lost. In that case, this process still
+        // holds the Lease, at a newer version.
+        var current = await api.GetAsync<V1Lease>(key, cancellation);
+        if (current.Value?.Spec?.HolderIdentity == identity)
+            lease = current.Value;
         return false;
     }
 
@@ -141,11 +146,11 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
     {
         try
         {
-            using var hurry = new CancellationTokenSource(TimeSpan.FromSeconds(3));
-            var mine = lease!;
-            mine.Spec.HolderIdentity = "";
-            mine.Spec.LeaseDurationSeconds = 1;
-            await api.ReplaceAsync(mine, hurry.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+            var currentLease = lease!;
+            currentLease.Spec.HolderIdentity = "";
+            currentLease.Spec.LeaseDurationSeconds = 1;
+            await api.ReplaceAsync(currentLease, timeout.Token);
             LogReleased(identity);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
@@ -154,25 +159,25 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         }
     }
 
-    bool Kept(ApiResult<V1Lease> response)
+    bool HandleResponse(ApiResult<V1Lease> response)
     {
         if (response.Value is null)
-            return Refused(response.Error!);
+            return HandleError(response.Error!);
         lease = response.Value;
         return true;
     }
 
-    bool Refused(ApiError error)
+    bool HandleError(ApiError error)
     {
         if (!error.Conflict)
             LogLeaseFailed(error.ToString());
         return false;
     }
 
-    /// <summary>Whether an operator like this one keeps it.</summary>
-    public static bool IsOperators(V1Lease lease) => lease.GetLabel(Labels.ManagedBy) == Labels.Operator;
+    /// <summary>Returns whether the Lease belongs to an installation of this operator.</summary>
+    public static bool IsOperatorLease(V1Lease lease) => lease.GetLabel(Labels.ManagedBy) == Labels.Operator;
 
-    V1Lease Fresh(int transitions)
+    V1Lease CreateLease(int transitions)
     {
         var now = time.GetUtcNow().UtcDateTime;
         return new V1Lease
@@ -196,14 +201,14 @@ sealed partial class LeaderElector(KubeApi api, ObjectKey key, string identity, 
         };
     }
 
-    static TimeSpan Jittered() => Retry * (0.8 + Random.Shared.NextDouble() * 0.4);
+    static TimeSpan Jittered() => RetryPeriod * (0.8 + Random.Shared.NextDouble() * 0.4);
 
-    [LoggerMessage(LogLevel.Information, "{Identity} leads")]
+    [LoggerMessage(LogLevel.Information, "{Identity} became the leader")]
     partial void LogLeading(string identity);
 
-    [LoggerMessage(LogLevel.Warning, "the lease could not be taken or renewed: {Error}")]
+    [LoggerMessage(LogLevel.Warning, "failed to acquire or renew the Lease: {Error}")]
     partial void LogLeaseFailed(string error);
 
-    [LoggerMessage(LogLevel.Information, "{Identity} gave the lease back")]
+    [LoggerMessage(LogLevel.Information, "{Identity} released the Lease")]
     partial void LogReleased(string identity);
 }

@@ -7,20 +7,25 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.LeaderElection;
 
-/// <summary>Of several installations of the operator, one looks after a namespace: the one that looks after its oldest
-/// StoreCluster, for as long as it runs.</summary>
+/// <summary>
+/// Decides which of several operator installations manages a namespace. The installation that manages the oldest
+/// StoreCluster in a namespace manages the whole namespace, for as long as that installation runs.
+/// </summary>
 /// <remarks>
-/// A StoreCluster's status names the Lease of its operator. Pods of one installation share that Lease, and only its
-/// holder works (<see cref="LeaderElector"/>). The Lease of another one is looked at here. When it has not moved for a
-/// while, nobody holds it, and this installation takes over.
+/// A StoreCluster's status names the Lease of its operator. The pods of one installation share that Lease, and only the
+/// Lease holder reconciles (see <see cref="LeaderElector"/>). This class monitors the Lease of the other installation,
+/// and takes over the namespace if that Lease has not been renewed for a while.
 /// <para>
-/// With `watchNamespaces` an operator may not read Leases elsewhere. Then it asks in the StoreCluster, which both can
-/// write: (1) it puts its own Lease into status.successor;
-/// (2) an operator that runs sees the change and writes the status anew, without a successor;
-/// (3) if the question stays, nobody looks after the namespace.
+/// With <c>watchNamespaces</c>, an operator may lack permission to read Leases in other namespaces. In that case, it
+/// probes the other operator through the StoreCluster, which both installations can write. The probe sets
+/// status.successor to the name of the probing operator's Lease. If the other operator is running, it sees the change
+/// and rewrites the status without that field. If the field remains set, the namespace has no active operator.
 /// </para>
 /// </remarks>
-/// <param name="own">This installation's Lease; null where it has none, and then it looks after everything.</param>
+/// <param name="own">
+/// The Lease of this installation. If <c>null</c>, leader election is disabled and the installation manages all
+/// namespaces.
+/// </param>
 sealed class NamespaceLeadership(
     KubeApi api,
     ObjectCache<StoreCluster> clusters,
@@ -29,36 +34,49 @@ sealed class NamespaceLeadership(
     TimeProvider time
 )
 {
-    /// <summary>Twice as long as a Lease lasts: the pods of an installation that is upgraded follow one
-    /// another.</summary>
-    static readonly TimeSpan GoneAfter = 2 * LeaderElector.Duration;
+    /// <summary>
+    /// How long a Lease must go without renewal before its installation is considered removed. This is twice the Lease
+    /// duration, to allow for the failover between pods during an upgrade.
+    /// </summary>
+    static readonly TimeSpan AbandonedAfter = 2 * LeaderElector.Duration;
 
-    /// <summary>Of a namespace and a name, as Kubernetes limits them.</summary>
+    /// <summary>The maximum length of a NAMESPACE/NAME string, based on the Kubernetes limits for both parts.</summary>
     const int MaxNameLength = 63 + 1 + 253;
 
-    /// <summary>A tenant may write another name each time.</summary>
+    /// <summary>
+    /// The maximum number of tracked Leases, because a tenant could keep writing new names into the status.
+    /// </summary>
     const int MaxLeases = 1000;
 
-    static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>An operator that is started anew, with a new image, must be able to answer.</summary>
+    /// <summary>
+    /// The time to wait for a response to a probe. It is long enough for the other operator to restart with a new
+    /// image.
+    /// </summary>
     static readonly TimeSpan TakeoverDelay = TimeSpan.FromMinutes(2);
     static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(10);
 
-    /// <param name="Since">When it was first seen at this version. A timestamp: the wall clock may be set.</param>
-    /// <param name="MayLead">It is an operator's, as far as is known.</param>
-    /// <param name="Refused">Why it cannot be read; null when it can, or is not there.</param>
-    sealed record Seen(string? Version, long Since, long LookedAt, bool MayLead, string? Refused);
+    /// <summary>The last observation of another installation's Lease.</summary>
+    /// <param name="Since">The monotonic timestamp at which this version was first seen.</param>
+    /// <param name="MayLead">Whether the Lease may belong to an operator.</param>
+    /// <param name="ReadError">
+    /// The error from reading the Lease, or <c>null</c> if it is readable or does not exist.
+    /// </param>
+    sealed record LeaseObservation(string? Version, long Since, long CheckedAt, bool MayLead, string? ReadError);
 
-    readonly ConcurrentDictionary<string, Seen> leases = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, LeaseObservation> leases = new(StringComparer.Ordinal);
 
-    /// <summary>When each StoreCluster's operator was asked last.</summary>
-    readonly ConcurrentDictionary<ObjectKey, long> questions = new();
+    /// <summary>The timestamp of the last probe of each StoreCluster's operator.</summary>
+    readonly ConcurrentDictionary<ObjectKey, long> probes = new();
 
     public string? Own => own;
 
-    /// <summary>Who else looks after this namespace, and what to do; null when this installation does.</summary>
-    public async Task<string?> ObjectionAsync(string @namespace, CancellationToken cancellation)
+    /// <summary>
+    /// Checks whether another installation manages the namespace. Returns a message that names that installation and
+    /// describes the remedy, or <c>null</c> if this installation manages the namespace.
+    /// </summary>
+    public async Task<string?> FindConflictAsync(string @namespace, CancellationToken cancellation)
     {
         if (own is null)
             return null;
@@ -70,65 +88,69 @@ sealed class NamespaceLeadership(
             .MinBy(cluster => (cluster.Metadata.CreationTimestamp, cluster.Metadata.Name));
         if (oldest?.Status!.Operator is not { } leader || leader == own)
             return null;
-        var lease = await LookAsync(leader, cancellation);
-        if (!lease.MayLead || time.GetElapsedTime(lease.Since) >= GoneAfter)
+        var lease = await ObserveLeaseAsync(leader, cancellation);
+        if (!lease.MayLead || time.GetElapsedTime(lease.Since) >= AbandonedAfter)
             return null;
-        var who =
-            $"the operator with the Lease {leader} looks after this namespace, and the one with the Lease"
-            + $" {own} leaves it alone";
-        if (lease.Refused is null)
-            return $"{who}; uninstall one of them, or give them other namespaces";
+        var conflict =
+            $"this namespace is managed by the operator with Lease {leader}, so the operator with Lease {own} ignores"
+            + $" it";
+        if (lease.ReadError is null)
+            return $"{conflict}; uninstall one of them, or configure them to watch different namespaces";
         return await IsAliveAsync(oldest, cancellation)
-            ? $"{who}; it cannot read that Lease ({lease.Refused}), so it asks in status.successor, and takes"
-                + $" over when nobody answers within {TakeoverDelay.TotalMinutes:F0} minutes"
+            ? $"{conflict}; the second operator cannot read the Lease of the first ({lease.ReadError}), so it sets"
+                + $" status.successor and takes over if that field is not cleared within"
+                + $" {TakeoverDelay.TotalMinutes:F0} minutes"
             : null;
     }
 
-    /// <summary>Whether somebody still looks after it, as far as is known.</summary>
+    /// <summary>
+    /// Returns whether the cluster's operator still appears to be running, and probes it if a probe is due.
+    /// </summary>
     async Task<bool> IsAliveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(cluster);
         var now = time.GetTimestamp();
-        if (questions.Count >= MaxLeases)
-            questions.Clear();
+        if (probes.Count >= MaxLeases)
+            probes.Clear();
         if (cluster.Status!.Successor == own)
-            return time.GetElapsedTime(questions.GetOrAdd(key, now), now) < TakeoverDelay;
-        if (questions.TryGetValue(key, out var asked) && time.GetElapsedTime(asked, now) < ProbeInterval)
+            return time.GetElapsedTime(probes.GetOrAdd(key, now), now) < TakeoverDelay;
+        if (probes.TryGetValue(key, out var probedAt) && time.GetElapsedTime(probedAt, now) < ProbeInterval)
             return true;
         fence.Require();
-        var question = new JsonObject
+        var probe = new JsonObject
         {
             ["metadata"] = new JsonObject { ["resourceVersion"] = cluster.Metadata.ResourceVersion },
             ["status"] = new JsonObject { ["successor"] = own },
         };
-        if (await api.PatchStatusAsync<StoreCluster>(key, question.ToJsonString(), cancellation) is null)
-            questions[key] = now;
+        if (await api.PatchStatusAsync<StoreCluster>(key, probe.ToJsonString(), cancellation) is null)
+            probes[key] = now;
         return true;
     }
 
-    async Task<Seen> LookAsync(string lease, CancellationToken cancellation)
+    async Task<LeaseObservation> ObserveLeaseAsync(string lease, CancellationToken cancellation)
     {
         var now = time.GetTimestamp();
         var seen = leases.GetValueOrDefault(lease);
-        if (seen is null || time.GetElapsedTime(seen.LookedAt, now) >= LookInterval)
+        if (seen is null || time.GetElapsedTime(seen.CheckedAt, now) >= CheckInterval)
         {
-            var there = lease.Split('/') is [var @namespace, var name]
+            var response = lease.Split('/') is [var @namespace, var name]
                 ? await api.GetAsync<V1Lease>(new ObjectKey(@namespace, name), cancellation)
                 : new ApiResult<V1Lease>(null, null);
-            var version = there.Value?.Metadata.ResourceVersion;
-            // A tenant may have written any Lease into the status, such as one of Kubernetes' own, which always moves.
-            var mayLead = there.Value is { } found
-                ? LeaderElector.IsOperators(found)
-                : there.Error is { NotFound: false };
-            var moves = seen is null || version != seen.Version || there.Error is not null;
+            var version = response.Value?.Metadata.ResourceVersion;
+            // A tenant could write the name of any Lease into the status, such as a system Lease that is renewed
+            // constantly.
+            var mayLead = response.Value is { } found
+                ? LeaderElector.IsOperatorLease(found)
+                : response.Error is { NotFound: false };
+            var hasChanged = seen is null || version != seen.Version || response.Error is not null;
             if (leases.Count >= MaxLeases)
                 leases.Clear();
-            leases[lease] = seen = new Seen(
+            leases[lease] = seen = new LeaseObservation(
                 version,
-                moves ? now : seen!.Since,
+                hasChanged ? now : seen!.Since,
                 now,
                 mayLead,
-                there.Error is { NotFound: false } error ? error.ToString() : null
+                response.Error is { NotFound: false } error ? error.ToString() : null
             );
         }
 

@@ -14,18 +14,24 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Members;
 
-/// <summary>Asks backup agents how things stand, and for backups. An agent that does not answer is as good as
-/// none.</summary>
-/// <param name="dial">The way to each pod.</param>
+/// <summary>
+/// Queries the status of backup agents, and requests backups from them. An agent that does not respond is treated as
+/// absent.
+/// </summary>
+/// <param name="dial">Creates the connection to a pod.</param>
 sealed class AgentClient(MemberDialer dial)
 {
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Of an answer. One that lists a hundred backups that cannot be used has half of it.</summary>
+    /// <summary>
+    /// The maximum size of a response. A response that lists a hundred unusable backups is half this size.
+    /// </summary>
     const int MaxResponseBytes = 64 << 10;
 
-    /// <summary>Of those in pods that run, whatever their member says.</summary>
-    public async Task<IReadOnlyDictionary<MemberName, AgentReport>> AllAsync(
+    /// <summary>
+    /// Returns the reports of the agents in all running pods, regardless of the health of their members.
+    /// </summary>
+    public async Task<IReadOnlyDictionary<MemberName, AgentReport>> GetReportsAsync(
         ObjectKey cluster,
         IReadOnlyList<V1Pod> pods,
         CancellationToken cancellation
@@ -35,7 +41,7 @@ sealed class AgentClient(MemberDialer dial)
             from pod in pods
             where pod.Spec?.Containers?.Any(container => container.Name == ContainerNames.Agent) == true
             where pod.Status is { Phase: "Running", PodIP.Length: > 0 }
-            let member = MemberName.OfPod(cluster.Name, pod.Metadata.Name)
+            let member = MemberName.FromPodName(cluster.Name, pod.Metadata.Name)
             where member is not null
             select QueryAsync(member!.Value, pod)
         );
@@ -44,24 +50,31 @@ sealed class AgentClient(MemberDialer dial)
         async Task<(MemberName Member, AgentReport? Report)> QueryAsync(MemberName member, V1Pod pod)
         {
             var response = await StatusAsync(pod.Status.PodIP, AgentJson.Default.AgentReport, cancellation);
-            if (response is not { HasPossibleTimes: true } || response.Bounded() is not { } report)
+            if (response is not { HasPlausibleTimes: true } || response.Bounded() is not { } report)
                 return (member, null);
             return (member, report with { Location = report.Location is null ? null : AgentContainer.LocationOf(pod) });
         }
     }
 
-    /// <summary>Of the member that copies an etcd; null when nobody does, or it does not answer.</summary>
-    public async Task<MigrationProgress?> EtcdCopyAsync(IReadOnlyList<V1Pod> pods, CancellationToken cancellation) =>
+    /// <summary>
+    /// Returns the progress of the member that is migrating from etcd, or <c>null</c> if there is no such member or it
+    /// does not respond.
+    /// </summary>
+    public async Task<MigrationProgress?> GetMigrationProgressAsync(
+        IReadOnlyList<V1Pod> pods,
+        CancellationToken cancellation
+    ) =>
         pods.FirstOrDefault(pod => PodHealth.MigrationStatus(pod) is { State.Running: not null })
             is { Status.PodIP: { Length: > 0 } ip }
-            ? (await StatusAsync(ip, AgentJson.Default.MigrationProgress, cancellation))?.Bounded()
+            ? (await StatusAsync(ip, AgentJson.Default.MigrationProgress, cancellation))?.Sanitize()
             : null;
 
-    /// <summary>For a full backup that is newer than the one named.</summary>
-    /// <param name="agent">The agent's control port.</param>
-    /// <param name="after">Empty when there is none.</param>
-    /// <param name="password">That the agent logs in with, where members ask who calls. It is not sent: the agent knows
-    /// what was made with it.</param>
+    /// <summary>Requests a full backup that is newer than <paramref name="after"/>.</summary>
+    /// <param name="agent">The agent's control endpoint.</param>
+    /// <param name="after">The ID of the latest full backup, or an empty string if none exists.</param>
+    /// <param name="password">
+    /// The agent's password, if authentication is enabled. Only an HMAC that is derived from it is sent.
+    /// </param>
     public async Task<ReconcileError?> RequestFullBackupAsync(
         MemberEndpoint agent,
         MemberName member,
@@ -72,7 +85,7 @@ sealed class AgentClient(MemberDialer dial)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"{agent.Url}/full?after={after}"));
         if (password is not null)
-            request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Proof(password, after));
+            request.Headers.Authorization = new AuthenticationHeaderValue("HMAC", Sign(password, after));
         return await SendAsync(
             agent,
             async (client, deadline) =>
@@ -100,7 +113,10 @@ sealed class AgentClient(MemberDialer dial)
         );
     }
 
-    /// <summary>Connections are made anew each time: passes are seconds apart, and pods come and go.</summary>
+    /// <summary>
+    /// Sends a request on a new connection. Connections are not reused, because reconciles are seconds apart and pods
+    /// are replaced.
+    /// </summary>
     async Task<T?> SendAsync<T>(
         MemberEndpoint agent,
         Func<HttpClient, CancellationToken, Task<T?>> send,
@@ -124,22 +140,25 @@ sealed class AgentClient(MemberDialer dial)
         }
     }
 
-    static string Proof(string password, string after) =>
+    static string Sign(string password, string after) =>
         Convert.ToHexStringLower(
             HMACSHA256.HashData(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes($"full after {after}"))
         );
 }
 
-/// <summary>An agent rejected a request. Its response body is untrusted and is never quoted.</summary>
+/// <summary>
+/// The error for a request that an agent rejected. The response body is untrusted, so it is never included in the
+/// message.
+/// </summary>
 sealed record AgentError(MemberName Member, HttpStatusCode Status)
-    : ReconcileError($"the agent of {Member} refuses to take a backup: {(int)Status} ({Explain(Status)})")
+    : ReconcileError($"the backup agent of {Member} rejected the backup request: {(int)Status} ({Explain(Status)})")
 {
     static string Explain(HttpStatusCode status) =>
         status switch
         {
-            HttpStatusCode.Unauthorized => "the request does not prove that the operator knows its password",
-            HttpStatusCode.ServiceUnavailable => "it cannot read its password",
-            _ => "its log says why",
+            HttpStatusCode.Unauthorized => "the operator did not authenticate with the agent's password",
+            HttpStatusCode.ServiceUnavailable => "the agent cannot read its password",
+            _ => "see the agent's log for details",
         };
 }
 

@@ -6,43 +6,54 @@ using Operator.Core.Auth;
 
 namespace Operator.Controller.Members;
 
-/// <summary>What the operator's logins got, one of each cluster. A token is good on every member for five minutes after
-/// each use, and passes are more frequent.</summary>
+/// <summary>
+/// Caches the operator's authentication token for each cluster. A token remains valid on every member for five minutes
+/// after each use. Reconciles run more often than that, which keeps the token valid.
+/// </summary>
 sealed class LoginTokens(TimeProvider time)
 {
-    /// <summary>A trial costs the member a tenth of a second and a line in its log.</summary>
+    /// <summary>
+    /// The delay before rejected passwords are retried. Each attempt takes about 100 ms on the member and adds an entry
+    /// to its log.
+    /// </summary>
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
-    /// <param name="Secret">Uid of the operator's own Secret at the time of the login.</param>
+    /// <summary>A successful authentication.</summary>
+    /// <param name="Secret">The UID of the operator's Secret at the time of the authentication.</param>
     public sealed record Login(string Uid, string Token, LoginUser User, string? Secret);
 
-    sealed record Refusal(AuthSecrets Secrets, long At);
+    sealed record Rejection(AuthSecrets Secrets, long At);
 
     readonly ConcurrentDictionary<ObjectKey, Login> logins = new();
-    readonly ConcurrentDictionary<ObjectKey, Refusal> refusals = new();
+    readonly ConcurrentDictionary<ObjectKey, Rejection> rejections = new();
 
-    /// <summary>Of this very StoreCluster, and not of a former one of the same name.</summary>
-    public Login? Of(StoreCluster cluster) =>
+    /// <summary>
+    /// Returns the cached login for this StoreCluster. A login for an earlier StoreCluster with the same name is
+    /// ignored.
+    /// </summary>
+    public Login? Find(StoreCluster cluster) =>
         logins.TryGetValue(ObjectKey.Of(cluster), out var login) && login.Uid == cluster.Uid() ? login : null;
 
-    public void Keep(StoreCluster cluster, string token, LoginUser user, string? secret) =>
+    public void Store(StoreCluster cluster, string token, LoginUser user, string? secret) =>
         logins[ObjectKey.Of(cluster)] = new Login(cluster.Uid(), token, user, secret);
 
-    /// <summary>The passwords were wrong: they are not tried again for a while, unless there are others.</summary>
-    public void Refuse(StoreCluster cluster, AuthSecrets secrets) =>
-        refusals[ObjectKey.Of(cluster)] = new Refusal(secrets, time.GetTimestamp());
+    /// <summary>
+    /// Records that the passwords were rejected, so that they are not retried for a while unless they change.
+    /// </summary>
+    public void RecordRejection(StoreCluster cluster, AuthSecrets secrets) =>
+        rejections[ObjectKey.Of(cluster)] = new Rejection(secrets, time.GetTimestamp());
 
-    public bool WereRefused(StoreCluster cluster, AuthSecrets secrets) =>
-        refusals.TryGetValue(ObjectKey.Of(cluster), out var refusal)
-        && refusal.Secrets == secrets
-        && time.GetElapsedTime(refusal.At) < RetryInterval;
+    public bool WereRejected(StoreCluster cluster, AuthSecrets secrets) =>
+        rejections.TryGetValue(ObjectKey.Of(cluster), out var rejection)
+        && rejection.Secrets == secrets
+        && time.GetElapsedTime(rejection.At) < RetryInterval;
 
     public void Forget(ObjectKey key) => logins.TryRemove(key, out _);
 
-    /// <summary>The StoreCluster is gone.</summary>
+    /// <summary>Discards all state for a StoreCluster that has been deleted.</summary>
     public void ForgetAll(ObjectKey key)
     {
         Forget(key);
-        refusals.TryRemove(key, out _);
+        rejections.TryRemove(key, out _);
     }
 }

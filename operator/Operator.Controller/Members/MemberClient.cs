@@ -13,18 +13,22 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Controller.Members;
 
-/// <summary>Talks to members in etcd's protocol. One connection an address, kept; addresses that have not been asked
-/// for a while are dropped.</summary>
-/// <param name="dial">The way to each member.</param>
-/// <param name="deadlines">False on virtual time: gRPC knows the machine's clock alone.</param>
+/// <summary>
+/// Calls members through the etcd API. The client keeps one connection per address, and closes connections that have
+/// been idle for a while.
+/// </summary>
+/// <param name="dial">Creates the connection to a member.</param>
+/// <param name="deadlines">
+/// Whether calls have gRPC deadlines. Pass <c>false</c> when time is simulated, because gRPC uses the system clock.
+/// </param>
 sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines = true) : IDisposable
 {
-    static readonly TimeSpan Unused = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Of an answer: seven members have some KiB to say of themselves.</summary>
+    /// <summary>The maximum size of a response. Responses for a seven-member cluster take a few KiB.</summary>
     const int MaxResponseBytes = 256 << 10;
 
-    /// <summary>Of a member list, where each has a name and a few URLs.</summary>
+    /// <summary>The maximum size of a member list, in which each member has a name and a few URLs.</summary>
     const int MaxListBytes = 32 << 10;
 
     sealed record Connection(GrpcChannel Channel)
@@ -35,12 +39,15 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     readonly ConcurrentDictionary<MemberEndpoint, Connection> connections = new();
     readonly ConcurrentDictionary<ObjectKey, MemberTrust> trusts = new();
 
-    /// <summary>The member's client port, in the mode that its pod runs. Null while the pod has no address, or the
-    /// operator has no certificate.</summary>
+    /// <summary>
+    /// Returns the member's client endpoint, using the TLS mode of the running pod. Returns <c>null</c> if the pod has
+    /// no address or the operator has no certificate.
+    /// </summary>
     public MemberEndpoint? EndpointOf(ClusterView view, MemberName member) => EndpointOf(view, member, Ports.Client);
 
-    /// <summary>The control port of the member's backup agent, which always uses mTLS.</summary>
-    public MemberEndpoint? AgentOf(ClusterView view, MemberName member) => EndpointOf(view, member, Ports.AgentControl);
+    /// <summary>Returns the control endpoint of the member's backup agent, which always uses mTLS.</summary>
+    public MemberEndpoint? AgentEndpointOf(ClusterView view, MemberName member) =>
+        EndpointOf(view, member, Ports.AgentControl);
 
     MemberEndpoint? EndpointOf(ClusterView view, MemberName member, int port)
     {
@@ -56,24 +63,26 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         return TrustOf(view) is { } trust ? plaintext with { Tls = trust } : null;
     }
 
-    /// <summary>The operator's certificate, and every authority that is or was in use: one that is being replaced signs
-    /// what some members still show.</summary>
+    /// <summary>
+    /// Returns the operator's certificate and all current and previous CAs. During a CA rotation, some members still
+    /// present certificates from the old CA.
+    /// </summary>
     MemberTrust? TrustOf(ClusterView view)
     {
-        var secret = view.ShownByOperator;
-        if (CertificateSecret.Leaf(secret) is not { KeyPem: { } key } shown)
+        var secret = view.OperatorCertificate;
+        if (CertificateSecret.Leaf(secret) is not { KeyPem: { } key } certificate)
             return null;
         var more =
             view.Spec.Issuer(TlsSide.Client).Provided is { } refs
             && view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name) is { } members
-                ? OwnedSecret.Text(members, CertificateSecret.AuthorityEntry)
+                ? OwnedSecret.Text(members, CertificateSecret.CAEntry)
                 : CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client)))?.Bundle;
-        var authorities = $"{OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry)}\n{more}";
-        var made = MemberTrust.Fingerprint(shown.Pem, key, authorities);
+        var caBundle = $"{OwnedSecret.Text(secret!, CertificateSecret.CAEntry)}\n{more}";
+        var fingerprint = MemberTrust.Fingerprint(certificate.Pem, key, caBundle);
         var cluster = ObjectKey.Of(view.Cluster);
-        if (trusts.TryGetValue(cluster, out var before) && before.IsMadeFrom(made))
+        if (trusts.TryGetValue(cluster, out var before) && before.HasFingerprint(fingerprint))
             return before;
-        var trust = MemberTrust.Of(shown.Pem, key, authorities);
+        var trust = MemberTrust.FromPem(certificate.Pem, key, caBundle);
         if (trust is not null)
             trusts[cluster] = trust;
         return trust;
@@ -85,8 +94,11 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     public UserClient Users(MemberEndpoint address, string? token, CancellationToken cancellation) =>
         new(Session(address, token, cancellation));
 
-    /// <summary>The member's status, or why it denies access. Neither after a timeout or an invalid response.</summary>
-    public Task<(MemberReport? Report, string? Refusal)> ReportAsync(
+    /// <summary>
+    /// Returns the member's status, or the reason why the member denied access. Both values are <c>null</c> after a
+    /// timeout or an invalid response.
+    /// </summary>
+    public Task<(MemberReport? Report, string? Rejection)> ReportAsync(
         MemberEndpoint address,
         string? token,
         CancellationToken cancellation
@@ -94,13 +106,13 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     {
         var member = Session(address, token, cancellation);
         return member.TryAsync<(MemberReport?, string?)>(
-            async () => (Read(await member.Maintenance.StatusAsync(new StatusRequest(), member.Fast)), null),
+            async () => (Read(await member.Maintenance.StatusAsync(new StatusRequest(), member.ShortTimeout)), null),
             error => (null, IsDenied(error) ? error.Detail : null)
         );
     }
 
-    /// <summary>The member list; null if the member does not return a plausible one.</summary>
-    /// <param name="linearizable">Whether a quorum must confirm it.</param>
+    /// <summary>Returns the member list, or <c>null</c> if the member does not return a plausible one.</summary>
+    /// <param name="linearizable">Whether a quorum must confirm the list.</param>
     public Task<MemberList?> ListAsync(
         MemberEndpoint address,
         string? token,
@@ -112,12 +124,12 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         var member = Session(address, token, cancellation);
         var request = new MemberListRequest { Linearizable = linearizable };
         return member.TryAsync(
-            async () => Read(cluster, await member.Cluster.MemberListAsync(request, member.Fast)),
+            async () => Read(cluster, await member.Cluster.MemberListAsync(request, member.ShortTimeout)),
             _ => null
         );
     }
 
-    /// <summary>The StoreCluster is gone, and with it goes what was made from its Secrets.</summary>
+    /// <summary>Discards the credentials and connections of a StoreCluster that has been deleted.</summary>
     public void Forget(ObjectKey cluster)
     {
         if (!trusts.TryRemove(cluster, out var trust))
@@ -141,7 +153,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
         connection.UsedAt = time.GetTimestamp();
         foreach (var (other, idle) in connections)
         {
-            if (time.GetElapsedTime(idle.UsedAt) > Unused && connections.TryRemove(other, out var unused))
+            if (time.GetElapsedTime(idle.UsedAt) > IdleTimeout && connections.TryRemove(other, out var unused))
                 unused.Channel.Dispose();
         }
 
@@ -159,7 +171,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                     HttpHandler = dial(endpoint, shown: null),
                     DisposeHttpClient = true,
                     MaxReceiveMessageSize = MaxResponseBytes,
-                    // A pod that restarts is asked again at once, not after gRPC's two minutes of growing patience.
+                    // Reconnect to a restarted pod promptly. The default gRPC backoff grows to two minutes.
                     InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
                     MaxReconnectBackoff = TimeSpan.FromSeconds(1),
                 }
@@ -169,11 +181,16 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             UsedAt = time.GetTimestamp(),
         };
 
-    /// <summary>A status has signed numbers, and a larger one would be negative there.</summary>
-    static ulong Bounded(ulong told) => Math.Min(told, long.MaxValue);
+    /// <summary>
+    /// Clamps a value to the maximum signed 64-bit integer. The status uses signed integers, so a larger value would
+    /// become negative.
+    /// </summary>
+    static ulong Bounded(ulong value) => Math.Min(value, long.MaxValue);
 
-    /// <summary>Who asked is not known, or not any more, or may not; a status request can be refused for nothing
-    /// else.</summary>
+    /// <summary>
+    /// Returns whether the error means that the token is missing, has expired, or lacks permission. A member rejects
+    /// status requests only for these reasons.
+    /// </summary>
     static bool IsDenied(MemberError error) =>
         error.Code is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.InvalidArgument;
 
@@ -202,7 +219,10 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
             QuotaBytes = Math.Max(0, status.DbSizeQuota),
         };
 
-    /// <summary>Null for a list that is larger than any real cluster's: each entry would slow the reconcile.</summary>
+    /// <summary>
+    /// Converts a member list response. Returns <c>null</c> if the list is implausibly large, because every entry would
+    /// slow down the reconcile.
+    /// </summary>
     static MemberList? Read(string cluster, MemberListResponse list) =>
         list.Members.Count > Limits.MaxMembers || list.CalculateSize() > MaxListBytes
             ? null
@@ -214,7 +234,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     static ListedMember Read(string cluster, Member member) =>
         new(
             member.PeerURLs.Select(url => MemberName.FromPeerUrl(cluster, url)).FirstOrDefault(name => name is not null)
-                // etcdctl member update may have given it an address that names nobody.
+                // After etcdctl member update, the peer URL may no longer identify the member.
                 ?? MemberName.Parse(cluster, member.Name),
             member.ID,
             [.. member.PeerURLs],

@@ -4,9 +4,8 @@ using Store.Tls;
 
 namespace Operator.Controller.Members;
 
-/// <summary>Opens the way to a member.</summary>
-/// <param name="shown">Is told the serial number of each certificate that the member shows and that can be
-/// trusted.</param>
+/// <summary>Creates the HTTP handler for a connection to a member.</summary>
+/// <param name="shown">Called with the serial number of each trusted certificate that the member presents.</param>
 delegate HttpMessageHandler MemberDialer(MemberEndpoint endpoint, Action<string>? shown);
 
 /// <summary>Creates the HTTP handler for a member, in plaintext or with mTLS.</summary>
@@ -20,7 +19,8 @@ static class MemberConnection
             KeepAlivePingDelay = TimeSpan.FromSeconds(30),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
             UseProxy = false,
-            // Whoever has taken over a pod could lead the operator to addresses that it reaches and they do not.
+            // Do not follow redirects. A compromised pod could use them to send the operator to addresses that the
+            // attacker cannot reach directly.
             AllowAutoRedirect = false,
             UseCookies = false,
             MaxResponseHeadersLength = 16,
@@ -29,7 +29,11 @@ static class MemberConnection
             return handler;
         handler.ConnectCallback = (_, cancellation) =>
             SocketDialer.ConnectAsync(new DnsEndPoint(endpoint.Ip, endpoint.Port), source: null, cancellation);
-        var certificate = SslStreamCertificateContext.Create(tls.Shown, additionalCertificates: null, offline: true);
+        var certificate = SslStreamCertificateContext.Create(
+            tls.ClientCertificate,
+            additionalCertificates: null,
+            offline: true
+        );
         handler.SslOptions = TlsClient.Options(
             certificate,
             () => tls.Trusted,

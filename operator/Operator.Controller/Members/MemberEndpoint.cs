@@ -3,12 +3,16 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Operator.Controller.Members;
 
-/// <summary>Where a member listens: dialled by its pod's address, as names take a while to appear and to go, and known
-/// by its name where it shows a certificate.</summary>
-/// <param name="Tls">Null for plaintext.</param>
+/// <summary>
+/// The endpoint of a member. The operator connects to the pod IP, because DNS records are updated with a delay. It
+/// still verifies the certificate against the member's host name.
+/// </summary>
+/// <param name="Tls">The TLS credentials, or <c>null</c> for plaintext.</param>
 sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
 {
-    /// <summary>See <see cref="Core.MemberAuth"/>. Not public, so that ToString omits it.</summary>
+    /// <summary>
+    /// The setup password (see <see cref="Core.MemberAuth"/>). It is not public, so that ToString omits it.
+    /// </summary>
     internal string? SetupPassword { get; init; }
 
     public string Url =>
@@ -17,26 +21,31 @@ sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
         : $"http://{Ip}:{Port}";
 }
 
-/// <summary>What the operator shows, and whom it trusts. Equal when made from the same texts.</summary>
+/// <summary>
+/// The operator's client certificate and the CAs that it trusts. Instances are equal if they were created from the same
+/// PEM data.
+/// </summary>
 sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
 {
-    readonly string made;
+    readonly string sourceFingerprint;
 
-    MemberTrust(string certificate, string key, string authorities)
+    MemberTrust(string certificate, string key, string caBundle)
     {
-        made = Fingerprint(certificate, key, authorities);
-        (ShownPem, TrustedPem) = (certificate, authorities);
-        Trusted.ImportFromPem(authorities);
-        Shown = X509Certificate2.CreateFromPem(certificate, key);
+        sourceFingerprint = Fingerprint(certificate, key, caBundle);
+        (ClientCertificatePem, TrustedPem) = (certificate, caBundle);
+        Trusted.ImportFromPem(caBundle);
+        ClientCertificate = X509Certificate2.CreateFromPem(certificate, key);
     }
 
-    /// <summary>Null when one of the texts is damaged anywhere. The Secret is of no use then, and the planner says so
-    /// or has it made anew.</summary>
-    public static MemberTrust? Of(string certificate, string key, string authorities)
+    /// <summary>
+    /// Parses the PEM data. Returns <c>null</c> if any of it is invalid, in which case the planner reports or recreates
+    /// the Secret.
+    /// </summary>
+    public static MemberTrust? FromPem(string certificate, string key, string caBundle)
     {
         try
         {
-            return new MemberTrust(certificate, key, authorities);
+            return new MemberTrust(certificate, key, caBundle);
         }
         catch (CryptographicException)
         {
@@ -44,28 +53,28 @@ sealed class MemberTrust : IEquatable<MemberTrust>, IDisposable
         }
     }
 
-    public string ShownPem { get; }
+    public string ClientCertificatePem { get; }
 
     public string TrustedPem { get; }
 
-    public X509Certificate2 Shown { get; }
+    public X509Certificate2 ClientCertificate { get; }
 
     public X509Certificate2Collection Trusted { get; } = [];
 
-    public static string Fingerprint(string certificate, string key, string authorities) =>
-        Core.Model.Fingerprint.Of($"{certificate}\n{key}\n{authorities}");
+    public static string Fingerprint(string certificate, string key, string caBundle) =>
+        Core.Model.Fingerprint.Of($"{certificate}\n{key}\n{caBundle}");
 
-    public bool IsMadeFrom(string fingerprint) => made == fingerprint;
+    public bool HasFingerprint(string fingerprint) => sourceFingerprint == fingerprint;
 
-    public bool Equals(MemberTrust? other) => other is not null && made == other.made;
+    public bool Equals(MemberTrust? other) => other is not null && sourceFingerprint == other.sourceFingerprint;
 
     public override bool Equals(object? obj) => Equals(obj as MemberTrust);
 
-    public override int GetHashCode() => made.GetHashCode(StringComparison.Ordinal);
+    public override int GetHashCode() => sourceFingerprint.GetHashCode(StringComparison.Ordinal);
 
     public void Dispose()
     {
-        Shown.Dispose();
+        ClientCertificate.Dispose();
         foreach (var certificate in Trusted)
             certificate.Dispose();
     }

@@ -8,9 +8,14 @@ namespace Operator.Controller.Members;
 /// <summary>A member rejected a change, or did not respond.</summary>
 sealed record MemberError(StatusCode Code, string Detail) : ReconcileError($"{Code}: {Detail}");
 
-/// <summary>The gRPC calls of one reconcile to one member, with their token, deadlines and error handling.</summary>
-/// <param name="token">Null for unauthenticated calls.</param>
-/// <param name="deadlines">False on virtual time, because gRPC uses the system clock.</param>
+/// <summary>
+/// Sends gRPC requests to one member during one reconcile. All requests use the same token, deadline settings and error
+/// handling.
+/// </summary>
+/// <param name="token">The authentication token, or <c>null</c> for unauthenticated calls.</param>
+/// <param name="deadlines">
+/// Whether calls have gRPC deadlines. Pass <c>false</c> when time is simulated, because gRPC uses the system clock.
+/// </param>
 sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadlines, CancellationToken cancellation)
 {
     const int MaxDetailLength = 200;
@@ -20,13 +25,16 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
     public Auth.AuthClient Auth => new(channel());
     public Backup.BackupClient Backup => new(channel());
 
-    /// <summary>For a call that the member answers from memory.</summary>
-    public CallOptions Fast => Options(TimeSpan.FromSeconds(2));
+    /// <summary>The options for a call that the member serves from memory.</summary>
+    public CallOptions ShortTimeout => Options(TimeSpan.FromSeconds(2));
 
-    /// <summary>For a call that needs a Raft proposal or a password hash.</summary>
-    public CallOptions Slow => Options(TimeSpan.FromSeconds(7));
+    /// <summary>The options for a call that needs a Raft proposal or a password hash.</summary>
+    public CallOptions LongTimeout => Options(TimeSpan.FromSeconds(7));
 
-    /// <summary>Maps every failure to a value: a tenant can run any program in a member's pod.</summary>
+    /// <summary>
+    /// Runs a call and converts any exception to an error value. A member can fail in arbitrary ways, because a tenant
+    /// can run any program in the member's pod.
+    /// </summary>
     public async Task<T> TryAsync<T>(Func<Task<T>> call, Func<MemberError, T> onError)
     {
         try
@@ -53,11 +61,14 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
             error => error
         );
 
-    /// <summary>Only a short line that the member itself sent may appear in status, not a transport error.</summary>
+    /// <summary>
+    /// Returns error text that is safe to show in the status. The text is included only if it is a short line that the
+    /// member itself sent. Transport errors are never included.
+    /// </summary>
     static string Quote(Status status) =>
         status is { DebugException: null, Detail.Length: <= MaxDetailLength } && !status.Detail.Any(char.IsControl)
             ? status.Detail
-            : "the member's log says why";
+            : "see the member's log for details";
 
     CallOptions Options(TimeSpan timeout) =>
         new(

@@ -9,15 +9,19 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Metrics;
 
-/// <summary>Gauges for each StoreCluster and StoreBackupSchedule, computed from its status and its last
-/// reconcile.</summary>
+/// <summary>
+/// Exports gauges for each StoreCluster and StoreBackupSchedule, computed from its status and its last reconcile.
+/// </summary>
 sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<StoreBackupSchedule> schedules)
 {
     static readonly string[] Statuses = ["True", "False", "Unknown"];
 
     readonly ConcurrentDictionary<ObjectKey, (double? RolloutRatio, DateTime? RecoverableUntil)> observed = new();
 
-    /// <param name="recoverableUntil">More recent than the one in status, which is updated less often.</param>
+    /// <summary>Records the values from a reconcile that are not taken from the status.</summary>
+    /// <param name="recoverableUntil">
+    /// The latest recovery point. It is more current than the one in the status, which is updated less often.
+    /// </param>
     public void Record(ObjectKey cluster, double? rolloutRatio, DateTime? recoverableUntil) =>
         observed[cluster] = (rolloutRatio, recoverableUntil);
 
@@ -34,29 +38,36 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
 
     void AddMembership(ObjectGauges<StoreCluster> gauges)
     {
-        // The ID is empty until the cluster has served, which alerts check. During a restore it is the former ID.
+        // Alerts depend on the cluster ID being empty until the cluster has bootstrapped. During a restore, the
+        // previous cluster ID is reported.
         static string IdOf(StoreClusterStatus? status) => status?.ClusterId ?? status?.FormerClusterId ?? "";
         gauges.Add(
             "cluster_info",
-            "1, with the lowest running version and the cluster ID",
+            "Always 1, labeled with the lowest running version and the cluster ID",
             ["version", "cluster_id"],
             cluster => [(1, [cluster.Status?.Version ?? "", IdOf(cluster.Status)])]
         );
-        gauges.Add("cluster_desired_members", "Desired voting members", cluster => cluster.Spec.Replicas);
-        gauges.Add("cluster_ready_members", "Ready voting members", cluster => cluster.Status?.ReadyReplicas ?? 0);
-        gauges.Add("cluster_members", "Members by role and state", ["role", "state"], cluster =>
+        gauges.Add("cluster_desired_members", "Desired number of voting members", cluster => cluster.Spec.Replicas);
+        gauges.Add("cluster_ready_members", "Number of ready voting members", cluster =>
+            cluster.Status?.ReadyReplicas ?? 0
+        );
+        gauges.Add("cluster_members", "Number of members, by role and state", ["role", "state"], cluster =>
             from member in cluster.Status?.Members ?? []
             group member by (Role: member.Role ?? "Voter", member.State) into same
             select ((double?)same.Count(), new[] { same.Key.Role, same.Key.State })
         );
-        gauges.Add("cluster_blocked", "1 for each reason in status.blocked", ["reason"], cluster =>
+        gauges.Add("cluster_blocked", "Set to 1 for each reason in status.blocked", ["reason"], cluster =>
             from reason in (cluster.Status?.Blocked ?? []).Select(blocked => blocked.Reason).Intersect(Reasons.All.Keys)
             select ((double?)1, new[] { reason.ToString() })
         );
-        gauges.Add("cluster_condition", "1 for the status of a condition, 0 for others", ["type", "status"], cluster =>
-            from condition in cluster.Status?.Conditions ?? []
-            from status in Statuses
-            select (Flag(condition.Status == status), new[] { condition.Type, status })
+        gauges.Add(
+            "cluster_condition",
+            "Whether the condition has this status (1) or not (0)",
+            ["type", "status"],
+            cluster =>
+                from condition in cluster.Status?.Conditions ?? []
+                from status in Statuses
+                select (Flag(condition.Status == status), new[] { condition.Type, status })
         );
         gauges.Add("rollout_progress_ratio", "Fraction of pods that have the desired template", cluster =>
             observed.GetValueOrDefault(ObjectKey.Of(cluster)).RolloutRatio
@@ -65,59 +76,79 @@ sealed class ClusterMetrics(ObjectCache<StoreCluster> clusters, ObjectCache<Stor
 
     static void AddCertificates(ObjectGauges<StoreCluster> gauges)
     {
-        const string subject = "time of the certificate that has to be renewed next, by Secret";
+        const string subject = "time (Unix) of the next certificate to be renewed, labeled with the name of its Secret";
         gauges.Add("certificate_expiry_timestamp_seconds", $"Expiry {subject}", ["name"], cluster =>
             cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.NotAfter), [next.Name])] : []
         );
-        gauges.Add("certificate_renewal_timestamp_seconds", $"Renewal {subject}", ["name"], cluster =>
+        gauges.Add("certificate_renewal_timestamp_seconds", $"Scheduled renewal {subject}", ["name"], cluster =>
             cluster.Status?.Tls?.NextRenewal is { } next ? [(UnixSeconds(next.RenewAt), [next.Name])] : []
         );
         gauges.Add(
             "certificate_ca_overlap_end_timestamp_seconds",
-            "While a client CA rotation waits for confirmation: when clients that know only the old CA stop working",
+            "Unix time at which clients that trust only the old CA stop working; present while a client CA rotation"
+                + " awaits confirmation",
             cluster => UnixSeconds(cluster.Status?.Tls?.ClientRotation?.OverlapEndsAt)
         );
     }
 
-    /// <summary>The agents export more detail, but these gauges exist even when no agent runs.</summary>
+    /// <summary>
+    /// Adds the backup gauges. The agents export more detail, but these gauges exist even if no agent is running.
+    /// </summary>
     void AddBackups(ObjectGauges<StoreCluster> gauges)
     {
         void Add(string name, string help, Func<BackupStatus, double?> value) =>
             gauges.Add(name, help, cluster => cluster.Status?.Backup is { } backup ? value(backup) : null);
 
-        gauges.Add("backup_last_recoverable_timestamp_seconds", "Latest time that verified backups cover", cluster =>
-            UnixSeconds(observed.GetValueOrDefault(ObjectKey.Of(cluster)).RecoverableUntil)
+        gauges.Add(
+            "backup_last_recoverable_timestamp_seconds",
+            "Unix time of the latest verified recovery point",
+            cluster => UnixSeconds(observed.GetValueOrDefault(ObjectKey.Of(cluster)).RecoverableUntil)
         );
-        gauges.Add("backup_rpo_seconds", "The recovery point objective: spec.backup.recoveryPointSeconds", cluster =>
-            cluster.Spec.Backup?.RecoveryPointSeconds
+        gauges.Add(
+            "backup_rpo_seconds",
+            "Recovery point objective in seconds, from spec.backup.recoveryPointSeconds",
+            cluster => cluster.Spec.Backup?.RecoveryPointSeconds
         );
-        Add("backup_last_full_timestamp_seconds", "Time of the latest full backup", backup =>
+        Add("backup_last_full_timestamp_seconds", "Unix time of the latest full backup", backup =>
             UnixSeconds(backup.LastFull?.Time)
         );
-        Add("backup_last_full_size_bytes", "Uncompressed size of the latest full backup", backup =>
+        Add("backup_last_full_size_bytes", "Uncompressed size of the latest full backup in bytes", backup =>
             backup.LastFull?.Bytes
         );
-        Add("backup_last_full_stored_bytes", "Stored size of the latest full backup", backup =>
+        Add("backup_last_full_stored_bytes", "Stored size of the latest full backup in bytes", backup =>
             backup.LastFull?.StoredBytes
         );
-        Add("drill_success", "1 if the last restore verification passed", backup => Flag(backup.LastDrill?.Passed));
-        Add("drill_last_success_timestamp_seconds", "Time of the last restore verification that passed", backup =>
-            UnixSeconds(backup.LastPassedDrill)
+        Add(
+            "backup_verification_success",
+            "Whether the last restore verification succeeded (1) or failed (0)",
+            backup => Flag(backup.LastVerification?.Passed)
         );
-        Add("drill_duration_seconds", "Duration of the last restore verification", backup => backup.LastDrill?.Seconds);
+        Add(
+            "backup_verification_last_success_timestamp_seconds",
+            "Unix time of the last successful restore verification",
+            backup => UnixSeconds(backup.LastSuccessfulVerificationTime)
+        );
+        Add("backup_verification_duration_seconds", "Duration of the last restore verification in seconds", backup =>
+            backup.LastVerification?.DurationSeconds
+        );
     }
 
     static void AddSchedules(ObjectGauges<StoreBackupSchedule> gauges)
     {
         // A suspended schedule has no series, so that it triggers no alert.
-        gauges.Add("backup_schedule_scheduled", "1 while a StoreBackupSchedule can create backups, else 0", schedule =>
-            !schedule.Spec.Suspend
-            && Conditions.Find(schedule.Status?.Conditions, ScheduleRun.ScheduledCondition) is { } condition
-                ? Flag(condition.Status == "True")
-                : null
+        gauges.Add(
+            "backup_schedule_scheduled",
+            "Whether the StoreBackupSchedule can create backups (1) or not (0)",
+            schedule =>
+                !schedule.Spec.Suspend
+                && Conditions.Find(schedule.Status?.Conditions, ScheduleRun.ScheduledCondition) is { } condition
+                    ? Flag(condition.Status == "True")
+                    : null
         );
-        gauges.Add("backup_schedule_last_success_timestamp_seconds", "Time of its last successful backup", schedule =>
-            UnixSeconds(schedule.Status?.LastSuccessfulTime)
+        gauges.Add(
+            "backup_schedule_last_success_timestamp_seconds",
+            "Unix time of the schedule's last successful backup",
+            schedule => UnixSeconds(schedule.Status?.LastSuccessfulTime)
         );
     }
 

@@ -3,17 +3,25 @@ using System.Text;
 
 namespace Operator.Controller.Metrics;
 
-/// <summary>Renders the gauges of <see cref="ClusterMetrics"/> in Prometheus' text format.</summary>
-/// <remarks>OpenTelemetry's exporter keeps the series of deleted StoreClusters. They would use up its cardinality
-/// limit, and new clusters would be invisible to alerts.</remarks>
+/// <summary>Renders the gauges of <see cref="ClusterMetrics"/> in the Prometheus text format.</summary>
+/// <remarks>
+/// OpenTelemetry's exporter is not used, because it keeps the series of deleted StoreClusters. Those series would
+/// exhaust its cardinality limit, and new clusters would then have no metrics or alerts.
+/// </remarks>
 sealed class ClusterMetricsExporter : IDisposable
 {
-    /// <summary>For one metric. The chart's memory limit fits 600 StoreClusters, with up to 30 series each.</summary>
+    /// <summary>
+    /// The maximum number of series per metric. The Helm chart's memory limit is enough for 600 StoreClusters, and each
+    /// has up to 30 series.
+    /// </summary>
     const int MaxSeries = 25_000;
 
     const int ChunkLength = 16 << 10;
 
-    /// <summary>Clients may scrape without limit, and rendering hundreds of StoreClusters takes time.</summary>
+    /// <summary>
+    /// How long the rendered output is reused. Scrapes are not rate limited, and rendering hundreds of StoreClusters is
+    /// expensive.
+    /// </summary>
     static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
     readonly Lock gate = new();
@@ -36,7 +44,10 @@ sealed class ClusterMetricsExporter : IDisposable
         listener.Start();
     }
 
-    /// <summary>UTF-8 in chunks of whole lines. Slow readers share the page, which can have megabytes.</summary>
+    /// <summary>
+    /// Returns the metrics as UTF-8 chunks of whole lines. Concurrent scrapes share the chunks, which can total several
+    /// megabytes.
+    /// </summary>
     public IReadOnlyList<byte[]> Write()
     {
         lock (gate)
@@ -72,7 +83,9 @@ sealed class ClusterMetricsExporter : IDisposable
         text.Clear();
     }
 
-    /// <summary>Values are untrusted: a member reports its own version, for example.</summary>
+    /// <summary>
+    /// Formats and escapes a label. Values are untrusted; for example, each member reports its own version.
+    /// </summary>
     static string Label(KeyValuePair<string, object?> tag)
     {
         var escaped = new StringBuilder($"{tag.Value}").Replace("\\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n");

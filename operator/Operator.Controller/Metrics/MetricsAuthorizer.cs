@@ -8,19 +8,22 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Controller.Metrics;
 
-/// <summary>Authenticates a bearer token by TokenReview and authorizes it for /metrics by SubjectAccessReview. The
-/// metrics name the StoreClusters of all namespaces.</summary>
+/// <summary>
+/// Authenticates a bearer token with a TokenReview and authorizes it for /metrics with a SubjectAccessReview. The
+/// metrics are sensitive, because they name the StoreClusters in all namespaces.
+/// </summary>
 sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
 {
-    /// <summary>How long an answer holds: Prometheus comes every half a minute.</summary>
-    static readonly TimeSpan Holds = TimeSpan.FromMinutes(1);
+    /// <summary>How long a decision is cached. Prometheus typically scrapes every 30 seconds.</summary>
+    static readonly TimeSpan CacheDuration = TimeSpan.FromMinutes(1);
 
     const int MaxCached = 100,
         MaxTokenLength = 8192;
 
-    readonly ConcurrentDictionary<string, (bool May, long At)> known = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, (bool Allowed, long At)> decisions = new(StringComparer.Ordinal);
 
-    /// <returns>200, 401 or 403; 503 when the API server cannot be asked.</returns>
+    /// <summary>Checks the Authorization header of a request.</summary>
+    /// <returns>200, 401 or 403, or 503 if the API server is unavailable.</returns>
     public async Task<HttpStatusCode> AuthorizeAsync(string? authorization, CancellationToken cancellation)
     {
         const string scheme = "Bearer ";
@@ -31,8 +34,8 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
             return HttpStatusCode.Unauthorized;
         var token = authorization[scheme.Length..];
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
-        if (known.TryGetValue(key, out var before) && time.GetElapsedTime(before.At) < Holds)
-            return before.May ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
+        if (decisions.TryGetValue(key, out var before) && time.GetElapsedTime(before.At) < CacheDuration)
+            return before.Allowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
         var review = await QueryAsync(new V1TokenReview { Spec = new() { Token = token } }, cancellation);
         if (review is null)
             return HttpStatusCode.ServiceUnavailable;
@@ -53,20 +56,21 @@ sealed class MetricsAuthorizer(KubeApi api, TimeProvider time)
         );
         if (access is null)
             return HttpStatusCode.ServiceUnavailable;
-        var may = access.Status is { Allowed: true };
-        if (known.Count >= MaxCached)
-            known.Clear();
-        known[key] = (may, time.GetTimestamp());
-        return may ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
+        var allowed = access.Status is { Allowed: true };
+        if (decisions.Count >= MaxCached)
+            decisions.Clear();
+        decisions[key] = (allowed, time.GetTimestamp());
+        return allowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden;
     }
 
-    /// <returns>Null when the API server cannot be asked.</returns>
-    async Task<T?> QueryAsync<T>(T question, CancellationToken cancellation)
+    /// <summary>Submits a review to the API server.</summary>
+    /// <returns>The completed review, or <c>null</c> if the API server is unavailable.</returns>
+    async Task<T?> QueryAsync<T>(T review, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         try
         {
-            return (await api.CreateAsync(question.Initialize(), cancellation)).Value;
+            return (await api.CreateAsync(review.Initialize(), cancellation)).Value;
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {

@@ -6,8 +6,10 @@ using Operator.Controller.Instrumentation;
 
 namespace Operator.Controller.Metrics;
 
-/// <summary>Declares gauges that have series for each cached object. A null value has no series.</summary>
-/// <param name="identity">The values of <paramref name="identityLabels"/>, which follow the label namespace.</param>
+/// <summary>Declares gauges that export series for each cached object. A null value produces no series.</summary>
+/// <param name="identity">
+/// Returns the values of the labels in <paramref name="identityLabels"/>. These labels follow the namespace label.
+/// </param>
 sealed class ObjectGauges<T>(Meter meter, ObjectCache<T> cache, string[] identityLabels, Func<T, string[]> identity)
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
@@ -18,15 +20,15 @@ sealed class ObjectGauges<T>(Meter meter, ObjectCache<T> cache, string[] identit
         string name,
         string help,
         string[] labels,
-        Func<T, IEnumerable<(double? Value, string[] Labels)>> of
+        Func<T, IEnumerable<(double? Value, string[] Labels)>> getSeries
     )
     {
         string[] names = ["namespace", .. identityLabels, .. labels];
         IEnumerable<Measurement<double>> Measure() =>
             from item in cache.All
-            from series in of(item)
+            from series in getSeries(item)
             where series.Value is not null
-            let tags = Tags.Of(names, [item.Namespace(), .. identity(item), .. series.Labels])
+            let tags = Tags.Create(names, [item.Namespace(), .. identity(item), .. series.Labels])
             select new Measurement<double>(series.Value!.Value, tags);
         meter.CreateObservableGauge($"storeoperator_{name}", Measure, null, help);
     }

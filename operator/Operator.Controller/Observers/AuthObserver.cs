@@ -8,21 +8,24 @@ using Operator.Core.Model;
 namespace Operator.Controller.Observers;
 
 /// <summary>
-/// Reads the Secrets with passwords of a cluster with authentication, logs in with them, and says how things stand.
+/// Reads a cluster's password Secrets, authenticates with them, and reports the state of authentication.
 /// </summary>
 sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
 {
-    public string? TokenOf(StoreCluster cluster) => tokens.Of(cluster)?.Token;
+    public string? TokenOf(StoreCluster cluster) => tokens.Find(cluster)?.Token;
 
-    /// <summary>Null where authentication is not the operator's concern; and then no Secret is asked for.</summary>
+    /// <summary>
+    /// Reads the password Secrets. If the operator does not manage authentication for this cluster, no Secret is read
+    /// and the result is <c>null</c>.
+    /// </summary>
     public async Task<AuthSecrets?> ReadSecretsAsync(ClusterView view, CancellationToken cancellation)
     {
         var cluster = view.Cluster;
-        if (!cluster.Spec.WantsAuth && cluster.Status?.Auth is null)
+        if (!cluster.Spec.IsAuthRequested && cluster.Status?.Auth is null)
             return null;
         var (root, password) = await ReadRootAsync(view, cancellation);
         var own = await ReadLoginAsync(view, SystemUser.Operator, cancellation);
-        // It is made after the note in status.
+        // The agents' Secret is created only after status.journal.auth has been written.
         var agents = cluster.Status?.Auth is null ? null : await ReadLoginAsync(view, SystemUser.Agents, cancellation);
         return new AuthSecrets(root, password, own, agents ?? new LoginSecret(null, null, null));
     }
@@ -33,19 +36,22 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         if (response.Error is { } error)
             return new(null, null, error.NotFound ? null : error.ToString());
         var secret = response.Value!;
-        // Somebody may have made it beforehand, with a password that would become that of the operator's user.
+        // An attacker could create the Secret in advance to choose the password of the operator's user.
         return view.Owns(secret) || RetainedData.IsOrphan(view, secret)
             ? new(secret.Metadata.Uid, OwnedSecret.Text(secret, SystemUser.Key), null) { Secret = secret }
             : new(
                 null,
                 null,
-                "it exists and was not made for this StoreCluster; delete it, and the operator makes its own"
+                "it exists but does not belong to this StoreCluster; delete it so that the operator can create its own"
             );
     }
 
-    /// <summary>Logs in at the first member that takes a login: as the operator, else as root. One member that refuses
-    /// the operator's password is not told root's for it: somebody may have taken it over.</summary>
-    /// <returns>Null when nobody lets it in.</returns>
+    /// <summary>
+    /// Authenticates with the first member that accepts the credentials. The operator's own user is tried first, and
+    /// then root. If only a minority of members reject the operator's user, the root password is not sent, because
+    /// those members may be compromised.
+    /// </summary>
+    /// <returns>The token, or <c>null</c> if no member accepts the credentials.</returns>
     public async Task<string?> LogInAsync(
         StoreCluster cluster,
         AuthSecrets secrets,
@@ -54,7 +60,7 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     )
     {
         tokens.Forget(ObjectKey.Of(cluster));
-        if (tokens.WereRefused(cluster, secrets))
+        if (tokens.WereRejected(cluster, secrets))
             return null;
         (LoginUser, string, string?)[] logins =
         [
@@ -65,62 +71,63 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         {
             if (password is null)
                 continue;
-            var refusals = 0;
+            var rejections = 0;
             foreach (var address in addresses)
             {
-                var (token, refused) = await members
+                var (token, rejected) = await members
                     .Users(address, null, cancellation)
                     .AuthenticateAsync(name, password);
                 if (token is not null)
                 {
-                    tokens.Keep(cluster, token, user, secrets.Operator.Uid);
+                    tokens.Store(cluster, token, user, secrets.Operator.Uid);
                     return token;
                 }
 
-                if (refused)
-                    refusals++;
+                if (rejected)
+                    rejections++;
             }
 
-            if (refusals == 0 || 2 * refusals < addresses.Count)
+            if (rejections == 0 || 2 * rejections < addresses.Count)
                 return null;
         }
 
-        tokens.Refuse(cluster, secrets);
+        tokens.RecordRejection(cluster, secrets);
         return null;
     }
 
-    /// <param name="view">With what members say of themselves.</param>
-    /// <param name="asked">The likeliest to answer first.</param>
-    public async Task<AuthObservation> ViewAsync(
+    /// <summary>Observes the state of authentication on the members.</summary>
+    /// <param name="view">The cluster view, including the members' status reports.</param>
+    /// <param name="targets">The members to query, with the most likely to respond first.</param>
+    public async Task<AuthObservation> ObserveAsync(
         ClusterView view,
         AuthSecrets secrets,
-        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
+        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> targets,
         CancellationToken cancellation
     )
     {
         var cluster = view.Cluster;
-        var auth = AuthObservation.Of(
+        var auth = AuthObservation.FromReports(
             view,
-            await QueryAllAsync(asked, null, users => users.IsEnabledAsync(), cancellation)
+            await QueryAllAsync(targets, null, users => users.IsEnabledAsync(), cancellation)
         );
-        // Who says otherwise than most is told no password.
-        var believed = asked.Where(member => auth.Agrees(member.Name)).ToList();
-        var addresses = believed.Select(member => member.Address).ToList();
+        // Passwords are never sent to a member that disagrees with the majority.
+        var trusted = targets.Where(member => auth.Agrees(member.Name)).ToList();
+        var addresses = trusted.Select(member => member.Address).ToList();
         var isOn = auth.Enabled == true;
-        // Members that take a certificate's name for a user let the operator in by that, and refuse it nothing. Only a
-        // login tells whether its password holds.
-        if (isOn && tokens.Of(cluster) is null)
+        // Members that use certificate authentication accept the operator without a token. An explicit login is
+        // therefore needed to verify that the operator's password is valid.
+        if (isOn && tokens.Find(cluster) is null)
             await LogInAsync(cluster, secrets, addresses, cancellation);
-        var login = isOn ? tokens.Of(cluster) : null;
+        var login = isOn ? tokens.Find(cluster) : null;
         return auth with
         {
-            LoggedInAs = login?.User ?? LoginUser.None,
-            Refused = tokens.WereRefused(cluster, secrets),
+            AuthenticatedAs = login?.User ?? LoginUser.None,
+            Rejected = tokens.WereRejected(cluster, secrets),
             LoginSecretUid = secrets.Operator.Uid,
-            LoginSecretUnread = secrets.Operator.Unread,
+            LoginSecretError = secrets.Operator.ReadError,
             IsLoginSecretNew = login is { Secret: var former } && former != secrets.Operator.Uid,
             Root = secrets.Root,
-            RootHasPassword = isOn ? await TryRootAsync(cluster, secrets, addresses, cancellation) : null,
+            RootHasPassword = isOn ? await VerifyRootPasswordAsync(cluster, secrets, addresses, cancellation) : null,
             ClientUserLacksRole =
                 login is not null
                 && addresses is [var first, ..]
@@ -128,50 +135,57 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
                 && (await members.Users(first, login.Token, cancellation).RolesAsync(client))?.Contains(
                     SystemUser.ReadWriteRole
                 ) == false,
-            Agents = await ViewAgentsAsync(cluster, secrets.Agents, isOn ? believed : [], cancellation),
+            Agents = await ObserveAgentAccessAsync(cluster, secrets.Agents, isOn ? trusted : [], cancellation),
         };
     }
 
-    /// <summary>Each member is asked whether it knows the role: its own agent logs in there.</summary>
-    async Task<AgentAccess> ViewAgentsAsync(
+    /// <summary>
+    /// Observes the backup agents' access. Every member is checked for support of the backup role, because each agent
+    /// authenticates with its local member.
+    /// </summary>
+    async Task<AgentAccess> ObserveAgentAccessAsync(
         StoreCluster cluster,
         LoginSecret secret,
-        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
+        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> targets,
         CancellationToken cancellation
     )
     {
-        var access = new AgentAccess { SecretUid = secret.Uid, SecretUnread = secret.Unread };
+        var access = new AgentAccess { SecretUid = secret.Uid, SecretError = secret.ReadError };
         if (
             cluster.Spec.Backup is null
             || secret.Password is not { } password
             || TokenOf(cluster) is not { } token
-            || access.Wanted == cluster.Status?.Auth?.AgentLogin
+            || access.Desired == cluster.Status?.Auth?.AgentLogin
         )
             return access;
-        var knows = await QueryAllAsync(asked, token, users => users.KnowsBackupRoleAsync(), cancellation);
-        if (knows.Count == 0)
+        var supportsRole = await QueryAllAsync(targets, token, users => users.SupportsBackupRoleAsync(), cancellation);
+        if (supportsRole.Count == 0)
             return access;
-        if (knows.ContainsValue(false))
-            return access with { WithoutRole = [.. knows.Keys.Where(member => !knows[member]).Order()] };
-        var given = await TryAgentsAsync([.. asked.Select(member => member.Address)], password, cancellation);
-        return access with { Given = given };
+        if (supportsRole.ContainsValue(false))
+            return access with { WithoutRole = [.. supportsRole.Keys.Where(member => !supportsRole[member]).Order()] };
+        var given = await VerifyAgentCredentialsAsync(
+            [.. targets.Select(member => member.Address)],
+            password,
+            cancellation
+        );
+        return access with { IsGranted = given };
     }
 
-    /// <summary>Omits the members that do not respond.</summary>
+    /// <summary>Runs a query on all members. Members that do not respond are omitted from the result.</summary>
     async Task<Dictionary<MemberName, bool>> QueryAllAsync(
-        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> asked,
+        IReadOnlyList<(MemberName Name, MemberEndpoint Address)> targets,
         string? token,
         Func<UserClient, Task<bool?>> query,
         CancellationToken cancellation
     )
     {
         var responses = await Task.WhenAll(
-            asked.Select(async one => (one.Name, Value: await query(members.Users(one.Address, token, cancellation))))
+            targets.Select(async one => (one.Name, Value: await query(members.Users(one.Address, token, cancellation))))
         );
         return responses.Where(one => one.Value is not null).ToDictionary(one => one.Name, one => one.Value == true);
     }
 
-    async Task<bool?> TryAgentsAsync(
+    async Task<bool?> VerifyAgentCredentialsAsync(
         IReadOnlyList<MemberEndpoint> addresses,
         string password,
         CancellationToken cancellation
@@ -180,21 +194,23 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
         var user = SystemUser.Agents.User;
         foreach (var address in addresses)
         {
-            var (token, refused) = await members.Users(address, null, cancellation).AuthenticateAsync(user, password);
+            var (token, rejected) = await members.Users(address, null, cancellation).AuthenticateAsync(user, password);
             if (token is not null)
                 return await members.Users(address, token, cancellation).RolesAsync(user) is { } roles
                     ? roles.Contains(SystemUser.BackupRole) && !roles.Contains(SystemUser.RootRole)
                     : null;
-            if (refused)
+            if (rejected)
                 return false;
         }
 
         return null;
     }
 
-    /// <summary>A password is hashed for a tenth of a second on the member that is asked, so it is only tried while
-    /// status does not say that it was.</summary>
-    async Task<bool?> TryRootAsync(
+    /// <summary>
+    /// Returns whether the root password in the Secret is valid. A member needs about 100 ms to hash a password, so the
+    /// check is skipped if the status already records this version of the Secret.
+    /// </summary>
+    async Task<bool?> VerifyRootPasswordAsync(
         StoreCluster cluster,
         AuthSecrets secrets,
         IReadOnlyList<MemberEndpoint> addresses,
@@ -209,11 +225,11 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
             return null;
         foreach (var address in addresses)
         {
-            var (token, refused) = await members
+            var (token, rejected) = await members
                 .Users(address, null, cancellation)
                 .AuthenticateAsync(UserClient.Root, password);
-            if (token is not null || refused)
-                return !refused;
+            if (token is not null || rejected)
+                return !rejected;
         }
 
         return null;
@@ -222,12 +238,12 @@ sealed class AuthObserver(KubeApi api, MemberClient members, LoginTokens tokens)
     async Task<(RootSecret?, string?)> ReadRootAsync(ClusterView view, CancellationToken cancellation)
     {
         var cluster = view.Cluster;
-        if (cluster.Spec.Auth?.RootSecret is not { } wanted)
+        if (cluster.Spec.Auth?.RootSecret is not { } reference)
             return (null, null);
-        var response = await ReadAsync(cluster, wanted.Name, cancellation);
+        var response = await ReadAsync(cluster, reference.Name, cancellation);
         return response.Error is { NotFound: false } error
-            ? (RootSecret.Unreadable(wanted, cluster.Metadata.NamespaceProperty, error.ToString()), null)
-            : RootSecret.Read(wanted, cluster.Metadata.NamespaceProperty, response.Value);
+            ? (RootSecret.Unreadable(reference, cluster.Metadata.NamespaceProperty, error.ToString()), null)
+            : RootSecret.Read(reference, cluster.Metadata.NamespaceProperty, response.Value);
     }
 
     Task<ApiResult<V1Secret>> ReadAsync(StoreCluster cluster, string name, CancellationToken cancellation) =>

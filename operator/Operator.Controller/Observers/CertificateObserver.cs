@@ -8,21 +8,28 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Reads the Secrets of a cluster's certificates, and cert-manager's Certificates where it signs.</summary>
-/// <remarks>They are listed rather than watched, because a restricted installation can read Secrets only in some
-/// namespaces. An unchanged Secret stays the same object, so that its certificates are parsed once.</remarks>
+/// <summary>Reads a cluster's certificate Secrets, and its Certificates if cert-manager is the issuer.</summary>
+/// <remarks>
+/// They are listed rather than watched, because a restricted installation can read Secrets only in some namespaces. An
+/// unchanged Secret keeps the same instance, so that its certificates are parsed only once.
+/// </remarks>
 sealed class CertificateObserver(KubeApi api)
 {
-    /// <summary>How long an idle cluster goes without a list. The API server reads all Secrets of the namespace for
-    /// each, which is too expensive for every reconcile of every cluster.</summary>
+    /// <summary>
+    /// The interval between list requests for an idle cluster. Each request makes the API server read all Secrets in
+    /// the namespace, which is too expensive to do for every reconcile.
+    /// </summary>
     static readonly TimeSpan IdleInterval = TimeSpan.FromMinutes(1);
 
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyList<V1Secret>> last = new();
 
-    /// <summary>The StoreCluster's resource version at the last list, while every reconcile since was idle.</summary>
+    /// <summary>
+    /// The resource version of each StoreCluster when its Secrets were last listed. The entry is removed as soon as a
+    /// reconcile finds that the cluster is not idle.
+    /// </summary>
     readonly ConcurrentDictionary<ObjectKey, (string Version, DateTime ListedAt)> current = new();
 
-    /// <summary>The view with what was read, or with why it could not be.</summary>
+    /// <summary>Returns the view with the Secrets added, or with the error that prevented reading them.</summary>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(view.Cluster);
@@ -35,7 +42,8 @@ sealed class CertificateObserver(KubeApi api)
             return view with { Secrets = last[key] };
         Invalidate(key);
         view = await ListAsync(view, cancellation);
-        // Other issuers' Secrets change without the operator, and it may be waiting for that.
+        // Reuse the result only for self-signed certificates. Secrets from other issuers are updated externally, and
+        // the operator may be waiting for such an update.
         if (
             view.Tls is { SecretsError: null, ExternalSecrets.Count: 0 }
             && TlsSides.All.All(side => view.Spec.Issuer(side).IsSelfSigned)
@@ -44,7 +52,7 @@ sealed class CertificateObserver(KubeApi api)
         return view;
     }
 
-    /// <summary>The next reconcile lists the Secrets again.</summary>
+    /// <summary>Makes the next reconcile list the Secrets again.</summary>
     public void Invalidate(ObjectKey key) => current.TryRemove(key, out _);
 
     public void Forget(ObjectKey key)
@@ -62,45 +70,50 @@ sealed class CertificateObserver(KubeApi api)
             cancellation
         );
         if (response.Error is { } error)
-            return Refused(view, error);
-        // Taken for missing, it would be made anew.
+            return MapError(view, error);
+        // An unreadable Secret must not be treated as missing, because it would then be recreated.
         if (
-            response.Value!.Unreadable.FirstOrDefault(flaw => ReservedNames.Contains(view.Name, flaw.Key.Name)) is
-            { } flaw
+            response.Value!.Unreadable.FirstOrDefault(unreadable =>
+                ReservedNames.Contains(view.Name, unreadable.Key.Name)
+            ) is
+            { } unreadable
         )
-            return view.With(view.Tls with { SecretsError = $"Secret {flaw.Key.Name}: {flaw.Why}" });
-        // They stay in memory until the next pass, and anybody may have given the label to others.
+            return view.With(view.Tls with { SecretsError = $"Secret {unreadable.Key.Name}: {unreadable.Message}" });
+        // Keep only the Secrets with reserved names, because they stay in memory until the next reconcile. Any user
+        // could have added the operator's label to unrelated Secrets.
         var read = response
             .Value.Items.Where(secret => ReservedNames.Contains(view.Name, secret.Metadata.Name))
             .ToList();
         foreach (var name in ProvidedCertificates.Names(view.Spec))
         {
             var one = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
-            if (one.Error is { NotFound: false } refused)
-                return Refused(view, refused);
+            if (one.Error is { NotFound: false } rejected)
+                return MapError(view, rejected);
             if (one.Value is { } secret && read.All(other => other.Metadata.Name != name))
                 read.Add(secret);
         }
 
-        var known = Known(ObjectKey.Of(view.Cluster), read);
+        var known = ReuseUnchanged(ObjectKey.Of(view.Cluster), read);
         var external = known
-            .Where(secret => !IsOurs(secret))
+            .Where(secret => !IsManagedByOperator(secret))
             .ToDictionary(secret => secret.Name(), StringComparer.Ordinal);
-        view = view with { Secrets = [.. known.Where(IsOurs)] };
+        view = view with { Secrets = [.. known.Where(IsManagedByOperator)] };
         return await AddManagedAsync(view.With(view.Tls with { ExternalSecrets = external }), cancellation);
     }
 
-    /// <summary>A lack of rights lasts, and so does a Secret that is too large, or too many of them. After anything
-    /// else the next pass may know better: this one ends, and status stays as it is.</summary>
-    static ClusterView Refused(ClusterView view, ApiError error) =>
+    /// <summary>
+    /// Adds a persistent error to the view: missing permissions, or Secrets that are too large or too numerous. Any
+    /// other error may be transient, so it aborts the reconcile and leaves the status unchanged.
+    /// </summary>
+    static ClusterView MapError(ClusterView view, ApiError error) =>
         view.With(
             view.Tls with
             {
                 SecretsError = error switch
                 {
                     { Status: HttpStatusCode.Forbidden } =>
-                        $"the operator has no permission for Secrets in namespace {view.Namespace}; add the namespace"
-                            + $" to the chart's value rbac.secretNamespaces ({error})",
+                        $"the operator has no permission to access Secrets in namespace {view.Namespace}; add the"
+                            + $" namespace to the chart value rbac.secretNamespaces ({error})",
                     { IsUnreadable: true } => error.Detail,
                     _ => throw new HttpRequestException($"{error}"),
                 },
@@ -113,27 +126,27 @@ sealed class CertificateObserver(KubeApi api)
             return view;
         var response = await api.ListManagedAsync<ManagedCertificate>(ObjectKey.Of(view.Cluster), cancellation);
         return response.Error is { } error
-            ? view.With(view.Tls with { CertificatesError = Refused(error) })
+            ? view.With(view.Tls with { CertificatesError = MapError(error) })
             : view.With(view.Tls with { Certificates = response.Value!.Items });
     }
 
-    static (Reason, string) Refused(ApiError error) =>
+    static (Reason, string) MapError(ApiError error) =>
         error.Status switch
         {
             HttpStatusCode.NotFound => (
                 TlsReasons.CertManagerMissing,
-                "this Kubernetes does not serve certificates.cert-manager.io/v1; install cert-manager, with"
-                    + " its CustomResourceDefinitions"
+                "this Kubernetes cluster does not serve certificates.cert-manager.io/v1; install cert-manager and its"
+                    + " CustomResourceDefinitions"
             ),
             HttpStatusCode.Forbidden => (
                 TlsReasons.CertManagerForbidden,
-                "the operator may not make certificates of cert-manager; set the chart's value"
+                $"the operator has no permission to manage cert-manager Certificates; set the chart value"
                     + $" rbac.certManager to true: {error.Detail}"
             ),
             _ => (TlsReasons.CertManagerUnreadable, $"the Certificates cannot be read: {error}"),
         };
 
-    List<V1Secret> Known(ObjectKey cluster, IEnumerable<V1Secret> read)
+    List<V1Secret> ReuseUnchanged(ObjectKey cluster, IEnumerable<V1Secret> read)
     {
         var before = last.GetValueOrDefault(cluster) ?? [];
         var known = read.Select(secret =>
@@ -147,5 +160,5 @@ sealed class CertificateObserver(KubeApi api)
         return known;
     }
 
-    static bool IsOurs(V1Secret secret) => secret.GetLabel(Labels.ManagedBy) == Labels.Operator;
+    static bool IsManagedByOperator(V1Secret secret) => secret.GetLabel(Labels.ManagedBy) == Labels.Operator;
 }

@@ -5,14 +5,18 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Finds out, by shaking hands, which certificate a member shows now and whether it would take one of the next
-/// authority. What a Secret says is no proof: kubelets bring it to the pod in their own time.</summary>
+/// <summary>
+/// Uses a TLS handshake to determine which certificate a member presents, and whether the member accepts certificates
+/// from the next CA. Reading the Secret is not enough, because the kubelet updates mounted Secrets with a delay.
+/// </summary>
 sealed class HandshakeProbe(MemberDialer dial)
 {
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The certificate that is shown lasts for this handshake alone; its clock's margin is the
-    /// minter's.</summary>
+    /// <summary>
+    /// The lifetime of the probe certificate, which is used for a single handshake. The signer adds the margin for
+    /// clock skew.
+    /// </summary>
     static readonly TimeSpan Validity = TimeSpan.FromHours(1);
 
     public async Task<IReadOnlyDictionary<(MemberName, TlsSide), Handshake>> ProbeAsync(
@@ -21,13 +25,18 @@ sealed class HandshakeProbe(MemberDialer dial)
     )
     {
         var found = new Dictionary<(MemberName, TlsSide), Handshake>();
-        foreach (var group in HandshakeRequest.Of(view).GroupBy(wanted => (wanted.Side, wanted.ByNext)).ToList())
+        foreach (
+            var group in HandshakeRequest
+                .Required(view)
+                .GroupBy(handshakeRequest => (handshakeRequest.Side, handshakeRequest.UseNextCA))
+                .ToList()
+        )
         {
-            if (Show(view, group.Key.Side, group.Key.ByNext) is not { } trust)
+            if (GetCredentials(view, group.Key.Side, group.Key.UseNextCA) is not { } trust)
                 continue;
             var responses = await Task.WhenAll(
-                group.Select(async wanted =>
-                    (wanted.Member, Handshake: await ProbeAsync(view, wanted, trust, cancellation))
+                group.Select(async handshakeRequest =>
+                    (handshakeRequest.Member, Handshake: await ProbeAsync(view, handshakeRequest, trust, cancellation))
                 )
             );
             foreach (var (member, handshake) in responses)
@@ -42,53 +51,57 @@ sealed class HandshakeProbe(MemberDialer dial)
         return found;
     }
 
-    /// <summary>Null while there is no authority that could sign a certificate to show.</summary>
-    static MemberTrust? Show(ClusterView view, TlsSide side, bool byNext)
+    /// <summary>
+    /// Returns the credentials to present in a probe, or <c>null</c> if no CA is available to sign them.
+    /// </summary>
+    static MemberTrust? GetCredentials(ClusterView view, TlsSide side, bool byNext)
     {
         if (!byNext)
-            return ShowGiven(view, side);
-        if (
-            CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))
-            is not { Next: { } signer } authority
-        )
+            return GetMemberCredentials(view, side);
+        if (CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side))) is not { Next: { } signer } ca)
             return null;
-        var (pem, key) = CertificateSigner.Leaf(signer, "store-operator", [], Validity, view.ObservedAt);
-        return MemberTrust.Of(pem, key, authority.Bundle);
+        var (pem, key) = CertificateSigner.CreateLeaf(signer, "store-operator", [], Validity, view.ObservedAt);
+        return MemberTrust.FromPem(pem, key, ca.Bundle);
     }
 
-    /// <summary>Presents a member's own certificate: on the peer side there is no other.</summary>
-    static MemberTrust? ShowGiven(ClusterView view, TlsSide side)
+    /// <summary>
+    /// Returns a member's own credentials, because the operator has no certificate for the peer port.
+    /// </summary>
+    static MemberTrust? GetMemberCredentials(ClusterView view, TlsSide side)
     {
         var secret = view
-            .Pods.Select(pod => MemberName.OfPod(view.Name, pod.Metadata.Name))
+            .Pods.Select(pod => MemberName.FromPodName(view.Name, pod.Metadata.Name))
             .OfType<MemberName>()
-            .Select(member => view.Shown(member, side))
+            .Select(member => view.MemberCertificate(member, side))
             .FirstOrDefault(secret => secret is not null);
         return
-            CertificateSecret.Leaf(secret) is { KeyPem: { } key } given
-            && OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) is { } trusted
-            ? MemberTrust.Of(given.Pem, key, trusted)
+            CertificateSecret.Leaf(secret) is { KeyPem: { } key } leaf
+            && OwnedSecret.Text(secret!, CertificateSecret.CAEntry) is { } trusted
+            ? MemberTrust.FromPem(leaf.Pem, key, trusted)
             : null;
     }
 
-    /// <summary>Null when there is nobody, or the operator could not trust who answered.</summary>
+    /// <summary>
+    /// Probes one member. Returns <c>null</c> if the member is unreachable or its certificate is not trusted.
+    /// </summary>
     async Task<Handshake?> ProbeAsync(
         ClusterView view,
-        HandshakeRequest wanted,
+        HandshakeRequest handshakeRequest,
         MemberTrust trust,
         CancellationToken cancellation
     )
     {
-        var ip = view.Pods.First(pod => pod.Metadata.Name == wanted.Member.Pod).Status.PodIP;
+        var ip = view.Pods.First(pod => pod.Metadata.Name == handshakeRequest.Member.Pod).Status.PodIP;
         string? serial = null;
         var endpoint = new MemberEndpoint(
             ip,
-            wanted.Side == TlsSide.Client ? Ports.Client : Ports.Peer,
-            wanted.Member.Host(view.Namespace),
+            handshakeRequest.Side == TlsSide.Client ? Ports.Client : Ports.Peer,
+            handshakeRequest.Member.Host(view.Namespace),
             trust
         );
         using var http = new HttpClient(dial(endpoint, shown => serial = shown)) { Timeout = RequestTimeout };
-        // In TLS 1.3 a certificate is refused after the handshake: only an answer shows that it was taken.
+        // In TLS 1.3, a client certificate is rejected after the handshake, so only a response proves that it was
+        // accepted.
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{endpoint.Url}/version")
         {
             Version = new Version(2, 0),
@@ -97,7 +110,7 @@ sealed class HandshakeProbe(MemberDialer dial)
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
-            return new Handshake(serial, wanted.ByNext);
+            return new Handshake(serial, handshakeRequest.UseNextCA);
         }
         catch (Exception) when (!cancellation.IsCancellationRequested)
         {

@@ -14,8 +14,10 @@ using Operator.Core.Tls;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Gathers one <see cref="ClusterView"/>: the caches, and what the members answer now.</summary>
-/// <param name="neighbours">Null where no NetworkPolicies are kept.</param>
+/// <summary>Builds a <see cref="ClusterView"/> from the caches and from live queries to the members.</summary>
+/// <param name="policyPeers">
+/// The peers that NetworkPolicies allow, or <c>null</c> if the operator does not manage NetworkPolicies.
+/// </param>
 sealed class Observer(
     KubeApi api,
     Caches caches,
@@ -26,29 +28,29 @@ sealed class Observer(
     string defaultImage,
     TimeProvider time,
     PlatformPolicy platform,
-    NetworkPolicyPeers? neighbours = null
+    NetworkPolicyPeers? policyPeers = null
 )
 {
     readonly CertificateObserver secrets = new(api);
     readonly WarningEventObserver warnings = new(api);
     readonly PodMonitorObserver monitors = new(api);
-    readonly ReferencedSecretObserver named = new(api);
-    readonly VolumeAffinityObserver homes = new(api);
+    readonly ReferencedSecretObserver referencedSecrets = new(api);
+    readonly VolumeAffinityObserver volumeAffinity = new(api);
 
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(cluster);
-        var pods = caches.MembersPods(key);
-        var (claims, unlabelled) = cluster.Status?.ClusterToken is null
-            ? await ClaimsNowAsync(key, cancellation)
-            : (caches.Claims.OwnedBy(key), await UnlabelledClaimsAsync(cluster, cancellation));
+        var pods = caches.MemberPods(key);
+        var (claims, unlabeled) = cluster.Status?.ClusterToken is null
+            ? await ListLiveClaimsAsync(key, cancellation)
+            : (caches.Claims.OwnedBy(key), await UnlabeledClaimsAsync(cluster, cancellation));
         var approved = caches
             .RestoresOf(key)
             .Where(restore => restore.Status is { Phase: StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining })
             .OrderByDescending(restore => restore.Status!.EpochAfter)
             .ThenBy(restore => restore.Metadata.Name, StringComparer.Ordinal)
             .FirstOrDefault();
-        var view = AcceptedSpec.Of(
+        var view = AcceptedSpec.Resolve(
             new ClusterView
             {
                 Cluster = cluster,
@@ -59,15 +61,15 @@ sealed class Observer(
                 Revisions = caches.Revisions.OwnedBy(key),
                 Pods = pods,
                 Claims = claims,
-                UnlabelledClaims = unlabelled,
-                UnlabelledPods = await UnlabelledPodsAsync(key, cancellation),
+                UnlabeledClaims = unlabeled,
+                UnlabeledPods = await UnlabeledPodsAsync(key, cancellation),
                 Services = caches.Services.OwnedBy(key),
                 Budgets = caches.Budgets.OwnedBy(key),
                 Platform = platform,
                 Unreadable = caches.UnreadableOf(key),
             }
-                .With(caches.Trials.GetValueOrDefault(key))
-                .With(new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = neighbours })
+                .With(caches.PodDryRuns.GetValueOrDefault(key))
+                .With(new NetworkObservation { Policies = caches.NetworkPolicies.OwnedBy(key), Peers = policyPeers })
                 .With(
                     new BootstrapObservation
                     {
@@ -84,56 +86,62 @@ sealed class Observer(
                     }
                 )
         );
-        // What follows asks for what that spec names.
+        // Switch to the accepted spec, so that the remaining observers read the objects that it references.
         cluster = view.Cluster;
         view = await secrets.AddToAsync(view, cancellation);
         view = await monitors.AddToAsync(view, cancellation);
-        view = await named.AddToAsync(view, cancellation);
+        view = await referencedSecrets.AddToAsync(view, cancellation);
         var passwords = await authentication.ReadSecretsAsync(view, cancellation);
-        view = view with { Secrets = [.. view.Secrets.UnionBy(passwords?.Own ?? [], secret => secret.Metadata.Name)] };
+        view = view with
+        {
+            Secrets = [.. view.Secrets.UnionBy(passwords?.Owned ?? [], secret => secret.Metadata.Name)],
+        };
         var responses = await QueryAllAsync(cluster, passwords, [.. Reachable(view)], cancellation);
-        var voters = Able(responses);
+        var voters = WithLeader(responses);
         var (membership, dissenting) = await ReadMembershipAsync(cluster, voters, cancellation);
-        var heard = view with
+        var observed = view with
         {
             Reports = responses
                 .Where(response => response.Report is not null)
                 .ToDictionary(response => response.Name, response => response.Report!),
-            Refusals = responses
-                .Where(response => response.Refusal is not null)
-                .ToDictionary(response => response.Name, response => response.Refusal!),
+            Rejections = responses
+                .Where(response => response.Rejection is not null)
+                .ToDictionary(response => response.Name, response => response.Rejection!),
             Membership = membership,
-            Remembered =
-                view is { Formed: true, Status.Voters: null } && membership is null
-                    ? await ReadRememberedAsync(cluster, responses, cancellation)
+            LastKnownVoters =
+                view is { IsBootstrapped: true, Status.Voters: null } && membership is null
+                    ? await ReadLastKnownVotersAsync(cluster, responses, cancellation)
                     : [],
             Dissenting = dissenting,
-            WarningEvents = await warnings.OfAsync(view, cancellation),
-            VolumeNodes = await homes.OfAsync(view, cancellation),
+            WarningEvents = await warnings.ObserveAsync(view, cancellation),
+            VolumeNodes = await volumeAffinity.ObserveAsync(view, cancellation),
         };
         var responding = Responding(responses).Select(response => (response.Name, response.Address));
-        var current = pods.Where(pod => !view.IsRetired(MemberName.OfPod(key.Name, pod.Metadata.Name)));
-        return heard
+        var current = pods.Where(pod => !view.IsRetired(MemberName.FromPodName(key.Name, pod.Metadata.Name)));
+        return observed
             .With(
                 passwords is null
                     ? null
-                    : await authentication.ViewAsync(heard, passwords, [.. responding], cancellation)
+                    : await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
             )
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
-            .With(view.Formed ? null : await agents.EtcdCopyAsync(pods, cancellation))
-            .With(view.Backup with { Agents = await agents.AllAsync(key, [.. current], cancellation) });
+            .With(view.IsBootstrapped ? null : await agents.GetMigrationProgressAsync(pods, cancellation))
+            .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });
     }
 
-    /// <summary>Whether a new cluster begins empty is decided by the volumes that are there, and a watch may lag. Nor
-    /// does it see claims that somebody has made anew without labels.</summary>
+    /// <summary>
+    /// Lists the PVCs directly from the API server, because existing volumes determine whether a new cluster starts
+    /// empty. The cache may be stale, and it does not contain PVCs that were recreated without labels.
+    /// </summary>
     async Task<(
-        IReadOnlyList<V1PersistentVolumeClaim> Labelled,
+        IReadOnlyList<V1PersistentVolumeClaim> Labeled,
         IReadOnlyList<V1PersistentVolumeClaim> Others
-    )> ClaimsNowAsync(ObjectKey key, CancellationToken cancellation)
+    )> ListLiveClaimsAsync(ObjectKey key, CancellationToken cancellation)
     {
-        // No label can say so long a name, and asking for it would be an error. The planner says what is wrong.
-        const int labelMax = 63;
-        if (key.Name.Length > labelMax)
+        // A longer name is not a valid label value, so the list request would fail. The planner reports the invalid
+        // name.
+        const int maxLabel = 63;
+        if (key.Name.Length > maxLabel)
             return ([], []);
         var response = await api.ListAsync<V1PersistentVolumeClaim>(
             key.Namespace,
@@ -141,19 +149,19 @@ sealed class Observer(
             fields: null,
             cancellation
         );
-        // A namespace may have more of them than one pass reads.
+        // If the namespace has too many PVCs for one list request, read only the PVCs with this cluster's labels.
         if (response.Value is null)
             response = await api.ListManagedAsync<V1PersistentVolumeClaim>(key, cancellation);
         var claims = response.Value?.Items ?? throw new HttpRequestException($"{response.Error}");
-        var labelled = claims.ToLookup(claim => Labels.AreOn(claim.Metadata, key.Name));
-        return (
-            [.. labelled[true]],
-            [.. labelled[false].Where(claim => ReservedNames.Contains(key.Name, claim.Name()))]
-        );
+        var labeled = claims.ToLookup(claim => Labels.MatchCluster(claim.Metadata, key.Name));
+        return ([.. labeled[true]], [.. labeled[false].Where(claim => ReservedNames.Contains(key.Name, claim.Name()))]);
     }
 
-    /// <summary>Of members whose volume claim no watch tells of as theirs.</summary>
-    async Task<IReadOnlyList<V1PersistentVolumeClaim>> UnlabelledClaimsAsync(
+    /// <summary>
+    /// Returns the members' PVCs that lack this cluster's labels. Without the labels, the watch does not associate a
+    /// PVC with the cluster.
+    /// </summary>
+    async Task<IReadOnlyList<V1PersistentVolumeClaim>> UnlabeledClaimsAsync(
         StoreCluster cluster,
         CancellationToken cancellation
     )
@@ -166,45 +174,48 @@ sealed class Observer(
             .Select(name => MemberName.Parse(key.Name, name))
             .OfType<MemberName>()
             .Take(MemberList.MaxMembers);
-        var unlabelled = new List<V1PersistentVolumeClaim>();
+        var unlabeled = new List<V1PersistentVolumeClaim>();
         foreach (var member in members)
         {
             var name = new ObjectKey(key.Namespace, member.Claim);
             var claim = caches.Claims.Get(name)
                 ?? (await api.GetAsync<V1PersistentVolumeClaim>(name, cancellation)).Value;
-            if (claim is not null && !Labels.AreOn(claim.Metadata, key.Name))
-                unlabelled.Add(claim);
+            if (claim is not null && !Labels.MatchCluster(claim.Metadata, key.Name))
+                unlabeled.Add(claim);
         }
 
-        return unlabelled;
+        return unlabeled;
     }
 
-    async Task<IReadOnlyList<V1Pod>> UnlabelledPodsAsync(ObjectKey cluster, CancellationToken cancellation)
+    async Task<IReadOnlyList<V1Pod>> UnlabeledPodsAsync(ObjectKey cluster, CancellationToken cancellation)
     {
         var running = caches
             .StatefulSets.OwnedBy(cluster)
             .Where(set => set.Spec.Replicas != 0 && MemberName.Parse(cluster.Name, set.Metadata.Name) is not null)
             .Take(MemberList.MaxMembers);
-        var unlabelled = new List<V1Pod>();
+        var unlabeled = new List<V1Pod>();
         foreach (var set in running)
         {
             var key = new ObjectKey(cluster.Namespace, $"{set.Metadata.Name}-0");
-            // The StatefulSet releases a pod that has lost the member label, and adopts it when the label is back.
+            // A StatefulSet releases its pod if the member label is removed, and adopts the pod again when the label is
+            // restored.
             if (
                 (caches.Pods.Get(key) ?? (await api.GetAsync<V1Pod>(key, cancellation)).Value) is { } pod
                 && (
                     pod.GetController() is { } owner
-                        ? owner.Uid == set.Uid() && !Labels.AreOn(pod.Metadata, cluster.Name)
-                        : pod.GetAnnotation(Annotations.Render) is not null
+                        ? owner.Uid == set.Uid() && !Labels.MatchCluster(pod.Metadata, cluster.Name)
+                        : pod.GetAnnotation(Annotations.TemplateHash) is not null
                 )
             )
-                unlabelled.Add(pod);
+                unlabeled.Add(pod);
         }
 
-        return unlabelled;
+        return unlabeled;
     }
 
-    /// <summary>The cluster is not idle: the next reconcile must not reuse what this one observed.</summary>
+    /// <summary>
+    /// Prevents the next reconcile from reusing the current observations. It is called when the cluster is not idle.
+    /// </summary>
     public void Invalidate(ObjectKey key) => secrets.Invalidate(key);
 
     public void Forget(ObjectKey key)
@@ -212,19 +223,22 @@ sealed class Observer(
         secrets.Forget(key);
         members.Forget(key);
         warnings.Forget(key);
-        named.Forget(key);
-        caches.Trials.TryRemove(key, out _);
+        referencedSecrets.Forget(key);
+        caches.PodDryRuns.TryRemove(key, out _);
         caches.AcceptedVolumes.TryRemove(key, out _);
-        homes.Forget(key);
+        volumeAffinity.Forget(key);
     }
 
-    /// <summary>Members of a former epoch are not asked: what they say is of another cluster.</summary>
+    /// <summary>
+    /// Returns the members that can be queried. Members of a previous epoch are excluded, because they belong to a
+    /// different cluster.
+    /// </summary>
     IEnumerable<(MemberName Name, MemberEndpoint Address)> Reachable(ClusterView view)
     {
         foreach (var pod in view.Pods.Where(pod => pod.Status?.Phase == "Running"))
         {
             if (
-                MemberName.OfPod(view.Name, pod.Metadata.Name) is { } name
+                MemberName.FromPodName(view.Name, pod.Metadata.Name) is { } name
                 && !view.IsRetired(name)
                 && members.EndpointOf(view, name) is { } address
             )
@@ -232,10 +246,13 @@ sealed class Observer(
         }
     }
 
-    sealed record MemberResponse(MemberName Name, MemberEndpoint Address, MemberReport? Report, string? Refusal);
+    sealed record MemberResponse(MemberName Name, MemberEndpoint Address, MemberReport? Report, string? Rejection);
 
-    /// <summary>With the token of an earlier login; those who do not know it (any more) are asked again with that of a
-    /// new one. A member knows no token from before its restart, and a learner none from before it was there.</summary>
+    /// <summary>
+    /// Queries all members with the cached token, and retries with a new token on members that reject it. A member does
+    /// not recognize tokens that were issued before it restarted. A learner does not recognize tokens that were issued
+    /// before it joined.
+    /// </summary>
     async Task<IReadOnlyList<MemberResponse>> QueryAllAsync(
         StoreCluster cluster,
         AuthSecrets? secrets,
@@ -245,28 +262,34 @@ sealed class Observer(
     {
         var token = authentication.TokenOf(cluster);
         var responses = await Task.WhenAll(reachable.Select(member => QueryAsync(member.Name, member.Address, token)));
-        if (secrets is null || responses.All(response => response.Refusal is null))
+        if (secrets is null || responses.All(response => response.Rejection is null))
             return responses;
         var addresses = Responding(responses).Select(response => response.Address).ToList();
         if (await authentication.LogInAsync(cluster, secrets, addresses, cancellation) is not { } fresh)
             return responses;
         return await Task.WhenAll(
-            responses.Select(async one => one.Refusal is null ? one : await QueryAsync(one.Name, one.Address, fresh))
+            responses.Select(async one => one.Rejection is null ? one : await QueryAsync(one.Name, one.Address, fresh))
         );
 
         async Task<MemberResponse> QueryAsync(MemberName name, MemberEndpoint address, string? login)
         {
-            var (report, refusal) = await members.ReportAsync(address, login, cancellation);
-            return new MemberResponse(name, address, report, refusal);
+            var (report, rejection) = await members.ReportAsync(address, login, cancellation);
+            return new MemberResponse(name, address, report, rejection);
         }
     }
 
-    /// <summary>Those that reject the operator come last: one may be a learner, which takes no logins.</summary>
+    /// <summary>
+    /// Returns the members that responded. Members that denied access are ordered last, because they may be learners,
+    /// and learners do not accept logins.
+    /// </summary>
     static IEnumerable<MemberResponse> Responding(IReadOnlyList<MemberResponse> responses) =>
-        Able(responses).Concat(responses.Where(response => response.Refusal is not null));
+        WithLeader(responses).Concat(responses.Where(response => response.Rejection is not null));
 
-    /// <summary>Those who know a leader: voters first, and of them the leader.</summary>
-    static List<MemberResponse> Able(IReadOnlyList<MemberResponse> responses) =>
+    /// <summary>
+    /// Returns the members that know the current leader. The leader is first, followed by the other voters and then the
+    /// learners.
+    /// </summary>
+    static List<MemberResponse> WithLeader(IReadOnlyList<MemberResponse> responses) =>
         [
             .. responses
                 .Where(response => response.Report is { Leader: not 0 })
@@ -274,16 +297,19 @@ sealed class Observer(
                 .ThenByDescending(response => response.Report!.MemberId == response.Report.Leader),
         ];
 
-    /// <summary>What most voters say; where as many say something else, what the leader says. They differ only when one
-    /// of them lies. Learners give no list.</summary>
+    /// <summary>
+    /// Returns the member list that most voters report, preferring the leader's in a tie. The lists differ only if a
+    /// member is misbehaving. Learners do not return a list.
+    /// </summary>
     async Task<(MemberList?, IReadOnlyDictionary<MemberName, MemberList?> Dissenting)> ReadMembershipAsync(
         StoreCluster cluster,
-        IReadOnlyList<MemberResponse> able,
+        IReadOnlyList<MemberResponse> withLeader,
         CancellationToken cancellation
     )
     {
         var lists = await Task.WhenAll(
-            able.Where(voter => voter.Report is { Learner: false })
+            withLeader
+                .Where(voter => voter.Report is { Learner: false })
                 .Select(async voter =>
                     (voter.Name, List: await ListAsync(cluster, voter, linearizable: true, cancellation))
                 )
@@ -307,8 +333,10 @@ sealed class Observer(
         CancellationToken cancellation
     ) => members.ListAsync(from.Address, authentication.TokenOf(cluster), cluster.Name(), linearizable, cancellation);
 
-    /// <summary>By the one whose log goes furthest.</summary>
-    async Task<IReadOnlyList<MemberName>> ReadRememberedAsync(
+    /// <summary>
+    /// Returns the voters according to the member with the most up-to-date log, for use when there is no quorum.
+    /// </summary>
+    async Task<IReadOnlyList<MemberName>> ReadLastKnownVotersAsync(
         StoreCluster cluster,
         IReadOnlyList<MemberResponse> responses,
         CancellationToken cancellation

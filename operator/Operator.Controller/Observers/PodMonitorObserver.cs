@@ -15,19 +15,19 @@ sealed class PodMonitorObserver(KubeApi api)
         if (view.Spec.Monitoring.Mode != MonitoringSpec.PodMonitor && view.Status.Journal?.Monitored != true)
             return view;
         var response = await api.ListManagedAsync<PodMonitor>(ObjectKey.Of(view.Cluster), cancellation);
-        // One that has lost its owner gets it back when it is applied.
+        // If the PodMonitor's owner reference was removed, the next apply restores it.
         var own = response.Value?.Items.FirstOrDefault(item =>
-            item.Metadata.Name == Names.Monitor(view.Name) && (view.Owns(item) || RetainedData.IsOrphan(view, item))
+            item.Metadata.Name == Names.PodMonitor(view.Name) && (view.Owns(item) || RetainedData.IsOrphan(view, item))
         );
         var error = response.Error switch
         {
             null => null,
             { Status: HttpStatusCode.NotFound } =>
-                "PodMonitor is not known to this Kubernetes: install the Prometheus operator, or set"
-                    + " spec.monitoring.mode to None",
+                "the PodMonitor CRD is not installed; install the Prometheus Operator, or set spec.monitoring.mode to"
+                    + " None",
             { Status: HttpStatusCode.Forbidden } denied =>
-                $"the operator may not make PodMonitors; set the chart's value rbac.podMonitors to"
-                    + $" true: {denied.Detail}",
+                $"the operator has no permission to manage PodMonitors; set the chart value rbac.podMonitors to true:"
+                    + $" {denied.Detail}",
             var other => $"the PodMonitor cannot be read: {other}",
         };
         return view.With(new MonitoringObservation { PodMonitor = own, ReadError = error });

@@ -6,27 +6,32 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Reads the backup and image pull Secrets until the cluster has bootstrapped. Afterwards it checks once a
-/// minute that the backup encryption key exists. Secrets that it may not read are not reported.</summary>
+/// <summary>
+/// Reads the backup and image pull Secrets until the cluster has bootstrapped. Afterward, it checks once a minute that
+/// the backup encryption key exists. Secrets that the operator has no permission to read are not reported.
+/// </summary>
 sealed class ReferencedSecretObserver(KubeApi api)
 {
-    static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Secrets with keys for backups that were not gone, and when that was.</summary>
+    /// <summary>
+    /// The name of each cluster's encryption key Secret, and the time of the last check that did not report the Secret
+    /// as missing.
+    /// </summary>
     readonly ConcurrentDictionary<ObjectKey, (string Name, DateTime At)> keys = new();
 
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
     {
-        if (view.Formed)
-            return view.With(view.Backup with { IsKeyMissing = await IsKeyGoneAsync(view, cancellation) });
-        var there = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
-        foreach (var name in ReferencedSecrets.Of(view.Spec))
+        if (view.IsBootstrapped)
+            return view.With(view.Backup with { IsKeyMissing = await IsKeyMissingAsync(view, cancellation) });
+        var secrets = new Dictionary<string, V1Secret>(StringComparer.Ordinal);
+        foreach (var name in ReferencedSecrets.Names(view.Spec))
         {
             var response = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);
             if (response.Error is { NotFound: false })
                 return view;
             if (response.Value is { } secret)
-                there[name] = secret;
+                secrets[name] = secret;
         }
 
         var restored = (view.Status.Restore ?? view.Spec.Bootstrap?.Restore)?.EncryptionKeySecret;
@@ -34,16 +39,16 @@ sealed class ReferencedSecretObserver(KubeApi api)
             view.Backup with
             {
                 SecretErrors = view.Spec.Backup is { } backup
-                    ? ReferencedSecrets.OfBackup(backup, view.Namespace, there, restored)
+                    ? ReferencedSecrets.ValidateBackup(backup, view.Namespace, secrets, restored)
                     : [],
-                PullSecretError = ReferencedSecrets.OfImages(view.Spec, view.Namespace, there),
+                PullSecretError = ReferencedSecrets.ValidatePullSecrets(view.Spec, view.Namespace, secrets),
             }
         );
     }
 
     public void Forget(ObjectKey cluster) => keys.TryRemove(cluster, out _);
 
-    async Task<bool> IsKeyGoneAsync(ClusterView view, CancellationToken cancellation)
+    async Task<bool> IsKeyMissingAsync(ClusterView view, CancellationToken cancellation)
     {
         if (view.Spec.Backup?.EncryptionKeySecret is not { Name: var name })
             return false;
@@ -51,7 +56,7 @@ sealed class ReferencedSecretObserver(KubeApi api)
         if (
             keys.TryGetValue(cluster, out var seen)
             && seen.Name == name
-            && (view.ObservedAt - seen.At).Duration() < LookInterval
+            && (view.ObservedAt - seen.At).Duration() < CheckInterval
         )
             return false;
         var response = await api.GetAsync<V1Secret>(new ObjectKey(view.Namespace, name), cancellation);

@@ -5,50 +5,55 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Reads the node affinity of the volumes of unschedulable pods. This is rare, so Nodes and PersistentVolumes
-/// are queried rather than watched.</summary>
+/// <summary>
+/// Reads the node affinity of the volumes of unschedulable pods. Such pods are rare, so Nodes and PersistentVolumes are
+/// queried on demand rather than watched.
+/// </summary>
 sealed class VolumeAffinityObserver(KubeApi api)
 {
     static readonly TimeSpan QueryInterval = TimeSpan.FromSeconds(10);
 
-    sealed record Look(DateTime At, VolumeNodeAffinity Home);
+    sealed record CachedAffinity(DateTime At, VolumeNodeAffinity Affinity);
 
-    /// <summary>By cluster and volume claim.</summary>
-    readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, Look>> looks = new();
+    /// <summary>The cached query results, by cluster and PVC name.</summary>
+    readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, CachedAffinity>> cache = new();
 
-    public async Task<IReadOnlyDictionary<string, VolumeNodeAffinity>> OfAsync(
+    public async Task<IReadOnlyDictionary<string, VolumeNodeAffinity>> ObserveAsync(
         ClusterView view,
         CancellationToken cancellation
     )
     {
         var key = ObjectKey.Of(view.Cluster);
-        var (before, now) = (looks.GetValueOrDefault(key), new Dictionary<string, Look>(StringComparer.Ordinal));
+        var (before, now) = (
+            cache.GetValueOrDefault(key),
+            new Dictionary<string, CachedAffinity>(StringComparer.Ordinal)
+        );
         foreach (var claim in view.Claims.Where(claim => MemberLoss.NeedsNodeAffinity(view, claim)))
         {
             var last = before?.GetValueOrDefault(claim.Metadata.Name);
             now[claim.Metadata.Name] =
                 last is not null && view.ObservedAt - last.At < QueryInterval
                     ? last
-                    : new Look(view.ObservedAt, await QueryAsync(claim.Spec.VolumeName, cancellation));
+                    : new CachedAffinity(view.ObservedAt, await QueryAsync(claim.Spec.VolumeName, cancellation));
         }
 
         if (now.Count == 0)
-            looks.TryRemove(key, out _);
+            cache.TryRemove(key, out _);
         else
-            looks[key] = now;
-        return now.ToDictionary(look => look.Key, look => look.Value.Home);
+            cache[key] = now;
+        return now.ToDictionary(entry => entry.Key, entry => entry.Value.Affinity);
     }
 
-    public void Forget(ObjectKey cluster) => looks.TryRemove(cluster, out _);
+    public void Forget(ObjectKey cluster) => cache.TryRemove(cluster, out _);
 
     async Task<VolumeNodeAffinity> QueryAsync(string name, CancellationToken cancellation)
     {
         var volume = await api.GetClusterWideAsync<V1PersistentVolume>(name, cancellation);
-        if (volume.Error is { } unread)
-            return new VolumeNodeAffinity.Unknown($"PersistentVolume {name} cannot be read: {unread}");
+        if (volume.Error is { } readError)
+            return new VolumeNodeAffinity.Unknown($"PersistentVolume {name} cannot be read: {readError}");
         var queries = VolumeNodeAffinity.Queries(volume.Value!);
         if (queries.Count == 0)
-            return new VolumeNodeAffinity.There();
+            return new VolumeNodeAffinity.Available();
         var nodes = new List<V1Node>();
         foreach (var (labels, fields) in queries)
         {
@@ -58,6 +63,6 @@ sealed class VolumeAffinityObserver(KubeApi api)
             nodes.AddRange(response.Value!.Items);
         }
 
-        return VolumeNodeAffinity.Of(volume.Value!, nodes);
+        return VolumeNodeAffinity.Evaluate(volume.Value!, nodes);
     }
 }

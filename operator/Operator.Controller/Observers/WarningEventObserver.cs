@@ -5,27 +5,34 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Observers;
 
-/// <summary>Queries the warning events of the objects that a member waits for, and caches them while it
-/// waits.</summary>
-/// <remarks>Events are too numerous to watch. They only add detail to status, so a failed query is ignored.</remarks>
+/// <summary>
+/// Queries the warning events of the objects that a member is waiting for, and caches the events until the wait ends.
+/// </summary>
+/// <remarks>
+/// Events are too numerous to watch. They only add detail to the status, so a failed query is ignored.
+/// </remarks>
 sealed class WarningEventObserver(KubeApi api)
 {
-    sealed record Wait(DateTime Since, DateTime? QueriedAt, IReadOnlyList<WarningEvent> Said);
+    sealed record Wait(DateTime Since, DateTime? QueriedAt, IReadOnlyList<WarningEvent> Events);
 
-    /// <summary>By cluster and by the uid of what it waits for, with the generation of a StatefulSet.</summary>
+    /// <summary>
+    /// The cached events, by cluster and by the UID of the awaited object. For a StatefulSet, the key includes its
+    /// generation.
+    /// </summary>
     readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<string, Wait>> waits = new();
 
-    public async Task<IReadOnlyList<WarningEvent>> OfAsync(ClusterView view, CancellationToken cancellation)
+    public async Task<IReadOnlyList<WarningEvent>> ObserveAsync(ClusterView view, CancellationToken cancellation)
     {
         var key = ObjectKey.Of(view.Cluster);
         var (before, now) = (waits.GetValueOrDefault(key), new Dictionary<string, Wait>(StringComparer.Ordinal));
-        // After a restart, waiting before the first query would drop the cause from status and clear Stalled.
+        // After an operator restart, query immediately. A delay would remove the cause from the status and clear the
+        // Stalled condition.
         var isResuming =
             before is null && view.Status.Members?.Any(one => one.State == nameof(MemberState.Failed)) == true;
         foreach (var uid in Subjects(view).OfType<string>())
         {
             var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Uid == uid)?.Metadata;
-            // With another template it waits anew.
+            // The key includes the StatefulSet's generation, so that a template change restarts the wait.
             var waiting = $"{uid} {set?.Generation}";
             var wait = before?.GetValueOrDefault(waiting) ?? new Wait(view.ObservedAt, QueriedAt: null, []);
             now[waiting] =
@@ -33,7 +40,7 @@ sealed class WarningEventObserver(KubeApi api)
                     ? wait with
                     {
                         QueriedAt = view.ObservedAt,
-                        Said = await QueryAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Said,
+                        Events = await QueryAsync(view.Namespace, uid, set?.Name, cancellation) ?? wait.Events,
                     }
                     : wait;
         }
@@ -42,7 +49,7 @@ sealed class WarningEventObserver(KubeApi api)
             waits.TryRemove(key, out _);
         else
             waits[key] = now;
-        return [.. now.Values.SelectMany(wait => wait.Said)];
+        return [.. now.Values.SelectMany(wait => wait.Events)];
     }
 
     public void Forget(ObjectKey cluster) => waits.TryRemove(cluster, out _);
@@ -55,8 +62,11 @@ sealed class WarningEventObserver(KubeApi api)
         let claim = view.Claims.FirstOrDefault(claim => claim.Name() == member!.Value.Claim)
         select WarningEvent.Subject(member!.Value, set, pod, claim);
 
-    /// <param name="set">The name of a StatefulSet that has the uid: what was said before it was changed is past. Null
-    /// for all else, which is made anew instead.</param>
+    /// <summary>Lists the warning events of an object.</summary>
+    /// <param name="set">
+    /// The name of the object if it is a StatefulSet. Events from before the StatefulSet's last change are ignored. The
+    /// value is <c>null</c> for other kinds, which are recreated instead of changed.
+    /// </param>
     async Task<IReadOnlyList<WarningEvent>?> QueryAsync(
         string @namespace,
         string uid,
@@ -77,11 +87,14 @@ sealed class WarningEventObserver(KubeApi api)
             .ToList();
     }
 
-    /// <summary>When this operator last changed it. Caches do not keep that.</summary>
+    /// <summary>
+    /// Returns the time at which the operator last changed a StatefulSet. It queries the API server, because the caches
+    /// drop managed fields.
+    /// </summary>
     async Task<DateTime?> ChangedAtAsync(ObjectKey set, CancellationToken cancellation)
     {
-        var there = await api.GetAsync<V1StatefulSet>(set, cancellation);
-        return there
+        var response = await api.GetAsync<V1StatefulSet>(set, cancellation);
+        return response
             .Value?.Metadata.ManagedFields?.Where(fields => fields.Manager == Names.FieldManager)
             .Max(fields => fields.Time);
     }

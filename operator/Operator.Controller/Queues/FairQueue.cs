@@ -8,29 +8,29 @@ sealed class FairQueue
 {
     readonly Dictionary<string, Queue<ObjectKey>> waiting = new(StringComparer.Ordinal);
 
-    /// <summary>Namespaces that have keys here, each once.</summary>
-    readonly Queue<string> turns = new();
+    /// <summary>The round-robin order of the namespaces that have queued keys. Each namespace appears once.</summary>
+    readonly Queue<string> namespaces = new();
 
     public void Add(ObjectKey key)
     {
         if (!waiting.TryGetValue(key.Namespace, out var keys))
         {
             waiting[key.Namespace] = keys = new Queue<ObjectKey>();
-            turns.Enqueue(key.Namespace);
+            namespaces.Enqueue(key.Namespace);
         }
 
         keys.Enqueue(key);
     }
 
-    /// <summary>There has to be one.</summary>
+    /// <summary>Removes and returns the next key. The queue must not be empty.</summary>
     public ObjectKey Take()
     {
-        var turn = turns.Dequeue();
-        var key = waiting[turn].Dequeue();
-        if (waiting[turn].Count > 0)
-            turns.Enqueue(turn);
+        var next = namespaces.Dequeue();
+        var key = waiting[next].Dequeue();
+        if (waiting[next].Count > 0)
+            namespaces.Enqueue(next);
         else
-            waiting.Remove(turn);
+            waiting.Remove(next);
         return key;
     }
 }

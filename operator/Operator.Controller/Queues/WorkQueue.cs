@@ -4,26 +4,33 @@ using Operator.Core.Model;
 
 namespace Operator.Controller.Queues;
 
-/// <summary>Keys that want a pass. A key waits at most once, is worked on by one worker at a time, and comes again if
-/// it was added meanwhile.</summary>
-/// <remarks>The life of a key: added -> (delayed) -> ready -> taken -> done; an Add between taken and done makes it
-/// ready again at done, so that no change that came while a pass ran goes unseen and no two passes of one key
-/// overlap.</remarks>
+/// <summary>
+/// A queue of keys to reconcile. A key is queued at most once, and is processed by one worker at a time. A key that is
+/// added during processing is requeued afterward.
+/// </summary>
+/// <remarks>
+/// After a key is added, it passes through the states "delayed" (optional), "ready", "taken" and "done". If a key is
+/// added while a worker is processing it, the key becomes ready again when the worker finishes. As a result, no change
+/// during a reconcile is missed, and reconciles of the same key never overlap.
+/// </remarks>
 sealed class WorkQueue : IDisposable
 {
-    /// <summary>No timer waits for more than seven weeks, and a schedule's next time may be a year away.</summary>
+    /// <summary>
+    /// The maximum timer delay. Timers cannot wait longer than seven weeks, but a schedule's next run may be a year
+    /// away.
+    /// </summary>
     const double MaxWaitSeconds = 24 * 3600;
 
     readonly Lock gate = new();
 
-    // Bounded by the number of keys, as each is in it once.
+    // The size is bounded by the number of keys, because each key is queued at most once.
     readonly FairQueue ready = new();
 
-    /// <summary>How many are ready.</summary>
+    /// <summary>Counts the keys that are ready.</summary>
     readonly SemaphoreSlim count = new(0);
     readonly Dictionary<ObjectKey, long> queuedAt = [];
     readonly Dictionary<ObjectKey, long> working = [];
-    readonly HashSet<ObjectKey> again = [];
+    readonly HashSet<ObjectKey> dirty = [];
     readonly PriorityQueue<ObjectKey, long> delays = new();
     readonly Dictionary<ObjectKey, long> due = [];
     readonly Dictionary<ObjectKey, int> failures = [];
@@ -41,7 +48,7 @@ sealed class WorkQueue : IDisposable
         OperatorMetrics.QueueLongest.Observe(() => RunningSeconds().DefaultIfEmpty().Max(), labels);
     }
 
-    /// <summary>Keys that wait for a worker.</summary>
+    /// <summary>The number of keys that are waiting for a worker.</summary>
     public int Depth => count.CurrentCount;
 
     List<double> RunningSeconds()
@@ -56,7 +63,7 @@ sealed class WorkQueue : IDisposable
             AddLocked(key);
     }
 
-    /// <summary>The earlier of two delays wins.</summary>
+    /// <summary>Adds a key after a delay. If the key is already delayed, the earlier time applies.</summary>
     public void AddAfter(ObjectKey key, TimeSpan delay)
     {
         if (delay <= TimeSpan.Zero)
@@ -76,7 +83,9 @@ sealed class WorkQueue : IDisposable
         }
     }
 
-    /// <summary>Comes again after a time that doubles with each failure since the last <see cref="Forget"/>.</summary>
+    /// <summary>
+    /// Adds a key after a delay that doubles with each failure since the last call to <see cref="Forget"/>.
+    /// </summary>
     public void AddRateLimited(ObjectKey key)
     {
         int failures;
@@ -111,7 +120,7 @@ sealed class WorkQueue : IDisposable
         {
             if (working.Remove(key, out var since))
                 OperatorMetrics.QueueWork.Record(time.GetElapsedTime(since), labels);
-            if (again.Remove(key))
+            if (dirty.Remove(key))
                 AddLocked(key);
         }
     }
@@ -127,7 +136,7 @@ sealed class WorkQueue : IDisposable
         due.Remove(key);
         if (working.ContainsKey(key))
         {
-            if (again.Add(key))
+            if (dirty.Add(key))
                 OperatorMetrics.QueueAdds.Increment(labels);
             return;
         }
@@ -147,7 +156,7 @@ sealed class WorkQueue : IDisposable
             while (delays.TryPeek(out var key, out var due) && due <= now)
             {
                 delays.Dequeue();
-                // An entry that was overtaken by an earlier delay or a plain Add is stale.
+                // An entry is stale if the key has since been added with an earlier due time or without a delay.
                 if (this.due.TryGetValue(key, out var current) && current == due)
                     AddLocked(key);
             }
@@ -163,8 +172,7 @@ sealed class WorkQueue : IDisposable
         var wait = TimeSpan.FromSeconds(
             Math.Clamp((due - time.GetTimestamp()) / (double)time.TimestampFrequency, 0, MaxWaitSeconds)
         );
-        // Rounded down, the timer would fire a hair too early, find nothing due, and arm itself with nothing, again and
-        // again.
+        // Without the extra tick, rounding could make the timer fire early and then repeatedly until the key is due.
         timer.Change(wait + TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan);
     }
 }

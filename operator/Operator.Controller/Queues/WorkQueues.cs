@@ -2,7 +2,7 @@ using Operator.Controller.Instrumentation;
 
 namespace Operator.Controller.Queues;
 
-/// <summary>One queue for each kind that the operator looks after.</summary>
+/// <summary>Contains one work queue for each kind that the operator reconciles.</summary>
 sealed class WorkQueues(TimeProvider time) : IDisposable
 {
     public WorkQueue Clusters { get; } = new(OperatorMetrics.ControllerName, time);

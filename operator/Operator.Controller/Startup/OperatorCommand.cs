@@ -27,7 +27,10 @@ static class OperatorCommand
         return await OperatorHost.RunAsync(options);
     }
 
-    /// <returns>Neither options nor an error if the arguments select a subcommand, the help or the version.</returns>
+    /// <summary>Converts the parsed arguments to options.</summary>
+    /// <returns>
+    /// The options or an error. Both are <c>null</c> if the arguments select a subcommand, the help or the version.
+    /// </returns>
     public static (OperatorOptions? Options, string? Error) Read(ParseResult parsed, Func<string, string?> environment)
     {
         if (parsed.Errors is [var first, ..])
@@ -35,17 +38,26 @@ static class OperatorCommand
         if (parsed.Action != Root.Action)
             return (null, null);
         var options = new OperatorOptions(parsed, environment);
-        return string.IsNullOrEmpty(options.DefaultImage) ? (null, "--default-image is missing") : (options, null);
+        return string.IsNullOrEmpty(options.DefaultImage) ? (null, "--default-image is required") : (options, null);
     }
 
     static RootCommand Build()
     {
-        var directories = new Argument<string[]>("directories") { Description = "Standard output when absent" };
+        var directories = new Argument<string[]>("directories")
+        {
+            Description = "Output directories; if omitted, the CRDs are written to standard output",
+        };
         var crds = new Command("crds", "Writes the CustomResourceDefinitions") { directories };
         crds.SetAction(parsed => CrdFiles.Write(parsed.GetValue(directories) ?? []));
         var version = new Command("version", "Prints the version");
         version.SetAction(_ => Console.WriteLine($"store-operator {OperatorMetrics.Version}"));
-        var root = new RootCommand("Runs and heals StoreClusters. Lists are comma-separated.") { crds, version };
+        var root = new RootCommand(
+            "Runs the Kubernetes operator for StoreClusters. Flags that accept lists are comma-separated."
+        )
+        {
+            crds,
+            version,
+        };
         OperatorOptions.Flags.ForEach(root.Options.Add);
         // Without an action, the parser would require a subcommand.
         root.SetAction(_ => 0);

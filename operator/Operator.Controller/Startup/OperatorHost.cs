@@ -8,10 +8,12 @@ using Operator.Controller.Metrics;
 
 namespace Operator.Controller.Startup;
 
-/// <summary>The process: two HTTP ports around <see cref="OperatorService"/>.</summary>
+/// <summary>Hosts <see cref="OperatorService"/> together with the metrics and health endpoints.</summary>
 static class OperatorHost
 {
-    /// <summary>For one metric of the process. Memory for each series is reserved at startup.</summary>
+    /// <summary>
+    /// The maximum number of series per process metric. Memory for each series is reserved at startup.
+    /// </summary>
     const int MaxSeries = 200;
 
     public static async Task<int> RunAsync(OperatorOptions options)
@@ -51,16 +53,16 @@ static class OperatorHost
             .AddView(_ => new MetricStreamConfiguration { CardinalityLimit = MaxSeries })
             .AddPrometheusExporter(exporter =>
             {
-                // Names are written in full, and labels of the exporter's own would make every series another than what
-                // dashboards ask for.
+                // Metric names already include their suffix, and the exporter's extra labels would break dashboard
+                // queries.
                 exporter.DisableTotalNameSuffixForCounters = true;
                 exporter.ScopeInfoEnabled = false;
                 exporter.TargetInfoEnabled = false;
             });
 
-    static void Guard(WebApplication app)
+    static void UseMetricsAuthorization(WebApplication app)
     {
-        var gate = new MetricsAuthorizer(
+        var authorizer = new MetricsAuthorizer(
             KubeApi.Connect(KubernetesClientConfiguration.BuildDefaultConfig()),
             TimeProvider.System
         );
@@ -69,7 +71,7 @@ static class OperatorHost
             {
                 var code =
                     context.Request.Path == "/metrics"
-                        ? await gate.AuthorizeAsync(context.Request.Headers.Authorization, context.RequestAborted)
+                        ? await authorizer.AuthorizeAsync(context.Request.Headers.Authorization, context.RequestAborted)
                         : HttpStatusCode.OK;
                 if (code == HttpStatusCode.OK)
                     await next(context);
@@ -79,9 +81,12 @@ static class OperatorHost
         );
     }
 
-    /// <summary>Writes them behind the metrics of the process. Those are asked for as plain text: nothing can follow
-    /// what is compressed, or ends with OpenMetrics' mark. OpenTelemetry makes no further page until everybody has
-    /// taken the last one. So it writes into memory: who reads slowly would keep all others from theirs.</summary>
+    /// <summary>
+    /// Appends the cluster metrics to the process metrics. The process metrics are requested as uncompressed plain
+    /// text, because no data can be appended after a compressed body or the OpenMetrics end marker. The response is
+    /// buffered in memory so that a slow client cannot block other clients. OpenTelemetry does not render a new
+    /// response until all readers have consumed the previous response.
+    /// </summary>
     static void AddClusters(WebApplication app, Func<HttpContext, bool> isMetrics)
     {
         var clusters = app.Services.GetRequiredService<ClusterMetricsExporter>();
@@ -113,17 +118,17 @@ static class OperatorHost
     static void Map(WebApplication app, OperatorOptions options)
     {
         if (options.MetricsAuth)
-            Guard(app);
-        // By the port that was connected to: the Host header names somebody else when a proxy stands between.
+            UseMetricsAuthorization(app);
+        // Check the local port, because the Host header is unreliable behind a proxy.
         bool IsMetrics(HttpContext context) =>
             context.Request.Path == "/metrics" && context.Connection.LocalPort == options.MetricsPort;
         AddClusters(app, IsMetrics);
         app.UseOpenTelemetryPrometheusScrapingEndpoint(IsMetrics);
         app.MapGet("/healthz", (OperatorService service) =>
-            service.LivenessError is { } sickness ? Results.Text(sickness, statusCode: 503) : Results.Text("ok")
+            service.LivenessError is { } error ? Results.Text(error, statusCode: 503) : Results.Text("ok")
         );
         app.MapGet("/readyz", (OperatorService service) =>
-            service.Ready ? Results.Text("ok") : Results.Text("the caches are not in step yet", statusCode: 503)
+            service.Ready ? Results.Text("ok") : Results.Text("the caches have not synced yet", statusCode: 503)
         );
     }
 }

@@ -15,7 +15,9 @@ using Operator.Core.Network;
 
 namespace Operator.Controller.Startup;
 
-/// <summary>The operator proper: caches from the start, work while it leads.</summary>
+/// <summary>
+/// Runs the operator. The caches run from startup, and the controllers run only while this process is the leader.
+/// </summary>
 sealed partial class OperatorService(
     OperatorOptions options,
     Meter clusterMeter,
@@ -47,17 +49,18 @@ sealed partial class OperatorService(
         }
         catch (Exception failure)
         {
-            LogBroken(failure);
+            LogFatalError(failure);
             Environment.ExitCode = 1;
         }
 
         lifetime.StopApplication();
     }
 
-    /// <returns>True when leadership was lost.</returns>
+    /// <summary>Runs the caches and controllers until shutdown or the loss of leadership.</summary>
+    /// <returns><c>true</c> if leadership was lost.</returns>
     async Task<bool> RunAsync(CancellationToken stoppingToken)
     {
-        // Also when a watch has ended: then nothing here may go on.
+        // This source is also canceled if a watch stops, because the controllers must not run on stale caches.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
         var stopping = ending.Token;
         var api = KubeApi.Connect(KubernetesClientConfiguration.BuildDefaultConfig());
@@ -73,8 +76,8 @@ sealed partial class OperatorService(
             options.DefaultImage
         );
 
-        // Events and caches outlive the workers, so that what the last pass said is still sent; both end with the
-        // process.
+        // The event recorder and the caches outlive the workers, so that events from the last reconcile are still sent.
+        // Both stop with the process.
         using var background = new CancellationTokenSource();
         var events = new EventRecorder(api, options.Identity, time, log);
         var running = Task.WhenAll(WatchAsync(caches, ending, background.Token), events.RunAsync(background.Token));
@@ -122,7 +125,7 @@ sealed partial class OperatorService(
         var tokens = new LoginTokens(time);
         var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
-        var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
+        var backupRequester = new FullBackupRequester(api, members, agents, authentication, fence, time);
         var leadership = new NamespaceLeadership(
             api,
             caches.Clusters,
@@ -164,10 +167,22 @@ sealed partial class OperatorService(
                 workers,
                 fence.Lost
             );
-        var restores = new StoreRestoreController(statuses, caches, agents, fulls, queues.Clusters.Add, events, time);
+        var restores = new StoreRestoreController(
+            statuses,
+            caches,
+            agents,
+            backupRequester,
+            queues.Clusters.Add,
+            events,
+            time
+        );
         await Task.WhenAll(
             Run(queues.Clusters, caches.Clusters, controller, options.Workers),
-            Run(queues.Backups, caches.Backups, new StoreBackupController(statuses, caches, agents, fulls, time)),
+            Run(
+                queues.Backups,
+                caches.Backups,
+                new StoreBackupController(statuses, caches, agents, backupRequester, time)
+            ),
             Run(
                 queues.Schedules,
                 caches.Schedules,
@@ -177,18 +192,21 @@ sealed partial class OperatorService(
         );
     }
 
-    [LoggerMessage(LogLevel.Error, "leadership was lost; the process ends so that it starts afresh")]
+    [LoggerMessage(LogLevel.Error, "leadership was lost; exiting so that the process is restarted")]
     partial void LogLeadershipLost();
 
-    [LoggerMessage(LogLevel.Critical, "the operator cannot go on, and its process ends so that it starts afresh")]
-    partial void LogBroken(Exception failure);
+    [LoggerMessage(
+        LogLevel.Critical,
+        "the operator encountered a fatal error; exiting so that the process is restarted"
+    )]
+    partial void LogFatalError(Exception failure);
 
     [LoggerMessage(
         LogLevel.Information,
-        "store-operator {Version} starts, watching {Namespaces}, default image {Image}"
+        "starting store-operator {Version}, watching {Namespaces}, default image {Image}"
     )]
     partial void LogStarting(string version, string namespaces, string image);
 
-    [LoggerMessage(LogLevel.Information, "caches are in step with the API server")]
+    [LoggerMessage(LogLevel.Information, "caches are synced")]
     partial void LogSynced();
 }

@@ -8,7 +8,7 @@ sealed class AuthFeature : Feature
     public override IEnumerable<Rule> Rules { get; } =
     [
         new("Login", Stage.Prerequisites + 50, AuthRules.Prepare) { Blocking = Blocking.UntilBootstrapped },
-        new("Authentication", Stage.Repair + 20, AuthRules.Keep),
+        new("Authentication", Stage.Repair + 20, AuthRules.Reconcile),
     ];
 
     public override void ConfigureTemplate(PodBuilder pod) => MemberAuth.AddTo(pod);
@@ -16,5 +16,5 @@ sealed class AuthFeature : Feature
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,
         Plan plan
-    ) => [(ConditionTypes.AuthReady, AuthReadyCondition.Judge(diagnosis))];
+    ) => [(ConditionTypes.AuthReady, AuthReadyCondition.Evaluate(diagnosis))];
 }

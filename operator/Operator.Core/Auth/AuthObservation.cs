@@ -2,84 +2,102 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Auth;
 
-/// <summary>Whom the members take the operator for.</summary>
+/// <summary>The user that the operator is authenticated as.</summary>
 public enum LoginUser
 {
-    /// <summary>Nobody: it is not logged in, or need not be.</summary>
+    /// <summary>The operator is not authenticated, or does not need to be.</summary>
     None,
 
-    /// <summary>root, by the password in the user's Secret.</summary>
+    /// <summary>The root user, authenticated with the password from the user-provided Secret.</summary>
     Root,
 
-    /// <summary><see cref="SystemUser.Operator"/>.</summary>
+    /// <summary>The operator's own user, <see cref="SystemUser.Operator"/>.</summary>
     Operator,
 }
 
-/// <summary>The cluster's authentication state. It is observed only if spec.auth is set or the operator enabled
-/// authentication.</summary>
+/// <summary>
+/// The cluster's authentication state. It is observed only if spec.auth is set or the operator has enabled
+/// authentication.
+/// </summary>
 public sealed record AuthObservation
 {
-    /// <summary>As most members say; null while they do not.</summary>
+    /// <summary>
+    /// Whether a majority of members report that authentication is enabled, or <c>null</c> if there is no majority
+    /// either way.
+    /// </summary>
     public bool? Enabled { get; init; }
 
-    /// <summary>Whether authentication is on, by the members that answered.</summary>
-    public IReadOnlyDictionary<MemberName, bool> Said { get; init; } = new Dictionary<MemberName, bool>();
+    /// <summary>Whether authentication is enabled, as reported by each member that responded.</summary>
+    public IReadOnlyDictionary<MemberName, bool> Reported { get; init; } = new Dictionary<MemberName, bool>();
 
-    /// <summary>Whether it says what most say.</summary>
-    public bool Agrees(MemberName member) => Said.TryGetValue(member, out var said) && said == Enabled;
+    /// <summary>Returns whether the member reports the same authentication state as the majority.</summary>
+    public bool Agrees(MemberName member) => Reported.TryGetValue(member, out var reported) && reported == Enabled;
 
-    public LoginUser LoggedInAs { get; init; }
+    public LoginUser AuthenticatedAs { get; init; }
 
-    /// <summary>Nobody lets it in with any password that it has, and not only because nobody answers.</summary>
-    public bool Refused { get; init; }
+    /// <summary>
+    /// Whether the members rejected every password that the operator has, as opposed to being unreachable.
+    /// </summary>
+    public bool Rejected { get; init; }
 
-    public bool IsLockedOut => this is { Enabled: true, LoggedInAs: LoginUser.None, Refused: true };
+    public bool IsLockedOut => this is { Enabled: true, AuthenticatedAs: LoginUser.None, Rejected: true };
 
-    /// <summary>Uid of the operator's own Secret; null when it does not exist.</summary>
+    /// <summary>The UID of the operator's credentials Secret, or <c>null</c> if the Secret does not exist.</summary>
     public string? LoginSecretUid { get; init; }
 
-    /// <summary>Why it is not known whether the operator's own Secret exists; null when it is.</summary>
-    public string? LoginSecretUnread { get; init; }
+    /// <summary>
+    /// The error from reading the operator's credentials Secret, or <c>null</c> if the read succeeded.
+    /// </summary>
+    public string? LoginSecretError { get; init; }
 
-    /// <summary>It is logged in with the password of a former Secret, and members may not know that of the present
-    /// one.</summary>
+    /// <summary>
+    /// Whether the operator authenticated with the password from a previous Secret. In that case, the password from the
+    /// current Secret may not have been set in the store yet.
+    /// </summary>
     public bool IsLoginSecretNew { get; init; }
 
-    /// <summary>Null where no Secret is asked for.</summary>
+    /// <summary>The state of the root password Secret, or <c>null</c> if the spec does not reference one.</summary>
     public RootSecret? Root { get; init; }
 
-    /// <summary>Whether root is let in with the password in the Secret; null when that was not tried: it is when status
-    /// does not say so already.</summary>
+    /// <summary>
+    /// Whether root can authenticate with the password in the Secret, or <c>null</c> if this was not tested. The test
+    /// is skipped if the status already records this version of the Secret.
+    /// </summary>
     public bool? RootHasPassword { get; init; }
 
-    /// <summary>A member reports that <see cref="MemberAuth.ClientUser"/> is missing or lacks its role.</summary>
+    /// <summary>
+    /// Whether a member reports that <see cref="MemberAuth.ClientUser"/> is missing or lacks its role.
+    /// </summary>
     public bool ClientUserLacksRole { get; init; }
 
     public AgentAccess Agents { get; init; } = new();
 
-    /// <summary>What most members say.</summary>
+    /// <summary>Determines the authentication state from the reports of a majority of members.</summary>
     /// <remarks>
-    /// One member's word is not enough:
-    ///   1. somebody has taken over orders-1, and has it say that authentication is off;
-    ///   2. the operator would turn it on there, and so tell it root's password.
-    /// Where the operator has turned it on, one is enough to say that it still is, while nobody says otherwise.
+    /// A single report is not trusted, because that would allow the following attack:
+    /// 1. An attacker compromises orders-1 and makes it report that authentication is disabled.
+    /// 2. The operator enables authentication through that member, and thereby sends it the root password.
+    /// Once the operator has enabled authentication, one report that it is still enabled is sufficient, provided that
+    /// no member contradicts it.
     /// </remarks>
-    public static AuthObservation Of(ClusterView view, IReadOnlyDictionary<MemberName, bool> said)
+    public static AuthObservation FromReports(ClusterView view, IReadOnlyDictionary<MemberName, bool> reported)
     {
-        var diagnosis = Diagnosis.Of(view, invalidSpec: null, template: null);
-        // The first member is on its way in until the cluster has formed.
-        var asked = (view.Formed ? MemberListAgreement.Asked(diagnosis) : diagnosis.Members)
+        var diagnosis = Diagnosis.Create(view, invalidSpec: null, template: null);
+        // Count all members until the cluster is bootstrapped. The first member would otherwise be excluded, because an
+        // operation on it is still in progress.
+        var counted = (view.IsBootstrapped ? MemberListAgreement.Participants(diagnosis) : diagnosis.Members)
             .Select(member => member.Name)
             .ToList();
-        int Saying(bool isOn) => asked.Count(member => said.TryGetValue(member, out var word) && word == isOn);
-        var (on, off) = (Saying(true), Saying(false));
-        var isKnown = view.Status.Auth?.RootSecretVersion is not null && on > 0 && !said.Values.Contains(false);
+        int CountReporting(bool isOn) =>
+            counted.Count(member => reported.TryGetValue(member, out var enabled) && enabled == isOn);
+        var (on, off) = (CountReporting(true), CountReporting(false));
+        var isKnown = view.Status.Auth?.RootSecretVersion is not null && on > 0 && !reported.Values.Contains(false);
         return new AuthObservation
         {
-            Said = said,
+            Reported = reported,
             Enabled =
-                2 * on > asked.Count || isKnown ? true
-                : 2 * off > asked.Count ? false
+                2 * on > counted.Count || isKnown ? true
+                : 2 * off > counted.Count ? false
                 : null,
         };
     }
@@ -88,30 +106,31 @@ public sealed record AuthObservation
 /// <summary>The state of the backup agents' user, <see cref="SystemUser.Agents"/>.</summary>
 public sealed record AgentAccess
 {
-    /// <summary>Of the Secret; null when it does not exist.</summary>
+    /// <summary>The UID of the agents' Secret, or <c>null</c> if the Secret does not exist.</summary>
     public string? SecretUid { get; init; }
 
-    /// <summary>Why it is not known whether the Secret exists; null when it is.</summary>
-    public string? SecretUnread { get; init; }
+    /// <summary>The error from reading the agents' Secret, or <c>null</c> if the read succeeded.</summary>
+    public string? SecretError { get; init; }
 
-    /// <summary>Members that do not know <see cref="SystemUser.BackupRole"/>.</summary>
+    /// <summary>The members that do not support <see cref="SystemUser.BackupRole"/>.</summary>
     public IReadOnlyList<MemberName> WithoutRole { get; init; } = [];
 
     /// <summary>
-    /// Whether they are let in with the password in the Secret and have <see cref="SystemUser.BackupRole"/> and not
-    /// <see cref="SystemUser.RootRole"/>; null when that was not tried: it is when status does not say so already.
+    /// Whether the agents can authenticate with the password in the Secret and have the correct roles. They must have
+    /// <see cref="SystemUser.BackupRole"/> and must not have <see cref="SystemUser.RootRole"/>. The value is
+    /// <c>null</c> if the test was skipped because the status already records the access.
     /// </summary>
-    public bool? Given { get; init; }
+    public bool? IsGranted { get; init; }
 
-    /// <summary>As status says it once it was given.</summary>
-    public string Wanted => $"{SystemUser.BackupRole}@{SecretUid}";
+    /// <summary>The value to record in the status once access has been granted.</summary>
+    public string Desired => $"{SystemUser.BackupRole}@{SecretUid}";
 }
 
 public static class AuthView
 {
     extension(ClusterView view)
     {
-        /// <summary>Null if the operator does not manage authentication.</summary>
+        /// <summary>The authentication state, or <c>null</c> if the operator does not manage authentication.</summary>
         public AuthObservation? Auth => view.Observed<AuthObservation>();
     }
 }

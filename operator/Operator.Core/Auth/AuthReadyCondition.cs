@@ -3,11 +3,13 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Auth;
 
-/// <summary>True when authentication is as the spec wants it: on, with root's password the Secret's. Absent without
-/// spec.auth, once authentication is off.</summary>
+/// <summary>
+/// Computes the AuthReady condition. It is True when authentication is enabled and the root password matches the
+/// Secret. The condition is removed once spec.auth is unset and authentication is disabled.
+/// </summary>
 static class AuthReadyCondition
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    public static ConditionValue? Evaluate(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Auth is not { } auth)
@@ -15,51 +17,66 @@ static class AuthReadyCondition
         if (diagnosis.InvalidSpec is { } invalid)
             return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
         if (auth.IsLockedOut)
-            return ConditionValue.False(AuthReasons.LockedOut, AuthRules.Locked(view, auth));
-        if (AuthRules.Unusable(view, auth) is { } unusable)
+            return ConditionValue.False(AuthReasons.LockedOut, AuthRules.LockedOutMessage(view, auth));
+        if (AuthRules.CheckSecrets(view, auth) is { } unusable)
             return ConditionValue.False(unusable.Reason, unusable.Message);
-        if (view.Formed && Disagreement(auth) is { } disagreement)
+        if (view.IsBootstrapped && Disagreement(auth) is { } disagreement)
             return ConditionValue.False(Reason.MembersDisagree, disagreement);
-        if (auth.Enabled is not { } enabled || auth is { Enabled: true, LoggedInAs: LoginUser.None })
+        if (auth.Enabled is not { } enabled || auth is { Enabled: true, AuthenticatedAs: LoginUser.None })
             return ConditionValue.Unknown(
                 Reason.NotObserved,
-                view.Formed ? "no quorum could be asked" : "the cluster has not formed yet"
+                view.IsBootstrapped
+                    ? "cannot read the authentication state from a quorum of members"
+                    : "the cluster is not bootstrapped yet"
             );
-        if (!view.Spec.WantsAuth)
-            return ConditionValue.False(AuthReasons.DisablingAuth, "authentication is disabled after a rolling update");
+        if (!view.Spec.IsAuthRequested)
+            return ConditionValue.False(
+                AuthReasons.DisablingAuth,
+                "authentication will be disabled after a rolling update"
+            );
         if (!enabled || auth.ClientUserLacksRole)
-            return ConditionValue.False(AuthReasons.EnablingAuth, "authentication is being turned on");
+            return ConditionValue.False(AuthReasons.EnablingAuth, "authentication is being enabled");
         if (AuthRules.RoleUnknown(auth.Agents) is { } unknown)
             return ConditionValue.False(unknown.Reason, unknown.Message);
-        return view.Status.Auth?.RootSecretVersion == auth.Root!.Version && auth.LoggedInAs == LoginUser.Operator
+        return view.Status.Auth?.RootSecretVersion == auth.Root!.Version && auth.AuthenticatedAs == LoginUser.Operator
             ? ConditionValue.True(
                 AuthReasons.AuthEnabled,
-                $"root was given the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
+                $"the root password was set from Secret {view.Spec.Auth!.RootSecret!.Name}"
             )
             : ConditionValue.False(
                 AuthReasons.PasswordChanging,
-                $"root has yet to get the password in Secret {view.Spec.Auth!.RootSecret!.Name}"
+                $"the root password has not been set from Secret {view.Spec.Auth!.RootSecret!.Name} yet"
             );
     }
 
-    /// <summary>Names those who say otherwise than most do. Null when there are none.</summary>
+    /// <summary>
+    /// Returns a message that names the members that disagree with the majority, or <c>null</c> if all members agree.
+    /// </summary>
     static string? Disagreement(AuthObservation auth)
     {
-        // While most say nothing, those are named who would have passwords sent to them.
-        var denied = auth.Enabled == false;
-        var alone = auth.Said.Where(said => said.Value == denied).Select(said => said.Key).Order().ToList();
-        return alone.Count == 0
+        // If there is no majority, name the members that report authentication as disabled. Enabling authentication
+        // would send passwords to those members.
+        var isDisabled = auth.Enabled == false;
+        var dissenters = auth
+            .Reported.Where(report => report.Value == isDisabled)
+            .Select(report => report.Key)
+            .Order()
+            .ToList();
+        return dissenters.Count == 0
             ? null
-            : $"that authentication is {(denied ? "on" : "off")} is said by {string.Join(", ", alone)}, and not by most"
-                + " members; no password is sent there. If it stays so, somebody may have taken that member over";
+            : $"authentication is reported as {(isDisabled ? "enabled" : "disabled")} by"
+                + $" {string.Join(", ", dissenters)} but not by a majority of members, so no password is sent to the"
+                + $" listed members. If this persists, a member may be compromised";
     }
 
-    /// <summary>What is not there yet although the spec asks for it: a cluster that is to ask everybody and asks nobody
-    /// is not ready.</summary>
+    /// <summary>
+    /// Returns the condition if the spec requires authentication but it is not enabled yet. Such a cluster is not
+    /// ready.
+    /// </summary>
     public static ConditionValue? Missing(Diagnosis diagnosis) =>
-        diagnosis.View.Spec.WantsAuth
+        diagnosis.View.Spec.IsAuthRequested
         && diagnosis.View.Auth is not { Enabled: true }
-        && Judge(diagnosis) is { Status: not "True" } value
+        && Evaluate(diagnosis) is { Status: not "True" } value
             ? value
             : null;
 }

@@ -14,10 +14,10 @@ public static class AuthReasons
         PasswordChanging = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Security)]
-    public static readonly Reason AgentLoginUnreadable = Reason.Named(),
+    public static readonly Reason AgentSecretUnreadable = Reason.Named(),
         BackupRoleUnknown = Reason.Named(),
         LockedOut = Reason.Named(),
-        LoginSecretUnreadable = Reason.Named(),
+        OperatorSecretUnreadable = Reason.Named(),
         RootPasswordUnusable = Reason.Named(),
         RootSecretKeyMissing = Reason.Named(),
         RootSecretMissing = Reason.Named(),

@@ -2,124 +2,144 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Auth;
 
-/// <summary>Turning authentication on and off, and keeping root's password what the Secret says.</summary>
+/// <summary>Enables and disables authentication, and keeps the root password in sync with its Secret.</summary>
 static class AuthRules
 {
-    /// <summary>Members need the operator's Secret to start (<see cref="MemberAuth"/>), so it precedes them. Before
-    /// that, status records that the operator manages authentication.</summary>
+    /// <summary>
+    /// Records in the status that the operator manages authentication, and then creates the operator's Secret. This
+    /// rule runs before any member is created, because members need the Secret to start (see <see cref="MemberAuth"/>).
+    /// </summary>
     public static Decision? Prepare(Diagnosis diagnosis) =>
         diagnosis.View switch
         {
-            { Spec.WantsAuth: false } or { Auth: null } => null,
-            { Auth.LoginSecretUnread: { } error } view => view.Formed
+            { Spec.IsAuthRequested: false } or { Auth: null } => null,
+            { Auth.LoginSecretError: { } error } view => view.IsBootstrapped
                 ? null
-                : new Decision.Halt(AuthReasons.LoginSecretUnreadable, Unread(view, error)),
-            { Status.Auth: null } => new TakeAuth(),
+                : new Decision.Halt(AuthReasons.OperatorSecretUnreadable, ReadErrorMessage(view, error)),
+            { Status.Auth: null } => new ManageAuth(),
             { Auth.LoginSecretUid: null } => new CreateLogin(SystemUser.Operator),
             _ => null,
         };
 
-    /// <summary>
-    /// On, once the cluster has formed:
-    ///   1. status records that the operator manages authentication;
-    ///   2. users are created and authentication is enabled, in one step that can be repeated;
-    ///   3. the user of the client certificate keeps its role;
-    ///   4. root is let in with the Secret's password, and status says which version of the Secret that was. When there
-    ///      is a later one, its password is tried, set if it is refused, and tried again: no hash of a password is kept
-    ///      anywhere, and after a crash the trial tells what had happened.
-    ///   5. backup agents have a login of their own (<see cref="KeepAgents"/>).
-    /// Off again, once no member requires it: turned off, the operator's users and Secrets deleted, and the
-    /// note in status last.
-    /// </summary>
-    public static Decision? Keep(Diagnosis diagnosis)
+    /// <summary>Reconciles authentication after the cluster is bootstrapped.</summary>
+    /// <remarks>
+    /// Authentication is enabled in these steps:
+    /// 1. The operator records in the status that it manages authentication.
+    /// 2. One idempotent step creates the users and enables authentication.
+    /// 3. The user named in the client certificate is granted its role whenever the role is missing.
+    /// 4. The operator verifies that root can authenticate with the password in the Secret, and records the Secret's
+    ///    version in the status. When the Secret changes, the operator tests the new password. If the password is
+    ///    rejected, the operator sets it and tests it again. No password hash is stored, so after a crash the same test
+    ///    shows whether the password was already changed.
+    /// 5. The backup agents get their own credentials (see <see cref="ReconcileAgents"/>).
+    /// Authentication is disabled once no member requires it. The operator then deletes its users and Secrets, and
+    /// finally clears the record in the status.
+    /// </remarks>
+    public static Decision? Reconcile(Diagnosis diagnosis)
     {
         if (diagnosis.View.Auth is not { } auth)
             return null;
-        if (auth is { Enabled: true, LoggedInAs: LoginUser.None })
-            return auth.IsLockedOut ? new Decision.Halt(AuthReasons.LockedOut, Locked(diagnosis.View, auth)) : null;
-        // Before root's Secret is checked: if all Secrets were deleted, only the current session can set the passwords.
+        if (auth is { Enabled: true, AuthenticatedAs: LoginUser.None })
+            return auth.IsLockedOut
+                ? new Decision.Halt(AuthReasons.LockedOut, LockedOutMessage(diagnosis.View, auth))
+                : null;
+        // Renew the login before checking the root Secret. If all Secrets were deleted, the current session is the only
+        // way to set the passwords.
         if (
-            diagnosis.View.Spec.WantsAuth
-            && auth is { LoggedInAs: LoginUser.Operator, IsLoginSecretNew: true, LoginSecretUid: not null }
+            diagnosis.View.Spec.IsAuthRequested
+            && auth is { AuthenticatedAs: LoginUser.Operator, IsLoginSecretNew: true, LoginSecretUid: not null }
         )
             return new RenewLogin();
-        if (Unusable(diagnosis.View, auth) is { } decline)
+        if (CheckSecrets(diagnosis.View, auth) is { } decline)
             return decline;
-        return diagnosis.View.Spec.WantsAuth ? TurnOn(diagnosis.View, auth) : TurnOff(diagnosis.View, auth);
+        return diagnosis.View.Spec.IsAuthRequested ? Enable(diagnosis.View, auth) : Disable(diagnosis.View, auth);
     }
 
-    /// <summary>Why a restarted member would not start: the Secret with its setup password is not there.</summary>
-    public static Decision.Decline? Unstartable(ClusterView view) =>
-        view is { Spec.WantsAuth: true, Auth.LoginSecretUid: null }
+    /// <summary>
+    /// Declines the step if the Secret with the setup password is missing, because a restarted member would fail to
+    /// start.
+    /// </summary>
+    public static Decision.Decline? CheckStartable(ClusterView view) =>
+        view is { Spec.IsAuthRequested: true, Auth.LoginSecretUid: null }
             ? new Decision.Decline(
-                AuthReasons.LoginSecretUnreadable,
-                $"members need Secret {SystemUser.Operator.SecretOf(view.Name)} to start; see the condition AuthReady"
+                AuthReasons.OperatorSecretUnreadable,
+                $"members cannot start without Secret {SystemUser.Operator.SecretOf(view.Name)}; see the AuthReady"
+                    + $" condition"
             )
             : null;
 
-    /// <summary>A Secret that is needed and cannot be used, and what to do about it.</summary>
-    public static Decision.Decline? Unusable(ClusterView view, AuthObservation auth)
+    /// <summary>
+    /// Declines the step if a required Secret cannot be used. The message explains how to fix the Secret.
+    /// </summary>
+    public static Decision.Decline? CheckSecrets(ClusterView view, AuthObservation auth)
     {
-        if (view.Spec.WantsAuth && auth.Root is { Version: null } root)
+        if (view.Spec.IsAuthRequested && auth.Root is { Version: null } root)
             return new Decision.Decline(root.Reason, root.Message);
-        return auth.LoginSecretUnread is { } error ? new(AuthReasons.LoginSecretUnreadable, Unread(view, error)) : null;
+        return auth.LoginSecretError is { } error
+            ? new(AuthReasons.OperatorSecretUnreadable, ReadErrorMessage(view, error))
+            : null;
     }
 
-    static string Unread(ClusterView view, string error) =>
+    static string ReadErrorMessage(ClusterView view, string error) =>
         $"the operator cannot read its own Secret {SystemUser.Operator.SecretOf(view.Name)}: {error}";
 
-    static Decision? TurnOn(ClusterView view, AuthObservation auth)
+    static Decision? Enable(ClusterView view, AuthObservation auth)
     {
         if (auth.Enabled is not { } enabled || auth.LoginSecretUid is null)
             return null;
         if (!enabled)
             return new EnableAuth();
-        if (auth.LoggedInAs == LoginUser.Root)
+        if (auth.AuthenticatedAs == LoginUser.Root)
             return new RestoreLogin();
         if (auth.ClientUserLacksRole)
-            return new GiveClientRole();
+            return new GrantClientRole();
         var version = auth.Root!.Version!;
         if (view.Status.Auth?.RootSecretVersion != version && auth.RootHasPassword is { } has)
-            return has ? new LatchRootPassword(version) : new SetRootPassword();
-        return KeepAgents(view, auth.Agents);
+            return has ? new RecordRootPassword(version) : new SetRootPassword();
+        return ReconcileAgents(view, auth.Agents);
     }
 
-    /// <summary>Their Secret first, then the user with its password and role, then a note in status.</summary>
-    static Decision? KeepAgents(ClusterView view, AgentAccess agents)
+    /// <summary>
+    /// Creates the agents' Secret, then creates the agents' user with its password and role, and finally records the
+    /// granted access in the status.
+    /// </summary>
+    static Decision? ReconcileAgents(ClusterView view, AgentAccess agents)
     {
         if (view.Spec.Backup is null)
             return agents.SecretUid is { } unused ? new DeleteLogin(SystemUser.Agents, unused) : null;
-        if (agents.SecretUnread is { } error)
+        if (agents.SecretError is { } error)
             return new Decision.Decline(
-                AuthReasons.AgentLoginUnreadable,
-                $"the operator cannot read its Secret {SystemUser.Agents.SecretOf(view.Name)}, with which backup"
-                    + $" agents log in: {error}"
+                AuthReasons.AgentSecretUnreadable,
+                $"the operator cannot read Secret {SystemUser.Agents.SecretOf(view.Name)}, which contains the"
+                    + $" credentials of the backup agents: {error}"
             );
         if (agents.SecretUid is null)
             return new CreateLogin(SystemUser.Agents);
         if (RoleUnknown(agents) is { } unknown)
             return unknown;
-        return agents.Given switch
+        return agents.IsGranted switch
         {
-            false => new GiveAgentsRole(),
-            true => new LatchAgents(agents.Wanted),
+            false => new GrantAgentRole(),
+            true => new RecordAgentAccess(agents.Desired),
             null => null,
         };
     }
 
-    /// <summary>No other role is given instead: root's would be a present for whoever has taken over a member, and has
-    /// it say so.</summary>
+    /// <summary>
+    /// Declines the step if a member does not support the backup role. There is no fallback to the root role, because a
+    /// compromised member could then obtain root access by reporting the backup role as unknown.
+    /// </summary>
     public static Decision.Decline? RoleUnknown(AgentAccess agents) =>
         agents.WithoutRole.Count > 0
             ? new Decision.Decline(
                 AuthReasons.BackupRoleUnknown,
-                $"backup agents get no login while a member does not know the role {SystemUser.BackupRole}:"
-                    + $" {string.Join(", ", agents.WithoutRole)}; every version of the store knows it, so see what runs"
-                    + " there"
+                $"cannot create credentials for the backup agents, because role {SystemUser.BackupRole} is unknown to"
+                    + $" {string.Join(", ", agents.WithoutRole)}; every version of the store supports this role, so"
+                    + $" check which image is running on those members"
             )
             : null;
 
-    static Decision? TurnOff(ClusterView view, AuthObservation auth) =>
+    static Decision? Disable(ClusterView view, AuthObservation auth) =>
         auth.Enabled switch
         {
             null => null,
@@ -130,12 +150,12 @@ static class AuthRules
             false => new ReleaseAuth(),
         };
 
-    public static string Locked(ClusterView view, AuthObservation auth)
+    public static string LockedOutMessage(ClusterView view, AuthObservation auth)
     {
-        var cure = view.Spec.Auth?.RootSecret is { } secret
-            ? $"put root's present password under the key {secret.Key} of Secret {secret.Name}"
-            : "name a Secret with root's present password in spec.auth.rootSecretRef";
-        return $"authentication is on, and the members let neither {SystemUser.Operator.User} nor root in;"
-            + $" {cure}{(auth.Root is { Version: null, Message: { } why } ? $" ({why})" : "")}";
+        var remedy = view.Spec.Auth?.RootSecret is { } secret
+            ? $"store the current root password in key {secret.Key} of Secret {secret.Name}"
+            : "set spec.auth.rootSecretRef to a Secret that contains the current root password";
+        return $"authentication is enabled, and the members reject the credentials of both {SystemUser.Operator.User}"
+            + $" and root; {remedy}{(auth.Root is { Version: null, Message: { } detail } ? $" ({detail})" : "")}";
     }
 }

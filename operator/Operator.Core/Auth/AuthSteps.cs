@@ -3,13 +3,15 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Auth;
 
-/// <summary>A change of users, passwords or of whether they count. The shell reads the passwords, which are in no
-/// step and so in no log, and asks the API server first whether the StoreCluster is still the one that this was
-/// decided from.</summary>
+/// <summary>
+/// A change to users, passwords or the authentication state. Steps contain no passwords, so logging a step cannot leak
+/// a password. The controller reads the passwords when it executes the step. It first checks with the API server that
+/// the StoreCluster has not changed since the step was planned.
+/// </summary>
 public abstract record AuthChange(string Description) : Step(Description);
 
-/// <summary>From here on authentication is the operator's doing.</summary>
-public sealed record TakeAuth() : Step.Journal("turning authentication on")
+/// <summary>Records in status that the operator manages authentication.</summary>
+public sealed record ManageAuth() : Step.Journal("enabling authentication")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -18,26 +20,37 @@ public sealed record TakeAuth() : Step.Journal("turning authentication on")
         };
 }
 
-/// <summary>Makes its Secret, with a random password.</summary>
+/// <summary>Creates the Secret of a system user, with a random password.</summary>
 public sealed record CreateLogin(SystemUser Login)
-    : AuthChange(Login == SystemUser.Agents ? "giving the backup agents a login" : "turning authentication on");
+    : AuthChange(Login == SystemUser.Agents ? "creating credentials for the backup agents" : "enabling authentication");
 
-/// <summary>Recreates root, <see cref="SystemUser.Operator"/> and the client certificate's user, revokes the role
-/// root from all other users, and enables authentication. Any client could have changed users until now.</summary>
-public sealed record EnableAuth() : AuthChange("turning authentication on");
+/// <summary>
+/// Recreates root, <see cref="SystemUser.Operator"/> and the client certificate's user, revokes the root role from all
+/// other users, and enables authentication. Existing users are not trusted, because any client could modify them while
+/// authentication was disabled.
+/// </summary>
+public sealed record EnableAuth() : AuthChange("enabling authentication");
 
-/// <summary><see cref="MemberAuth.ClientUser"/> exists and has <see cref="SystemUser.ReadWriteRole"/>.</summary>
-public sealed record GiveClientRole() : AuthChange("creating the user of the client certificate");
+/// <summary>
+/// Ensures that <see cref="MemberAuth.ClientUser"/> exists and has <see cref="SystemUser.ReadWriteRole"/>.
+/// </summary>
+public sealed record GrantClientRole() : AuthChange("creating the user for the client certificate");
 
-/// <summary>As root, because the members do not let <see cref="SystemUser.Operator"/> in.</summary>
+/// <summary>
+/// Uses the root credentials to restore <see cref="SystemUser.Operator"/> after the members have rejected that user.
+/// </summary>
 public sealed record RestoreLogin() : AuthChange($"restoring the user {SystemUser.Operator.User}");
 
-/// <summary><see cref="SystemUser.Operator"/> gets the password of its new Secret, as itself.</summary>
-public sealed record RenewLogin() : AuthChange($"giving {SystemUser.Operator.User} the password in its new Secret");
+/// <summary>
+/// Sets the password of <see cref="SystemUser.Operator"/> to the value in its new Secret. The request uses that user's
+/// existing session.
+/// </summary>
+public sealed record RenewLogin()
+    : AuthChange($"setting the password of {SystemUser.Operator.User} from its new Secret");
 
-public sealed record SetRootPassword() : AuthChange("giving root the password in its Secret");
+public sealed record SetRootPassword() : AuthChange("setting the root password from its Secret");
 
-public sealed record LatchRootPassword(string Version) : Step.Journal("giving root the password in its Secret")
+public sealed record RecordRootPassword(string Version) : Step.Journal("setting the root password from its Secret")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -47,13 +60,14 @@ public sealed record LatchRootPassword(string Version) : Step.Journal("giving ro
 }
 
 /// <summary>
-/// The user of <see cref="SystemUser.Agents"/> exists with the password of its Secret and
-/// <see cref="SystemUser.BackupRole"/>, and without the role root.
+/// Ensures that the <see cref="SystemUser.Agents"/> user exists and has the password from its Secret. The user is
+/// granted <see cref="SystemUser.BackupRole"/> and must not have the root role.
 /// </summary>
-public sealed record GiveAgentsRole() : AuthChange("giving the backup agents a login");
+public sealed record GrantAgentRole() : AuthChange("creating credentials for the backup agents");
 
-/// <param name="Access"><see cref="AgentAccess.Wanted"/>.</param>
-public sealed record LatchAgents(string Access) : Step.Journal("giving the backup agents a login")
+/// <summary>Records in status that the backup agents have been granted access.</summary>
+/// <param name="Access">The value of <see cref="AgentAccess.Desired"/>.</param>
+public sealed record RecordAgentAccess(string Access) : Step.Journal("creating credentials for the backup agents")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -62,14 +76,16 @@ public sealed record LatchAgents(string Access) : Step.Journal("giving the backu
         };
 }
 
-/// <summary>Everybody may do everything again. Users and roles stay.</summary>
-public sealed record DisableAuth() : AuthChange("turning authentication off");
+/// <summary>Disables authentication, which gives every client full access. Users and roles are preserved.</summary>
+public sealed record DisableAuth() : AuthChange("disabling authentication");
 
-/// <summary>The user and its Secret go, in this order.</summary>
+/// <summary>Deletes a system user and then its Secret.</summary>
 public sealed record DeleteLogin(SystemUser Login, string SecretUid)
-    : AuthChange(Login == SystemUser.Agents ? "deleting the login of the backup agents" : "turning authentication off");
+    : AuthChange(
+        Login == SystemUser.Agents ? "deleting the credentials of the backup agents" : "disabling authentication"
+    );
 
-public sealed record ReleaseAuth() : Step.Journal("turning authentication off")
+public sealed record ReleaseAuth() : Step.Journal("disabling authentication")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) => status with { Auth = null };
 }

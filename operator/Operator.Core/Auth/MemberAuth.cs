@@ -5,18 +5,21 @@ using Operator.Core.Tls;
 
 namespace Operator.Core.Auth;
 
-/// <summary>With spec.auth, the store itself rejects clients until authentication is on, however they reach it. Until
-/// then it serves only the operator, which presents the setup password from its own Secret.</summary>
+/// <summary>
+/// Configures members for spec.auth. Until authentication is enabled, the store rejects all clients, regardless of how
+/// they connect. The only exception is the operator, which presents the setup password from its own Secret.
+/// </summary>
 public static class MemberAuth
 {
     public const string Flag = "--require-auth";
 
     internal static void AddTo(PodBuilder pod)
     {
-        if (!pod.Cluster.Spec.WantsAuth)
+        if (!pod.Cluster.Spec.IsAuthRequested)
             return;
         pod.Store.Args.Add(Flag);
-        // Not optional: a member that started without it could never have authentication enabled.
+        // The Secret reference is required, because authentication could never be enabled on a member that started
+        // without the setup password.
         var secret = new V1SecretKeySelector
         {
             Name = SystemUser.Operator.SecretOf(pod.Cluster.Metadata.Name),
@@ -30,7 +33,7 @@ public static class MemberAuth
         pod.Store.Env = [.. pod.Store.Env ?? [], password];
     }
 
-    /// <summary>Null while the operator's Secret does not exist.</summary>
+    /// <summary>Returns the setup password, or <c>null</c> if the operator's Secret does not exist.</summary>
     public static string? SetupPassword(ClusterView view) =>
         view.Secret(SystemUser.Operator.SecretOf(view.Name)) is { } secret
             ? OwnedSecret.Text(secret, SystemUser.SetupKey)
@@ -39,7 +42,10 @@ public static class MemberAuth
     internal static bool IsRequired(V1PodSpec? pod) =>
         pod?.Containers?.Any(container => container.Name == "store" && container.Args?.Contains(Flag) == true) == true;
 
-    /// <summary>The user that the certificate in the client Secret names; null if the operator issues none.</summary>
+    /// <summary>
+    /// Returns the user name in the certificate of the client Secret, or <c>null</c> if the operator issues no such
+    /// certificate.
+    /// </summary>
     public static string? ClientUser(StoreCluster cluster) =>
         cluster.Spec.Issuer(TlsSide.Client).Provided is null ? CertificateNames.ClientUser(cluster) : null;
 }

@@ -4,15 +4,17 @@ using Operator.Api;
 
 namespace Operator.Core.Auth;
 
-/// <summary>What the Secret with root's password is good for. The password itself is the shell's: no decision depends
-/// on it.</summary>
-/// <param name="Version">Names this content; null when it cannot be used.</param>
-/// <param name="Reason">Why not, in one word; empty when it can.</param>
-/// <param name="Message">Why not, and what to do.</param>
+/// <summary>
+/// The state of the Secret that contains the root password. The password itself is kept only in the controller, because
+/// no planning decision depends on it.
+/// </summary>
+/// <param name="Version">An identifier of the Secret's content, or <c>null</c> if the Secret is unusable.</param>
+/// <param name="Reason">The reason why the Secret is unusable; empty if it is usable.</param>
+/// <param name="Message">A description of the problem and how to fix it.</param>
 public sealed record RootSecret(string? Version, Reason Reason = default, string Message = "")
 {
     public static (RootSecret Root, string? Password) Read(
-        SecretKeyReference wanted,
+        SecretKeyReference reference,
         string @namespace,
         V1Secret? secret
     )
@@ -21,33 +23,39 @@ public sealed record RootSecret(string? Version, Reason Reason = default, string
         if (secret is null)
             return Unusable(
                 AuthReasons.RootSecretMissing,
-                $"Secret {wanted.Name} does not exist; make it with root's password under the key {wanted.Key}:"
-                    + $" kubectl create secret generic {wanted.Name} -n {@namespace} --from-literal={wanted.Key}=..."
+                $"Secret {reference.Name} does not exist; create it with the root password in key {reference.Key}:"
+                    + $" kubectl create secret generic {reference.Name} -n {@namespace}"
+                    + $" --from-literal={reference.Key}=..."
             );
-        if (secret.Data is null || !secret.Data.TryGetValue(wanted.Key, out var bytes))
+        if (secret.Data is null || !secret.Data.TryGetValue(reference.Key, out var bytes))
             return Unusable(
                 AuthReasons.RootSecretKeyMissing,
-                $"Secret {wanted.Name} has no key {wanted.Key}; add it, or name another in spec.auth.rootSecretRef.key"
+                $"Secret {reference.Name} has no key {reference.Key}; add it, or set spec.auth.rootSecretRef.key to an"
+                    + $" existing key"
             );
         if (Decode(bytes) is not { Length: > 0 } password)
             return Unusable(
                 AuthReasons.RootPasswordUnusable,
-                $"the key {wanted.Key} of Secret {wanted.Name} is empty, or holds a line break or another"
-                    + " character that cannot be typed; make the Secret with --from-literal"
+                $"key {reference.Key} of Secret {reference.Name} is empty, or contains a line break or another"
+                    + $" non-printable character; recreate the Secret with --from-literal"
             );
-        return (new($"{wanted.Name}/{wanted.Key}@{secret.Metadata.ResourceVersion}"), password);
+        return (new($"{reference.Name}/{reference.Key}@{secret.Metadata.ResourceVersion}"), password);
     }
 
-    public static RootSecret Unreadable(SecretKeyReference wanted, string @namespace, string error) =>
+    public static RootSecret Unreadable(SecretKeyReference reference, string @namespace, string error) =>
         new(
             null,
             AuthReasons.RootSecretUnreadable,
-            $"the operator cannot read Secret {wanted.Name}; add {@namespace} to the chart's rbac.secretNamespaces, or"
-                + $" bind the ClusterRole store-operator-secrets to the operator's ServiceAccount there: {error}"
+            $"the operator cannot read Secret {reference.Name}; add {@namespace} to the chart's rbac.secretNamespaces,"
+                + $" or bind the ClusterRole store-operator-secrets to the operator's ServiceAccount in that namespace:"
+                + $" {error}"
         );
 
-    /// <summary>Null for what is no text of one line: a file's last line break is in a password by accident, and nobody
-    /// could tell why it is refused.</summary>
+    /// <summary>
+    /// Decodes a password, or returns <c>null</c> if it is not a single line of text. A Secret that is created from a
+    /// file often includes a trailing newline by accident, and the resulting authentication failures would be hard to
+    /// diagnose.
+    /// </summary>
     static string? Decode(byte[] bytes)
     {
         try

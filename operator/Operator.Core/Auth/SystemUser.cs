@@ -11,24 +11,30 @@ public sealed record SystemUser
 {
     public const string Key = "password";
 
-    /// <summary>The only key of the operator's Secret that members receive; see <see cref="MemberAuth"/>.</summary>
+    /// <summary>
+    /// The key of the setup password in the operator's Secret. No other entry of that Secret is passed to members. See
+    /// <see cref="MemberAuth"/>.
+    /// </summary>
     public const string SetupKey = "setup-password";
 
-    /// <summary>Built into the store: read and write all keys, and compact, as kube-apiserver does.</summary>
+    /// <summary>
+    /// The built-in store role that grants permission to read and write all keys and to run compactions. kube-apiserver
+    /// requires these permissions.
+    /// </summary>
     public const string ReadWriteRole = "store:readwrite";
 
-    /// <summary>Of the store: whoever has it may take copies of everything and do nothing else.</summary>
+    /// <summary>The store's built-in role that allows backing up all data and nothing else.</summary>
     public const string BackupRole = "store:backup";
 
     public const string RootRole = "root";
 
     /// <summary>
-    /// The operator's own, with the role root: root's password can be changed by anybody, lost or forgotten, and
-    /// members are still looked after.
+    /// The operator's own user, which has the root role. It lets the operator keep managing the members even if the
+    /// root password is changed or lost.
     /// </summary>
     public static readonly SystemUser Operator = new("store-operator", SecretNames.OperatorLogin);
 
-    /// <summary>The backup agents'.</summary>
+    /// <summary>The user of the backup agents.</summary>
     public static readonly SystemUser Agents = new("store-agent", SecretNames.AgentLogin);
 
     public static readonly IReadOnlyList<SystemUser> All = [Operator, Agents];

@@ -7,16 +7,20 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Backup;
 
-/// <summary>The backup agent beside a member's store, from the same image and without a Kubernetes token. It has no
-/// readiness of its own: a member serves whatever becomes of its backups.</summary>
+/// <summary>
+/// Adds the backup agent sidecar to a member's pod. It uses the store image and has no Kubernetes token. It has no
+/// readiness probe, so that backup failures never make a member unready.
+/// </summary>
 public static class AgentContainer
 {
     const string Pod = "POD_NAME",
         Login = "backup-login",
-        LoginFolder = "/etc/store/backup-login";
+        LoginDirectory = "/etc/store/backup-login";
 
-    /// <summary>The volume in which backups are prepared. It is an emptyDir although kubectl drain then needs a flag:
-    /// on the data volume, up to four times the size of the store could fill the member's disk.</summary>
+    /// <summary>
+    /// The volume in which backups are staged. Staging needs up to four times the size of the store, which could fill
+    /// the data volume. An emptyDir volume is therefore used, even though kubectl drain then needs an extra flag.
+    /// </summary>
     const string Scratch = "backup-scratch";
 
     internal static void AddTo(PodBuilder pod)
@@ -30,19 +34,19 @@ public static class AgentContainer
         [
             $"--location={mounts.Location}",
             .. mounts.Arguments(),
-            .. Schedule(backup),
-            .. Member(cluster),
+            .. ScheduleArguments(backup),
+            .. ConnectionArguments(cluster),
             "--scratch-dir=/scratch",
             $"--scratch-limit={scratchBytes}",
             $"--listen-metrics-urls=http://0.0.0.0:{Ports.Agent}",
             $"--listen-control-urls=https://0.0.0.0:{Ports.AgentControl}",
         ];
         // The member's host name is built from this variable, so that all members have the same template.
-        agent.Env = [FieldVariable.Of(Pod, "metadata.name")];
+        agent.Env = [FieldVariable.Create(Pod, "metadata.name")];
         agent.Ports =
         [
-            Ports.OfContainer("backup", Ports.Agent),
-            Ports.OfContainer("backup-control", Ports.AgentControl),
+            Ports.ContainerPort("backup", Ports.Agent),
+            Ports.ContainerPort("backup-control", Ports.AgentControl),
         ];
         agent.Resources = ContainerResources.Agent(cluster.Spec);
         agent.LivenessProbe = MemberStatefulSet.Probe(
@@ -53,14 +57,15 @@ public static class AgentContainer
             port: "backup"
         );
         agent.VolumeMounts = [new V1VolumeMount { Name = Scratch, MountPath = "/scratch" }, .. mounts.Mounts()];
-        // The agent uses at most half of the limit. Beyond the limit the kubelet evicts the pod, and so the member.
+        // Set the volume's size limit to twice the space that the agent may use, because the kubelet evicts the
+        // member's pod if the limit is exceeded.
         var scratch = new V1EmptyDirVolumeSource { SizeLimit = new($"{2 * scratchBytes}") };
         pod.AddVolumes([new V1Volume { Name = Scratch, EmptyDir = scratch }, .. mounts.Volumes()]);
-        if (cluster.Spec.WantsAuth)
+        if (cluster.Spec.IsAuthRequested)
         {
-            // The Secret appears once authentication is enabled, and the agent waits for it.
+            // The Secret is created once authentication is enabled, and the agent waits for it.
             pod.AddVolumes(BackupMounts.Secret(Login, SystemUser.Agents.SecretOf(cluster.Name()), SystemUser.Key));
-            agent.VolumeMounts.Add(PodVolumes.ReadOnly(Login, LoginFolder));
+            agent.VolumeMounts.Add(PodVolumes.ReadOnly(Login, LoginDirectory));
         }
 
         agent.VolumeMounts.Add(MemberTls.Mount(TlsSide.Client));
@@ -69,8 +74,9 @@ public static class AgentContainer
     }
 
     /// <summary>
-    /// Where its agent was told to keep backups, written as agents write it; null where its pod does not say. The
-    /// agent's own word is not taken: once somebody has taken it over, it may name any other location.
+    /// Returns the backup location from the agent's arguments, or <c>null</c> if the pod has no backup location. The
+    /// result has the same format that agents report. The agent's own report is not trusted, because a compromised
+    /// agent could name any location.
     /// </summary>
     public static string? LocationOf(V1Pod pod)
     {
@@ -79,12 +85,14 @@ public static class AgentContainer
             .Spec?.Containers?.FirstOrDefault(container => container.Name == ContainerNames.Agent)
             ?.Args?.FirstOrDefault(argument => argument.StartsWith(flag, StringComparison.Ordinal))
             ?[flag.Length..];
-        // A bucket without a prefix.
+        // If the location is a bucket with no prefix, add a trailing slash to match the format that agents report.
         return location?.Split("://") is [_, var bucket] && !bucket.Contains('/') ? $"{location}/" : location;
     }
 
-    /// <summary>Where nothing is said of it, twice what unfinished backups and drills of a store at its quota
-    /// need.</summary>
+    /// <summary>
+    /// Returns the limit for scratch space, in bytes. The default is twice the space that running backups and restore
+    /// verification need when the store has reached its quota.
+    /// </summary>
     static long ScratchBytes(StoreClusterSpec spec) =>
         (long)
             Math.Min(
@@ -94,24 +102,24 @@ public static class AgentContainer
                 long.MaxValue / 2
             );
 
-    /// <summary>What an agent said, for people.</summary>
-    internal static string Words(BackupSpec backup, AgentFailure failure) =>
-        PodVolumes.NameSecrets(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
+    /// <summary>Formats an agent's failure for users, replacing mount paths with the names of their Secrets.</summary>
+    internal static string DescribeFailure(BackupSpec backup, AgentFailure failure) =>
+        PodVolumes.ReplaceSecretPaths(failure.Message, MountsOf(backup).Mounts(), MountsOf(backup).Volumes());
 
     static BackupMounts MountsOf(BackupSpec backup) => new("backup", backup.Target, backup.EncryptionKeySecret);
 
-    static IEnumerable<string> Schedule(BackupSpec backup)
+    static IEnumerable<string> ScheduleArguments(BackupSpec backup)
     {
         if (backup.FullIntervalSeconds is { } full)
-            yield return $"--full-interval={Lifetime.Words(full)}";
-        if (backup.DeltaIntervalSeconds is { } delta)
-            yield return $"--delta-interval={Lifetime.Words(delta)}";
-        if (backup.Drill is { Mode: BackupDrillSpec.None })
-            yield return "--drill-interval=0s";
-        else if (backup.Drill?.IntervalSeconds is { } drill)
-            yield return $"--drill-interval={Lifetime.Words(drill)}";
-        if (backup.Retention?.EveryMomentDays is { } days)
-            yield return $"--keep-every-moment-days={days}";
+            yield return $"--full-interval={Lifetime.Format(full)}";
+        if (backup.IncrementalIntervalSeconds is { } incremental)
+            yield return $"--incremental-interval={Lifetime.Format(incremental)}";
+        if (backup.Verification is { Mode: BackupVerificationSpec.None })
+            yield return "--verification-interval=0s";
+        else if (backup.Verification?.IntervalSeconds is { } verification)
+            yield return $"--verification-interval={Lifetime.Format(verification)}";
+        if (backup.Retention?.PitrDays is { } days)
+            yield return $"--pitr-retention-days={days}";
         if (backup.Retention?.Hourly is { } hourly)
             yield return $"--keep-hourly={hourly}";
         if (backup.Retention?.Daily is { } daily)
@@ -123,23 +131,25 @@ public static class AgentContainer
     }
 
     /// <summary>
-    /// How it reaches the store beside it, and the other members: with the member's own certificate, and a login that
-    /// can only back up where users are asked who they are.
+    /// Returns the arguments with which the agent connects to its local member and the other members. The agent uses
+    /// the local member's certificate. If authentication is enabled, it authenticates as a user that can only take
+    /// backups.
     /// </summary>
-    static IEnumerable<string> Member(StoreCluster cluster)
+    static IEnumerable<string> ConnectionArguments(StoreCluster cluster)
     {
         var spec = cluster.Spec;
         var host = $"$({Pod}).{Names.PeerService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
         yield return $"--endpoint={ClientModes.Scheme(spec.Tls.Client.Mode)}://{host}:{Ports.Client}";
-        // Also in Plaintext: during a change of mode, other members advertise https.
-        var folder = MemberTls.Folder(TlsSide.Client);
-        yield return $"--cacert={folder}/{CertificateSecret.AuthorityEntry}";
-        yield return $"--cert={folder}/{CertificateSecret.CertificateEntry}";
-        yield return $"--key={folder}/{CertificateSecret.KeyEntry}";
+        // The certificates are needed even in Plaintext mode, because other members advertise https during a mode
+        // change.
+        var directory = MemberTls.DirectoryPath(TlsSide.Client);
+        yield return $"--cacert={directory}/{CertificateSecret.CAEntry}";
+        yield return $"--cert={directory}/{CertificateSecret.CertificateEntry}";
+        yield return $"--key={directory}/{CertificateSecret.KeyEntry}";
 
-        if (!spec.WantsAuth)
+        if (!spec.IsAuthRequested)
             yield break;
         yield return $"--user={SystemUser.Agents.User}";
-        yield return $"--password-file={LoginFolder}/{SystemUser.Key}";
+        yield return $"--password-file={LoginDirectory}/{SystemUser.Key}";
     }
 }

@@ -4,61 +4,77 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>What one member's backup agent tells of the backups at the location: see /status in
-/// store/Store.Agent/README.md.</summary>
+/// <summary>
+/// One backup agent's report on the backups in the backup target. See /status in store/Store.Agent/README.md.
+/// </summary>
 public sealed record AgentReport
 {
     public string? Location { get; init; }
 
-    /// <summary>Empty until the agent has looked at the location: till then it knows of no backups.</summary>
+    /// <summary>
+    /// The cluster ID. It is empty until the agent has scanned the backup target. Until then, the agent reports no
+    /// backups.
+    /// </summary>
     public string? ClusterId { get; init; }
 
     [JsonIgnore]
-    public bool HasLooked => !string.IsNullOrEmpty(ClusterId);
+    public bool HasScanned => !string.IsNullOrEmpty(ClusterId);
 
-    /// <summary>Of the cluster's backups, at the location: its id and its incarnation.</summary>
-    public string? Folder { get; init; }
+    /// <summary>
+    /// The directory of the cluster's backups in the backup target. Its name consists of the cluster ID and the
+    /// incarnation.
+    /// </summary>
+    public string? Directory { get; init; }
 
-    /// <summary>What a cluster and its copy differ by: Velero brings volumes into another namespace, and the id with
-    /// them. Null where members know none.</summary>
+    /// <summary>
+    /// The value that distinguishes a cluster from its clone, or <c>null</c> if the members have none. The cluster ID
+    /// is not sufficient, because Velero copies it along with the volumes into another namespace.
+    /// </summary>
     [JsonIgnore]
     public string? Incarnation =>
-        Folder?.Split('-') is [_, { Length: 16 } incarnation] && incarnation.All(char.IsAsciiHexDigitLower)
+        Directory?.Split('-') is [_, { Length: 16 } incarnation] && incarnation.All(char.IsAsciiHexDigitLower)
             ? incarnation
             : null;
 
-    /// <summary>For whose private key it encrypts; null where one key does both, or there is none.</summary>
+    /// <summary>
+    /// The fingerprint of the public encryption key, or <c>null</c> if backups use a symmetric key or are unencrypted.
+    /// </summary>
     public string? PublicKey { get; init; }
 
-    /// <summary>Whether it is this agent's turn to take backups.</summary>
-    public bool Turn { get; init; }
+    /// <summary>Whether this is the active agent, which takes the backups.</summary>
+    public bool Active { get; init; }
 
-    /// <summary>Every moment since can be restored.</summary>
+    /// <summary>The start of the recovery window.</summary>
     public DateTimeOffset? RecoverableFrom { get; init; }
 
-    /// <summary>Earlier recovery windows, oldest first; at most the newest <see cref="RecoveryWindow.Most"/>.</summary>
+    /// <summary>
+    /// The earlier recovery windows, oldest first. The list is limited to the most recent
+    /// <see cref="RecoveryWindow.MaxCount"/> windows.
+    /// </summary>
     public IReadOnlyList<RecoveryWindow>? Older { get; init; }
 
-    /// <summary>Times that may not identify one revision, because a clock was wrong.</summary>
+    /// <summary>The periods in which a timestamp may match more than one revision, because a clock was wrong.</summary>
     public IReadOnlyList<AgentAmbiguity>? Ambiguous { get; init; }
 
-    /// <summary>Everything that was acknowledged before can be restored, by backups that were read back and verified;
-    /// null while nothing can.</summary>
+    /// <summary>
+    /// The end of the recovery window, or <c>null</c> if nothing can be restored. Every write that was acknowledged
+    /// before this time is in backups that were read back and verified.
+    /// </summary>
     public DateTimeOffset? RecoverableTo { get; init; }
     public long RecoverableRevision { get; init; }
-    public int Fulls { get; init; }
+    public int FullBackups { get; init; }
     public AgentBackup? LastFull { get; init; }
 
-    /// <summary>Its own, since it started.</summary>
+    /// <summary>This agent's last failure since it started.</summary>
     public AgentFailure? LastFailure { get; init; }
 
-    /// <inheritdoc cref="LastFailure"/>
-    public AgentDrill? LastDrill { get; init; }
+    /// <summary>The last restore verification that this agent reports.</summary>
+    public AgentVerification? LastVerification { get; init; }
 
-    const int TextMost = 1024;
+    const int MaxTextLength = 1024;
 
-    /// <summary>Of the failures those that keep an agent from seeing what there is.</summary>
-    static readonly Reason[] Blinding =
+    /// <summary>The failures that prevent an agent from reading the contents of the backup target.</summary>
+    static readonly Reason[] AccessFailures =
     [
         BackupReasons.BackupTargetUnreachable,
         BackupReasons.BackupTargetDenied,
@@ -66,109 +82,145 @@ public sealed record AgentReport
         Reason.Unreachable,
     ];
 
-    /// <summary>Who has the turn looks whether all parts of each backup are there. Others only see their
-    /// manifests.</summary>
+    /// <summary>
+    /// Whether this agent has checked that all parts of each backup exist. Only the active agent performs this check.
+    /// The other agents read only the manifests.
+    /// </summary>
     [JsonIgnore]
     public bool HasInspected =>
-        Turn && !(LastFailure is { } failure && Blinding.Contains(failure.Reason) && failure.At > RecoverableTo);
+        Active
+        && !(LastFailure is { } failure && AccessFailures.Contains(failure.Reason) && failure.At > RecoverableTo);
 
-    /// <summary>Times are compared with a margin, and beyond the calendar's ends there is none: each pass over the
-    /// StoreCluster would end there, and nobody would look after its members.</summary>
+    /// <summary>
+    /// Whether all timestamps in the report are in a plausible range. Adding a margin to an extreme timestamp would
+    /// cause an overflow. That would abort every reconcile of the StoreCluster and leave its members unmanaged.
+    /// </summary>
     [JsonIgnore]
-    public bool HasPossibleTimes =>
-        new[] { RecoverableFrom, RecoverableTo, LastFull?.Time, LastFailure?.At, LastDrill?.At }.All(IsPossible)
-        && (Older ?? []).OfType<RecoveryWindow>().All(each => IsPossible(each.From) && IsPossible(each.Until));
+    public bool HasPlausibleTimes =>
+        new[] { RecoverableFrom, RecoverableTo, LastFull?.Time, LastFailure?.At, LastVerification?.At }.All(IsPlausible)
+        && (Older ?? []).OfType<RecoveryWindow>().All(each => IsPlausible(each.From) && IsPlausible(each.Until));
 
-    /// <summary>With texts that are short and of one line, as they go into a status: somebody may have taken over the
-    /// agent.</summary>
+    /// <summary>
+    /// Returns a copy of the report in which each string is truncated to one short line and each list is limited in
+    /// length. These values are written to the status, and the agent may be compromised.
+    /// </summary>
     public AgentReport Bounded() =>
         this with
         {
-            Location = Text(Location),
-            ClusterId = Text(ClusterId),
-            Folder = Text(Folder),
+            Location = Sanitize(Location),
+            ClusterId = Sanitize(ClusterId),
+            Directory = Sanitize(Directory),
             PublicKey = PublicKey is { Length: 16 } key && key.All(char.IsAsciiHexDigitLower) ? key : null,
-            Older = Older?.OfType<RecoveryWindow>().Take(RecoveryWindow.Most).ToList(),
-            Ambiguous = Ambiguous?.OfType<AgentAmbiguity>().Take(RecoveryWindow.Most).ToList() is { Count: > 0 } periods
+            Older = Older?.OfType<RecoveryWindow>().Take(RecoveryWindow.MaxCount).ToList(),
+            Ambiguous = Ambiguous?.OfType<AgentAmbiguity>().Take(RecoveryWindow.MaxCount).ToList()
+                is { Count: > 0 } periods
                 ? periods
                 : null,
-            LastFull = LastFull is { } full && Text(full.Id) is { } id ? full with { Id = id } : null,
-            LastFailure = LastFailure is { } failure ? failure with { Message = Text(failure.Message) ?? "" } : null,
-            LastDrill = LastDrill is { } drill ? drill with { Problem = Text(drill.Problem) } : null,
+            LastFull = LastFull is { } full && Sanitize(full.Id) is { } id ? full with { Id = id } : null,
+            LastFailure = LastFailure is { } failure
+                ? failure with
+                {
+                    Message = Sanitize(failure.Message) ?? "",
+                }
+                : null,
+            LastVerification = LastVerification is { } verification
+                ? verification with
+                {
+                    Problem = Sanitize(verification.Problem),
+                }
+                : null,
         };
 
-    static bool IsPossible(DateTimeOffset? time) => time is null or { UtcDateTime.Year: >= 1970 and < 9000 };
+    static bool IsPlausible(DateTimeOffset? time) => time is null or { UtcDateTime.Year: >= 1970 and < 9000 };
 
-    /// <summary>Null for an empty one, too: some API servers refuse a whole status for an empty text in it.</summary>
-    static string? Text(string? said) =>
-        string.IsNullOrEmpty(said)
+    /// <summary>
+    /// Sanitizes a string. An empty string is converted to <c>null</c>, because some API servers reject a status that
+    /// contains an empty string.
+    /// </summary>
+    static string? Sanitize(string? text) =>
+        string.IsNullOrEmpty(text)
             ? null
-            : new string([.. said.Take(TextMost).Select(letter => char.IsControl(letter) ? ' ' : letter)]);
+            : new string([.. text.Take(MaxTextLength).Select(letter => char.IsControl(letter) ? ' ' : letter)]);
 }
 
 static class AgentReports
 {
-    /// <summary>In an order that stays, so that nothing is written for another one.</summary>
+    /// <summary>
+    /// Returns the reports in a stable order, so that a different enumeration order does not cause a status update.
+    /// </summary>
     public static IEnumerable<KeyValuePair<MemberName, AgentReport>> ByNumber(
         this IReadOnlyDictionary<MemberName, AgentReport> agents
     ) => agents.OrderBy(pair => pair.Key.Number);
 
-    /// <summary>Who is believed about what can be restored: the agent that has the turn, unless most others see less.
-    /// It looks more often than they, so it may be a minute ahead. Null when nobody answers.</summary>
+    /// <summary>
+    /// Returns the report that determines what can be restored, or <c>null</c> if no agent responds. The active agent's
+    /// report is used, unless most agents report an earlier recovery point. A difference of up to one minute is
+    /// tolerated, because the active agent scans more often than the others.
+    /// </summary>
     /// <remarks>
-    /// One agent alone is not believed that all is well:
-    ///   1. no agent reaches the bucket any more, so that none has inspected it;
-    ///   2. somebody has taken one of them over, and it says that it has the turn and can restore everything.
+    /// A single agent's claim that backups are healthy is not trusted, because of this scenario:
+    /// 1. No agent can reach the bucket anymore, so no agent has inspected the backups.
+    /// 2. A compromised agent claims that it is active and that everything can be restored.
     /// </remarks>
-    public static AgentReport? Authority(this IReadOnlyDictionary<MemberName, AgentReport> agents)
+    public static AgentReport? TrustedReport(this IReadOnlyDictionary<MemberName, AgentReport> agents)
     {
         static DateTimeOffset Until(AgentReport agent) => agent.RecoverableTo ?? DateTimeOffset.MinValue;
         var all = agents.ByNumber().Select(pair => pair.Value).ToList();
-        // One that has just started knows nothing yet.
-        var looked = all.Where(agent => agent.HasLooked || agent.RecoverableTo is not null).ToList();
-        var asked = 2 * looked.Count < all.Count ? all : looked;
-        var most = asked.OrderByDescending(Until).ElementAtOrDefault(asked.Count / 2);
+        // An agent that has just started has no information yet.
+        var scanned = all.Where(agent => agent.HasScanned || agent.RecoverableTo is not null).ToList();
+        var candidates = 2 * scanned.Count < all.Count ? all : scanned;
+        var median = candidates.OrderByDescending(Until).ElementAtOrDefault(candidates.Count / 2);
         return
             all.Where(agent => agent.HasInspected).MinBy(Until) is { } inspected
-            && (most is null || Until(inspected) <= Until(most) + TimeSpan.FromMinutes(1))
+            && (median is null || Until(inspected) <= Until(median) + TimeSpan.FromMinutes(1))
             ? inspected
-            : most;
+            : median;
     }
 
-    /// <summary>Who tells of the backups what most tell: all look at the same location. Where no more say one thing
-    /// than another, <see cref="Authority"/> counts. Null when nobody answers.</summary>
-    public static AgentReport? Witness(this IReadOnlyDictionary<MemberName, AgentReport> agents)
+    /// <summary>
+    /// Returns a report that matches what most agents report about the backups. Agents are expected to agree, because
+    /// they all scan the same location. <see cref="TrustedReport"/> is used to break ties. Returns <c>null</c> if no
+    /// agent responds.
+    /// </summary>
+    public static AgentReport? MajorityReport(this IReadOnlyDictionary<MemberName, AgentReport> agents)
     {
-        var authority = agents.Authority();
+        var trusted = agents.TrustedReport();
         return agents
             .ByNumber()
             .Select(pair => pair.Value)
-            .GroupBy(agent => (agent.Folder, agent.PublicKey, agent.Fulls, agent.LastFull))
-            .MaxBy(same => (same.Count(), same.Any(agent => ReferenceEquals(agent, authority))))
+            .GroupBy(agent => (agent.Directory, agent.PublicKey, agent.FullBackups, agent.LastFull))
+            .MaxBy(same => (same.Count(), same.Any(agent => ReferenceEquals(agent, trusted))))
             ?.First();
     }
 
-    /// <summary>The last attempt that failed, whoever made it.</summary>
+    /// <summary>Returns the most recent failure of any agent.</summary>
     public static AgentFailure? LastFailure(this IReadOnlyDictionary<MemberName, AgentReport> agents) =>
         agents.ByNumber().Select(pair => pair.Value.LastFailure).OfType<AgentFailure>().MaxBy(failure => failure.At);
 }
 
-/// <summary>A period in which every point in time can be restored. Both ends are equal for a single backup.</summary>
+/// <summary>
+/// A period in which every point in time can be restored. If the window consists of a single backup, its start and end
+/// are equal.
+/// </summary>
 public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
 {
-    public const int Most = 100;
+    public const int MaxCount = 100;
 
-    /// <summary>So long after a moment its state is still taken. `store snapshot restore` allows a minute more: what is
-    /// let through here must not be refused there, when the cluster has stopped.</summary>
-    public static readonly TimeSpan NearMost = TimeSpan.FromMinutes(4);
+    /// <summary>
+    /// The maximum interval by which a requested restore time may be later than the recovery point that is used.
+    /// <c>store snapshot restore</c> allows one minute more, so that it never rejects an accepted time after the
+    /// cluster has been stopped.
+    /// </summary>
+    public static readonly TimeSpan MaxDistance = TimeSpan.FromMinutes(4);
 }
 
-/// <summary>A time in this period may stand for any revision from the first to the last.</summary>
+/// <summary>A period in which a timestamp may correspond to any revision in the given range.</summary>
 public sealed record AgentAmbiguity(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision);
 
 public sealed record AgentBackup(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes);
 
-/// <param name="Failure">The kind of failure, as the agent reports it.</param>
+/// <summary>A failure that an agent reports.</summary>
+/// <param name="Failure">The kind of failure, as named by the agent.</param>
 public sealed record AgentFailure(DateTimeOffset At, string Failure, string Message)
 {
     [JsonIgnore]
@@ -185,11 +237,14 @@ public sealed record AgentFailure(DateTimeOffset At, string Failure, string Mess
         };
 }
 
-/// <param name="Problem">Null when it succeeded.</param>
-/// <param name="WithoutPrivateKey">Only its owner can tell whether the private key is still there.</param>
-public sealed record AgentDrill(
+/// <summary>The result of a restore verification that an agent reports.</summary>
+/// <param name="Problem">The failure message, or <c>null</c> if the verification succeeded.</param>
+/// <param name="WithoutPrivateKey">
+/// Whether the verification ran without the private key. Only the key's owner can confirm that it is still available.
+/// </param>
+public sealed record AgentVerification(
     DateTimeOffset At,
-    TimeSpan Took,
+    TimeSpan Duration,
     long Revision,
     string? Problem,
     bool WithoutPrivateKey = false

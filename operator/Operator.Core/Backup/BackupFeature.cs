@@ -14,7 +14,7 @@ sealed class BackupFeature : Feature
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,
         Plan plan
-    ) => [(ConditionTypes.BackupReady, BackupReadyCondition.Judge(diagnosis))];
+    ) => [(ConditionTypes.BackupReady, BackupReadyCondition.Evaluate(diagnosis))];
 
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with

@@ -4,27 +4,28 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>A backup target and its key as a container sees them: flags of the store's commands, and the volumes that
-/// stand behind them.</summary>
+/// <summary>
+/// Translates a backup target and its encryption key into the command-line flags and volumes of a container.
+/// </summary>
 /// <remarks>
-/// Secrets are optional to the kubelet: one that is missing must not keep a member from serving. The agent says what it
-/// lacks, and reads it when it comes. Of a Secret only the entries are mounted that the container needs: a private key
-/// for restoring may lie beside them, and agents must not have it.
+/// The Secret volumes are optional, because a missing Secret must not keep a member from serving. The agent reports a
+/// missing Secret, and reads the Secret once it is created. Only the required entries of a Secret are mounted. The
+/// Secret may also contain a private key for restores, which agents must not be able to read.
 /// </remarks>
-/// <param name="Name">What names of volumes begin with.</param>
+/// <param name="Name">The prefix of the volume names.</param>
 sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyReference? Key)
 {
-    /// <summary>s3://bucket/prefix, or the folder where the volume is.</summary>
+    /// <summary>The backup location, such as s3://bucket/prefix or the mount path of the volume.</summary>
     public string Location =>
         Target switch
         {
-            { S3: { } bucket } => $"s3://{bucket.Bucket}{Below(bucket.Prefix)}",
-            { Azure: { } container } => $"azblob://{container.Container}{Below(container.Prefix)}",
-            _ => $"{Folder}/volume",
+            { S3: { } bucket } => $"s3://{bucket.Bucket}{PrefixPath(bucket.Prefix)}",
+            { Azure: { } container } => $"azblob://{container.Container}{PrefixPath(container.Prefix)}",
+            _ => $"{DirectoryPath}/volume",
         };
 
-    static readonly string[] OfS3 = ["access-key-id", "secret-access-key", "session-token"];
-    static readonly string[] OfAzure = ["connection-string", "account-name", "account-key", "sas-token"];
+    static readonly string[] S3Keys = ["access-key-id", "secret-access-key", "session-token"];
+    static readonly string[] AzureKeys = ["connection-string", "account-name", "account-key", "sas-token"];
 
     public IEnumerable<string> Arguments()
     {
@@ -37,9 +38,9 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
             if (bucket.PathStyle)
                 yield return "--s3-path-style";
             if (bucket.CredentialsSecret is not null)
-                yield return $"--s3-credentials-dir={CredentialsFolder}";
-            if (bucket.Authority is { } authority)
-                yield return $"--s3-cacert={Folder}/authority/{authority.Key}";
+                yield return $"--s3-credentials-dir={CredentialsDirectory}";
+            if (bucket.CASecret is { } ca)
+                yield return $"--s3-cacert={DirectoryPath}/ca/{ca.Key}";
             if (bucket.ServerSideEncryption is { } encryption)
             {
                 yield return $"--s3-encryption={encryption.Algorithm}";
@@ -54,35 +55,35 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
                 yield return $"--azure-account={account}";
             if (container.Endpoint is { } endpoint)
                 yield return $"--azure-endpoint={endpoint}";
-            yield return $"--azure-credentials-dir={CredentialsFolder}";
+            yield return $"--azure-credentials-dir={CredentialsDirectory}";
         }
 
         if (Key is not null)
             yield return $"--encryption-key-file={KeyFile}";
     }
 
-    string CredentialsFolder => $"{Folder}/credentials";
+    string CredentialsDirectory => $"{DirectoryPath}/credentials";
 
-    string KeyFile => $"{Folder}/key/{Key?.Key}";
+    string KeyFile => $"{DirectoryPath}/key/{Key?.Key}";
 
     public IEnumerable<V1VolumeMount> Mounts()
     {
         if (Credentials is not null)
-            yield return PodVolumes.ReadOnly($"{Name}-credentials", CredentialsFolder);
-        if (Target.S3?.Authority is not null)
-            yield return PodVolumes.ReadOnly($"{Name}-authority", $"{Folder}/authority");
+            yield return PodVolumes.ReadOnly($"{Name}-credentials", CredentialsDirectory);
+        if (Target.S3?.CASecret is not null)
+            yield return PodVolumes.ReadOnly($"{Name}-ca", $"{DirectoryPath}/ca");
         if (Target.Volume is not null)
-            yield return new V1VolumeMount { Name = $"{Name}-volume", MountPath = $"{Folder}/volume" };
+            yield return new V1VolumeMount { Name = $"{Name}-volume", MountPath = $"{DirectoryPath}/volume" };
         if (Key is not null)
-            yield return PodVolumes.ReadOnly($"{Name}-key", $"{Folder}/key");
+            yield return PodVolumes.ReadOnly($"{Name}-key", $"{DirectoryPath}/key");
     }
 
     public IEnumerable<V1Volume> Volumes()
     {
         if (Credentials is { } credentials)
-            yield return Secret($"{Name}-credentials", credentials.Name, Target.S3 is null ? OfAzure : OfS3);
-        if (Target.S3?.Authority is { } authority)
-            yield return Secret($"{Name}-authority", authority.Name, authority.Key);
+            yield return Secret($"{Name}-credentials", credentials.Name, Target.S3 is null ? AzureKeys : S3Keys);
+        if (Target.S3?.CASecret is { } ca)
+            yield return Secret($"{Name}-ca", ca.Name, ca.Key);
         if (Target.Volume is { } volume)
             yield return new V1Volume
             {
@@ -95,9 +96,9 @@ sealed record BackupMounts(string Name, BackupTargetSpec Target, BackupKeyRefere
 
     LocalReference? Credentials => Target.S3?.CredentialsSecret ?? Target.Azure?.CredentialsSecret;
 
-    static string Below(string? prefix) => prefix is null ? "" : $"/{prefix}";
+    static string PrefixPath(string? prefix) => prefix is null ? "" : $"/{prefix}";
 
-    string Folder => $"/etc/store/{Name}";
+    string DirectoryPath => $"/etc/store/{Name}";
 
     internal static V1Volume Secret(string volume, string secret, params IEnumerable<string> entries) =>
         PodVolumes.Secret(volume, secret, entries, optional: true);

@@ -2,21 +2,26 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>What the backup agents report, and the state of the Secrets that the spec references.</summary>
+/// <summary>The reports of the backup agents, and the state of the Secrets that the spec references.</summary>
 public sealed record BackupObservation
 {
-    /// <summary>By member, where there is an agent that answered.</summary>
+    /// <summary>The reports of the agents that responded, by member.</summary>
     public IReadOnlyDictionary<MemberName, AgentReport> Agents { get; init; } =
         new Dictionary<MemberName, AgentReport>();
 
-    /// <summary>What is wrong with those that spec.backup names, as far as it is known.</summary>
+    /// <summary>The known errors in the Secrets that spec.backup references.</summary>
     public IReadOnlyList<SecretError> SecretErrors { get; init; } = [];
 
-    /// <summary>The Secret with the key that backups are encrypted with is gone, as far as it is known. Asked once the
-    /// cluster has formed.</summary>
+    /// <summary>
+    /// Whether the Secret with the backup encryption key is known to be missing. It is checked only after the cluster
+    /// has bootstrapped.
+    /// </summary>
     public bool IsKeyMissing { get; init; }
 
-    /// <summary>Which of podTemplate's imagePullSecrets is missing; null when none is known to be.</summary>
+    /// <summary>
+    /// The error for a missing Secret in the imagePullSecrets of podTemplate, or <c>null</c> if none is known to be
+    /// missing.
+    /// </summary>
     public SecretError? PullSecretError { get; init; }
 }
 
@@ -26,10 +31,14 @@ public static class BackupView
     {
         public BackupObservation Backup => view.Observed<BackupObservation>() ?? new();
 
-        /// <summary>The latest verified recovery point, from the agents or else from status.</summary>
+        /// <summary>
+        /// The latest verified recovery point, as reported by the agents. The value in the status is used as a
+        /// fallback.
+        /// </summary>
         public DateTime? RecoverableUntil =>
             view.Spec.Backup is null
                 ? null
-                : view.Backup.Agents.Authority()?.RecoverableTo?.UtcDateTime ?? view.Status.Backup?.RecoverableUntil;
+                : view.Backup.Agents.TrustedReport()?.RecoverableTo?.UtcDateTime
+                    ?? view.Status.Backup?.RecoverableUntil;
     }
 }

@@ -3,11 +3,13 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>True while the newest verified recoverable moment is no older than spec.backup.recoveryPointSeconds,
-/// computed anew in each pass. Null without spec.backup.</summary>
+/// <summary>
+/// Computes the BackupReady condition in each reconcile. The condition is True while the latest verified recovery point
+/// is no older than spec.backup.recoveryPointSeconds. The condition is omitted if spec.backup is not set.
+/// </summary>
 static class BackupReadyCondition
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis)
+    public static ConditionValue? Evaluate(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Spec.Backup is not { } backup)
@@ -15,68 +17,75 @@ static class BackupReadyCondition
         if (diagnosis.InvalidSpec is { } invalid)
             return ConditionValue.Unknown(Reason.InvalidSpec, invalid);
         if (view.Spec.Suspend)
-            return ConditionValue.Unknown(Reason.Suspended, "nothing is written, and no backup is taken");
-        if (!view.Formed)
-            return view.Backup.SecretErrors is [var first, ..] flaws
-                ? ConditionValue.False(first.Reason, SpecValidation.Together(flaws.Select(flaw => flaw.Message))!)
-                : ConditionValue.Unknown(Reason.Bootstrapping, "the cluster has not formed yet");
-        var (rpo, heard) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
-        // What was backed up stays so when nobody answers; only that it goes on is not known.
-        var until = heard
-            ? view.Backup.Agents.Authority()!.RecoverableTo?.UtcDateTime
+            return ConditionValue.Unknown(
+                Reason.Suspended,
+                "the cluster is suspended, so there are no writes and no backups are taken"
+            );
+        if (!view.IsBootstrapped)
+            return view.Backup.SecretErrors is [var first, ..] errors
+                ? ConditionValue.False(first.Reason, SpecValidation.Combine(errors.Select(error => error.Message))!)
+                : ConditionValue.Unknown(Reason.Bootstrapping, "the cluster has not bootstrapped yet");
+        var (rpo, hasReports) = (TimeSpan.FromSeconds(backup.RecoveryPointSeconds), view.Backup.Agents.Count > 0);
+        // If no agent responds, existing backups remain valid, but the operator cannot determine whether new backups
+        // are being taken.
+        var until = hasReports
+            ? view.Backup.Agents.TrustedReport()!.RecoverableTo?.UtcDateTime
             : view.Status.Backup?.RecoverableUntil;
-        if (until is not null && LostKey(view, backup) is { } lost)
+        if (until is not null && MissingKey(view, backup) is { } lost)
             return lost;
-        if (Unfit(view, until) is { } unfit)
+        if (Misconfiguration(view, until) is { } misconfiguration)
             return ConditionValue.False(
-                unfit.Reason,
-                $"nothing is backed up any more: {AgentContainer.Words(backup, unfit)}"
+                misconfiguration.Reason,
+                $"backups have stopped: {AgentContainer.DescribeFailure(backup, misconfiguration)}"
             );
         if (until is null)
-            return heard
-                ? Nothing(view)
-                : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent answers");
-        // Nobody can say how long ago that was.
-        if (view.IsAhead(until))
+            return hasReports
+                ? NoBackup(view)
+                : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding");
+        // If the recovery point has a future timestamp, its age cannot be determined.
+        if (view.IsInFuture(until))
             return ConditionValue.False(
                 BackupReasons.ClockAhead,
-                $"the backups are said to reach until {until:u}, which is still to come: set the clocks of the"
-                    + " members' nodes right, or of the operator's"
+                $"the latest recovery point, {until:u}, is in the future; correct the clocks on the nodes of the"
+                    + $" members or the operator"
             );
         if (view.ObservedAt - until > rpo)
-            return Behind(view, backup, until.Value, heard);
-        if (FailedDrill(view) is { } drill)
+            return RpoExceeded(view, backup, until.Value, hasReports);
+        if (FailedVerification(view) is { } verification)
             return ConditionValue.False(
                 BackupReasons.VerificationFailed,
-                $"the newest backup was restored for practice at {drill.Time:u} and failed: {drill.Message}"
+                $"restore verification of the latest backup failed at {verification.Time:u}: {verification.Message}"
             );
-        return heard
+        return hasReports
             ? ConditionValue.True(
                 BackupReasons.Recoverable,
-                $"what was acknowledged more than {Lifetime.Words(backup.RecoveryPointSeconds)} ago can be restored"
+                $"all writes acknowledged more than {Lifetime.Format(backup.RecoveryPointSeconds)} ago can be restored"
             )
-            : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent answers");
+            : ConditionValue.Unknown(BackupReasons.BackupAgentUnreachable, "no backup agent is responding");
     }
 
-    /// <summary>Agents go on with the key that they have read, and do not miss its Secret until they restart.</summary>
-    static ConditionValue? LostKey(ClusterView view, BackupSpec backup) =>
+    /// <summary>
+    /// Reports a missing encryption key Secret. Agents keep using the key that they have loaded, so they do not detect
+    /// the missing Secret until they restart.
+    /// </summary>
+    static ConditionValue? MissingKey(ClusterView view, BackupSpec backup) =>
         view.Backup.IsKeyMissing && backup.EncryptionKeySecret is { } key
             ? ConditionValue.False(
                 Reason.SecretMissing,
-                $"Secret {key.Name} is gone; put the same key back under {key.Key}: "
+                $"Secret {key.Name} is missing; recreate it with the same encryption key in {key.Key}, because "
                     + (
                         view.Status.Backup?.PublicKey is null
-                            ? "nothing can be restored without it"
-                            : "agents that restart back up nothing without it"
+                            ? "backups cannot be restored without it"
+                            : "the backup agents need it to take backups after they restart"
                     )
             )
             : null;
 
     /// <summary>
-    /// What all agents have against their settings since the last recoverable moment, such as another key in its
-    /// Secret: it does not pass by waiting.
+    /// Returns a configuration error if every agent has reported such an error since the latest recovery point. An
+    /// example is a changed encryption key in the Secret. Configuration errors do not resolve without user action.
     /// </summary>
-    static AgentFailure? Unfit(ClusterView view, DateTime? until) =>
+    static AgentFailure? Misconfiguration(ClusterView view, DateTime? until) =>
         until is not null
         && view.Backup.Agents.Count > 0
         && view.Backup.Agents.Values.All(agent =>
@@ -87,35 +96,44 @@ static class BackupReadyCondition
             ? view.Backup.Agents.LastFailure()
             : null;
 
-    static ConditionValue Nothing(ClusterView view) =>
+    static ConditionValue NoBackup(ClusterView view) =>
         view.Backup.Agents.LastFailure() is { } failure
             ? ConditionValue.False(
                 failure.Reason,
-                $"nothing is backed up: {AgentContainer.Words(view.Spec.Backup!, failure)}"
+                $"no backup exists: {AgentContainer.DescribeFailure(view.Spec.Backup!, failure)}"
             )
-            : ConditionValue.Unknown(BackupReasons.FirstBackup, "the first full backup is being taken");
+            : ConditionValue.Unknown(BackupReasons.FirstBackup, "the first full backup is in progress");
 
-    static ConditionValue Behind(ClusterView view, BackupSpec backup, DateTime until, bool heard)
+    static ConditionValue RpoExceeded(ClusterView view, BackupSpec backup, DateTime until, bool hasReports)
     {
         var behind =
-            $"nothing later than {until:u} can be restored, which is more than recoveryPointSeconds"
-            + $" ({backup.RecoveryPointSeconds}) ago";
-        if (!heard)
-            return ConditionValue.False(BackupReasons.BackupAgentUnreachable, $"{behind}, and no backup agent answers");
+            $"the latest recovery point, {until:u}, is older than recoveryPointSeconds ({backup.RecoveryPointSeconds})";
+        if (!hasReports)
+            return ConditionValue.False(
+                BackupReasons.BackupAgentUnreachable,
+                $"{behind}, and no backup agent is responding"
+            );
         return view.Backup.Agents.LastFailure() is { } failure && failure.At.UtcDateTime > until
-            ? ConditionValue.False(failure.Reason, $"{behind}: {AgentContainer.Words(backup, failure)}")
-            : ConditionValue.False(BackupReasons.BackupBehind, behind);
+            ? ConditionValue.False(failure.Reason, $"{behind}: {AgentContainer.DescribeFailure(backup, failure)}")
+            : ConditionValue.False(BackupReasons.BackupLagging, behind);
     }
 
-    /// <summary>A full backup that is newer than the drill is another one than that which failed. That another agent's
-    /// drill passed since is no proof: somebody may have taken that agent over.</summary>
-    static DrillStatus? FailedDrill(ClusterView view)
+    /// <summary>
+    /// Returns the latest failed restore verification, unless a newer full backup has replaced the backup that failed
+    /// verification. A later success on another agent does not clear the failure, because that agent may be
+    /// compromised.
+    /// </summary>
+    static VerificationStatus? FailedVerification(ClusterView view)
     {
-        var full = view.Backup.Agents.Witness()?.LastFull?.Time.UtcDateTime;
-        DrillStatus?[] drills = [.. BackupReport.Drills(view), BackupReport.Drill(view)];
-        return drills
-            .OfType<DrillStatus>()
-            .Where(drill => !drill.Passed && (view.IsAhead(full) || !(full > drill.Time)))
-            .MaxBy(drill => drill.Time);
+        var full = view.Backup.Agents.MajorityReport()?.LastFull?.Time.UtcDateTime;
+        VerificationStatus?[] verifications =
+        [
+            .. BackupReport.ReportedVerifications(view),
+            BackupReport.LatestVerification(view),
+        ];
+        return verifications
+            .OfType<VerificationStatus>()
+            .Where(verification => !verification.Passed && (view.IsInFuture(full) || !(full > verification.Time)))
+            .MaxBy(verification => verification.Time);
     }
 }

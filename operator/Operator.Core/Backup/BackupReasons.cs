@@ -16,7 +16,7 @@ public static class BackupReasons
     [ReasonInfo(ReasonClass.Recovering)]
     public static readonly Reason BackupAgentFailed = Reason.Named(),
         BackupAgentUnreachable = Reason.Named(),
-        BackupBehind = Reason.Named(),
+        BackupLagging = Reason.Named(),
         BackupMissed = Reason.Named(),
         BackupNotDeleted = Reason.Named(),
         BackupSkipped = Reason.Named();
@@ -34,7 +34,7 @@ public static class BackupReasons
         NothingToBackUp = Reason.Named(),
         VerificationFailed = Reason.Named();
 
-    // Waiting does not help.
+    // This reason has no grace period, because only the user can fix the schedule.
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups, GraceSeconds = 0)]
     public static readonly Reason InvalidSchedule = Reason.Named();
 }

@@ -3,114 +3,127 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>status.backup from what the agents say. It is what was seen, not what holds now: that is the condition's to
-/// judge.</summary>
+/// <summary>
+/// Builds status.backup from the agents' reports. That field contains only observations. The BackupReady condition
+/// reports whether the backups are healthy.
+/// </summary>
 static class BackupReport
 {
-    /// <summary>Null without spec.backup.</summary>
+    /// <summary>Returns the backup status, or <c>null</c> if spec.backup is not set.</summary>
     public static BackupStatus? Build(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Spec.Backup is not { } backup)
             return null;
         var before = view.Status.Backup;
-        if (view.Backup.Agents.Authority() is not { } known)
+        if (view.Backup.Agents.TrustedReport() is not { } trusted)
             return before;
-        var (drill, witness) = (Drill(view), view.Backup.Agents.Witness()!);
-        var until = view.IsAhead(known.RecoverableTo?.UtcDateTime) ? null : known.RecoverableTo;
+        var (verification, majority) = (LatestVerification(view), view.Backup.Agents.MajorityReport()!);
+        var until = view.IsInFuture(trusted.RecoverableTo?.UtcDateTime) ? null : trusted.RecoverableTo;
         var fresh = new BackupStatus
         {
-            Location = known.Location,
-            PublicKey = witness.PublicKey,
-            RecoverableFrom = Seconds(known.RecoverableFrom),
-            Older = Older(known),
-            RecoverableUntil = Seconds(until),
-            RecoverableRevision = until is null ? null : known.RecoverableRevision,
-            Fulls = witness.Fulls,
+            Location = trusted.Location,
+            PublicKey = majority.PublicKey,
+            RecoverableFrom = TruncateToSeconds(trusted.RecoverableFrom),
+            OlderRecoveryPoints = Older(trusted),
+            RecoverableUntil = TruncateToSeconds(until),
+            RecoverableRevision = until is null ? null : trusted.RecoverableRevision,
+            FullBackupCount = majority.FullBackups,
             LastFull =
-                witness.LastFull is { } full && !view.IsAhead(full.Time.UtcDateTime)
+                majority.LastFull is { } full && !view.IsInFuture(full.Time.UtcDateTime)
                     ? new FullBackupStatus
                     {
                         Id = full.Id,
                         Revision = full.Revision,
-                        Time = Seconds(full.Time)!.Value,
+                        Time = TruncateToSeconds(full.Time)!.Value,
                         Bytes = full.Bytes,
                         StoredBytes = full.StoredBytes,
                     }
                     : null,
-            LastDrill = drill,
-            LastPassedDrill =
-                drill is { Passed: true } ? drill.Time
-                : view.IsAhead(before?.LastPassedDrill) ? null
-                : before?.LastPassedDrill,
+            LastVerification = verification,
+            LastSuccessfulVerificationTime =
+                verification is { Passed: true } ? verification.Time
+                : view.IsInFuture(before?.LastSuccessfulVerificationTime) ? null
+                : before?.LastSuccessfulVerificationTime,
         };
-        return IsNews(before, fresh, backup) ? fresh : before;
+        return ShouldUpdate(before, fresh, backup) ? fresh : before;
     }
 
-    /// <summary>An agent forgets its drill when it restarts; status does not.</summary>
-    public static DrillStatus? Drill(ClusterView view)
+    /// <summary>
+    /// Returns the latest restore verification. The result in the status is used as a fallback, because an agent loses
+    /// its result when it restarts.
+    /// </summary>
+    public static VerificationStatus? LatestVerification(ClusterView view)
     {
-        var before = view.Status.Backup?.LastDrill;
-        // It would hide all that come after it.
-        if (view.IsAhead(before?.Time))
+        var before = view.Status.Backup?.LastVerification;
+        // A result with a future timestamp would hide all later results.
+        if (view.IsInFuture(before?.Time))
             before = null;
-        return Drills(view).MaxBy(drill => drill.Time) is { } last && !(last.Time <= before?.Time) ? last : before;
+        return
+            ReportedVerifications(view).MaxBy(verification => verification.Time) is { } last
+            && !(last.Time <= before?.Time)
+            ? last
+            : before;
     }
 
-    /// <summary>The last one of each agent that tells of any.</summary>
-    public static IEnumerable<DrillStatus> Drills(ClusterView view) =>
+    /// <summary>Returns the last restore verification of each agent that reports one.</summary>
+    public static IEnumerable<VerificationStatus> ReportedVerifications(ClusterView view) =>
         view
             .Backup.Agents.ByNumber()
-            .Select(pair => pair.Value.LastDrill)
-            .OfType<AgentDrill>()
-            .Where(drill => !view.IsAhead(drill.At.UtcDateTime))
-            .Select(drill => new DrillStatus
+            .Select(pair => pair.Value.LastVerification)
+            .OfType<AgentVerification>()
+            .Where(verification => !view.IsInFuture(verification.At.UtcDateTime))
+            .Select(verification => new VerificationStatus
             {
-                Time = Seconds(drill.At)!.Value,
-                Passed = drill.Problem is null,
-                Revision = drill.Revision,
-                Seconds = (long)drill.Took.TotalSeconds,
-                Message = drill.Problem
+                Time = TruncateToSeconds(verification.At)!.Value,
+                Passed = verification.Problem is null,
+                Revision = verification.Revision,
+                DurationSeconds = (long)verification.Duration.TotalSeconds,
+                Message = verification.Problem
                     ?? (
-                        drill.WithoutPrivateKey
-                            ? "it was restored without the private key, which only its owner can try"
+                        verification.WithoutPrivateKey
+                            ? "the backup was verified without the private key; only the owner of that key can verify"
+                                + " that it decrypts the backup"
                             : null
                     ),
             });
 
-    /// <summary>The recoverable moment moves all the time, also where nothing is written: by itself it is news only
-    /// when it has moved far, or back.</summary>
-    static bool IsNews(BackupStatus? before, BackupStatus fresh, BackupSpec backup)
+    /// <summary>
+    /// Returns whether the status should be updated. The latest recovery point advances constantly, even without
+    /// writes. If nothing else has changed, the status is updated only when the recovery point has advanced
+    /// significantly or moved backward.
+    /// </summary>
+    static bool ShouldUpdate(BackupStatus? before, BackupStatus fresh, BackupSpec backup)
     {
         if (
             before is null
-            || !(before.Older ?? []).SequenceEqual(fresh.Older ?? [])
+            || !(before.OlderRecoveryPoints ?? []).SequenceEqual(fresh.OlderRecoveryPoints ?? [])
             || before with
             {
-                Older = fresh.Older,
+                OlderRecoveryPoints = fresh.OlderRecoveryPoints,
                 RecoverableUntil = fresh.RecoverableUntil,
                 RecoverableRevision = fresh.RecoverableRevision,
             } != fresh
         )
             return true;
-        if (before.RecoverableUntil is not { } told || fresh.RecoverableUntil is not { } until)
+        if (before.RecoverableUntil is not { } reported || fresh.RecoverableUntil is not { } until)
             return before.RecoverableUntil != fresh.RecoverableUntil;
-        return until < told || until - told >= TimeSpan.FromSeconds(backup.RecoveryPointSeconds) / 2;
+        return until < reported || until - reported >= TimeSpan.FromSeconds(backup.RecoveryPointSeconds) / 2;
     }
 
-    static List<OlderMomentsStatus>? Older(AgentReport known) =>
-        known.Older is { Count: > 0 } older
+    static List<RecoveryPointStatus>? Older(AgentReport trusted) =>
+        trusted.Older is { Count: > 0 } older
             ?
             [
-                .. older.Select(moments => new OlderMomentsStatus
+                .. older.Select(window => new RecoveryPointStatus
                 {
-                    From = Seconds(moments.From)!.Value,
-                    Until = moments.Until > moments.From ? Seconds(moments.Until) : null,
+                    From = TruncateToSeconds(window.From)!.Value,
+                    Until = window.Until > window.From ? TruncateToSeconds(window.Until) : null,
                 }),
             ]
             : null;
 
-    static DateTime? Seconds(DateTimeOffset? time) =>
+    static DateTime? TruncateToSeconds(DateTimeOffset? time) =>
         time is { UtcTicks: var ticks }
             ? new DateTime(ticks - ticks % TimeSpan.TicksPerSecond, DateTimeKind.Utc)
             : null;

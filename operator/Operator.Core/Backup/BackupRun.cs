@@ -4,153 +4,191 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>What comes next for a StoreBackup. Pure; the shell writes the status, and then asks.</summary>
+/// <summary>
+/// Decides the next step for a StoreBackup. The decision has no side effects. The controller writes the resulting
+/// status and then sends the backup request.
+/// </summary>
 /// <remarks>
-/// 1. most agents have looked at the location, and see the same full backup as the newest, or none: status says
-/// Running, and which it is;
-/// 2. an agent is asked for a newer one, again and again: it takes one and no more, whoever asks how often;
-/// 3. a newer one is there, and status says which.
-/// A crash between any two of these goes on at the next. A backup that was under way already when it was asked for
-/// counts: what it lacks is in the deltas after it.
+/// 1. The operator waits until a majority of agents have scanned the backup target. They must agree on which full
+///    backup is the latest, or agree that none exists. The status then changes to Running and records that backup.
+/// 2. Every reconcile requests a newer full backup from an agent. The request is idempotent, so the agent takes only
+///    one backup.
+/// 3. A newer full backup appears, and the status records it.
+/// After a crash, the next reconcile resumes from the recorded status. A full backup that was already running at the
+/// time of the request also satisfies the request, because subsequent incremental backups cover any later writes.
 /// </remarks>
-/// <param name="Ask">The member whose agent is to be asked now; null for nobody.</param>
-public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask = null)
+/// <param name="RequestFrom">
+/// The member whose agent should receive the request now, or <c>null</c> if no request is needed.
+/// </param>
+public sealed record BackupRun(StoreBackupStatus Status, MemberName? RequestFrom = null)
 {
-    /// <param name="cluster">Null when there is none of that name.</param>
-    /// <param name="agents">Those that answered.</param>
-    /// <param name="refused">What was said against the last request; null when it was taken.</param>
+    /// <summary>Computes the new status and the request to send.</summary>
+    /// <param name="cluster">The referenced StoreCluster, or <c>null</c> if it does not exist.</param>
+    /// <param name="agents">The reports of the agents that responded.</param>
+    /// <param name="requestError">The error from the last request, or <c>null</c> if it was accepted.</param>
     public static BackupRun Decide(
         StoreBackup backup,
         StoreCluster? cluster,
         IReadOnlyDictionary<MemberName, AgentReport> agents,
         DateTime now,
-        string? refused = null
+        string? requestError = null
     )
     {
         var status = backup.Status ?? new StoreBackupStatus();
-        if (status.Ended)
+        if (status.IsFinished)
             return new BackupRun(status);
-        // Another one under its name would be restored in place of the one that is meant.
+        // Do not take a new backup for a StoreBackup that Velero restored. Restores would then use the new backup
+        // instead of the original backup.
         if (status.Phase is null && Labels.IsRestoredByVelero(backup.Metadata))
             return new BackupRun(
                 Fail(
                     status,
-                    "Velero brought this back without its status, which said what it was of. The backup itself is"
-                        + " where it was: restore it by time or revision",
+                    "Velero restored this StoreBackup without its status, so it no longer refers to a backup. The"
+                        + " backup still exists in the backup target; restore it by time or revision",
                     now
                 )
             );
 
         if (status.Phase != StoreBackupStatus.Running || status.StartedAt is not { } started)
             return new BackupRun(Start(backup, status.StartedAt, cluster, agents, now));
-        if (Overtaken(status, cluster) is { } overtaken)
-            return new BackupRun(Fail(status, overtaken, now));
-        if (Seen(agents, cluster) is { LastFull: { } full } newest && IsNewer(full, status.After, started))
+        if (SourceChanged(status, cluster) is { } change)
+            return new BackupRun(Fail(status, change, now));
+        if (
+            MajorityReport(agents, cluster) is { LastFull: { } full } newest
+            && IsNewer(full, status.PreviousFullBackup, started)
+        )
             return new BackupRun(Succeed(status, newest, full, now));
         if (now - started >= TimeSpan.FromSeconds(backup.Spec.TimeoutSeconds))
             return new BackupRun(
                 Fail(
                     status,
-                    $"it was not there after {backup.Spec.TimeoutSeconds} s: {Wait(cluster, agents, refused)}",
+                    $"the backup did not complete within {backup.Spec.TimeoutSeconds} s:"
+                        + $" {ProgressMessage(cluster, agents, requestError)}",
                     now
                 )
             );
-        return new BackupRun(status with { Message = Wait(cluster, agents, refused) }, Asked(agents));
+        return new BackupRun(
+            status with
+            {
+                Message = ProgressMessage(cluster, agents, requestError),
+            },
+            SelectAgent(agents)
+        );
     }
 
-    /// <summary>Why no backup of a StoreCluster can be taken until somebody changes something; null when it
-    /// can.</summary>
-    /// <param name="cluster">Null when there is none of that name.</param>
+    /// <summary>
+    /// Returns the reason why a StoreCluster cannot be backed up until the user acts, or <c>null</c> if nothing
+    /// prevents a backup.
+    /// </summary>
+    /// <param name="cluster">The referenced StoreCluster, or <c>null</c> if it does not exist.</param>
     public static string? NothingToBackUp(string name, StoreCluster? cluster) =>
-        cluster is null ? $"there is no StoreCluster {name} in this namespace"
-        : cluster.Spec.Backup is null ? $"StoreCluster {name} has no spec.backup, which says where backups go"
+        cluster is null ? $"StoreCluster {name} does not exist in this namespace"
+        : cluster.Spec.Backup is null ? $"StoreCluster {name} has no backup target; set spec.backup"
         : null;
 
-    /// <param name="asked">Since when it has been waited for. The object may be older: that of a safety backup is the
-    /// StoreRestore.</param>
+    /// <summary>Starts the backup if its preconditions are met, and otherwise returns a pending status.</summary>
+    /// <param name="waitingSince">
+    /// The time at which the backup started waiting. For a safety backup, this can be later than the creation time of
+    /// the object, because the backup is one phase of a StoreRestore.
+    /// </param>
     static StoreBackupStatus Start(
         StoreBackup backup,
-        DateTime? asked,
+        DateTime? waitingSince,
         StoreCluster? cluster,
         IReadOnlyDictionary<MemberName, AgentReport> agents,
         DateTime now
     )
     {
-        StoreBackupStatus Pending(string why) => Await(why, backup.Spec.TimeoutSeconds, asked ?? now, now);
-        if (NothingToBackUp(backup.Spec.Cluster, cluster) is { } nothing)
-            return Pending(nothing);
-        // Following an etcd may take days, and a suspended cluster comes back when somebody wants it.
+        StoreBackupStatus Pending(string message) =>
+            PendingWithTimeout(message, backup.Spec.TimeoutSeconds, waitingSince ?? now, now);
+        if (NothingToBackUp(backup.Spec.Cluster, cluster) is { } blocker)
+            return Pending(blocker);
+        // These cases do not time out: a migration from etcd may take days, and a cluster may stay suspended
+        // indefinitely.
         if (cluster!.Status?.ClusterId is not { } id)
-            return Idle($"StoreCluster {backup.Spec.Cluster} has not formed yet");
+            return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} has not bootstrapped yet");
         if (cluster.Spec.Suspend)
-            return Idle($"StoreCluster {backup.Spec.Cluster} is suspended");
+            return PendingWithoutTimeout($"StoreCluster {backup.Spec.Cluster} is suspended");
         if (agents.Count == 0)
-            return Pending($"no backup agent of StoreCluster {backup.Spec.Cluster} answers");
-        // Without knowing what is there already, an old one would be taken for it.
-        if (Seen(agents, cluster) is not { } seen)
-            return Pending($"most agents have to see the same backups first{Failure(cluster, agents)}");
+            return Pending($"no backup agent of StoreCluster {backup.Spec.Cluster} is responding");
+        // The existing backups must be known first. Otherwise an old backup could be mistaken for the new one.
+        if (MajorityReport(agents, cluster) is not { } seen)
+            return Pending(
+                $"waiting for a majority of agents to report the same backups{LastFailureSuffix(cluster, agents)}"
+            );
         return new StoreBackupStatus
         {
             Phase = StoreBackupStatus.Running,
-            Message = "an agent is asked for it",
+            Message = "requesting a full backup from an agent",
             Cluster = backup.Spec.Cluster,
             ClusterId = id,
             Source = BackupSource.Of(cluster.Spec.Backup!),
-            After = seen.LastFull?.Id,
+            PreviousFullBackup = seen.LastFull?.Id,
             StartedAt = now,
         };
     }
 
-    /// <summary>No time runs meanwhile.</summary>
-    static StoreBackupStatus Idle(string why) => new() { Phase = StoreBackupStatus.Pending, Message = why };
+    /// <summary>Returns a pending status that does not count toward the timeout.</summary>
+    static StoreBackupStatus PendingWithoutTimeout(string message) =>
+        new() { Phase = StoreBackupStatus.Pending, Message = message };
 
-    /// <summary>Until its time is over: a schedule takes no other one meanwhile.</summary>
-    static StoreBackupStatus Await(string why, int timeoutSeconds, DateTime asked, DateTime now)
+    /// <summary>
+    /// Returns a pending status, or a failed status once the timeout has expired. The timeout is needed because a
+    /// schedule does not start a new backup while an earlier backup is pending.
+    /// </summary>
+    static StoreBackupStatus PendingWithTimeout(string message, int timeoutSeconds, DateTime waitingSince, DateTime now)
     {
         var waiting = new StoreBackupStatus
         {
             Phase = StoreBackupStatus.Pending,
-            Message = why,
-            StartedAt = asked,
+            Message = message,
+            StartedAt = waitingSince,
         };
-        return now - asked >= TimeSpan.FromSeconds(timeoutSeconds)
-            ? Fail(waiting, $"it could not begin within {timeoutSeconds} s: {why}", now)
+        return now - waitingSince >= TimeSpan.FromSeconds(timeoutSeconds)
+            ? Fail(waiting, $"the backup could not start within {timeoutSeconds} s: {message}", now)
             : waiting;
     }
 
     /// <summary>
-    /// Ids begin with the second that they are of. When the newest one is deleted, the one before it is no new one. Nor
-    /// is a newer one awaited in vain where a clock was ahead, and the newest one is of a time still to come.
+    /// Returns whether the given full backup is new enough to satisfy the request. The check compares the timestamps at
+    /// the start of the backup IDs, so an old backup is not mistaken for the new backup if the latest backup is
+    /// deleted. If the previous backup has a future timestamp because of clock skew, the start time of the request is
+    /// used instead.
     /// </summary>
     static bool IsNewer(AgentBackup full, string? after, DateTime started)
     {
-        static string Second(string id) => id.Split('-')[0];
-        var began = started.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+        static string TimestampPart(string id) => id.Split('-')[0];
+        var startedText = started.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         return after is null
             || (
                 full.Id != after
-                && string.CompareOrdinal(Second(full.Id), new[] { Second(after), began }.Min(StringComparer.Ordinal))
-                    >= 0
+                && string.CompareOrdinal(
+                    TimestampPart(full.Id),
+                    new[] { TimestampPart(after), startedText }.Min(StringComparer.Ordinal)
+                ) >= 0
             );
     }
 
-    /// <summary>Why a newer full backup would be of another cluster, or somewhere else than status says; null when it
-    /// would not.</summary>
-    static string? Overtaken(StoreBackupStatus status, StoreCluster? cluster)
+    /// <summary>
+    /// Returns an error if the cluster ID or the backup settings no longer match what the status recorded. Returns
+    /// <c>null</c> if they are unchanged.
+    /// </summary>
+    static string? SourceChanged(StoreBackupStatus status, StoreCluster? cluster)
     {
         if (cluster?.Status?.ClusterId is { } id && id != status.ClusterId)
-            return $"StoreCluster {status.Cluster} was made anew while it was being taken; make another StoreBackup";
+            return $"StoreCluster {status.Cluster} was recreated while the backup was in progress; create a new"
+                + $" StoreBackup";
         return cluster?.Spec.Backup is { } backup && status.Source is { } source && BackupSource.Of(backup) != source
-            ? $"spec.backup of StoreCluster {status.Cluster} was changed while it was being taken, and backups"
-                + " go elsewhere or are encrypted otherwise now; make another StoreBackup"
+            ? $"the backup target or encryption key of StoreCluster {status.Cluster} changed while the backup was in"
+                + $" progress; create a new StoreBackup"
             : null;
     }
 
-    static StoreBackupStatus Fail(StoreBackupStatus status, string why, DateTime now) =>
+    static StoreBackupStatus Fail(StoreBackupStatus status, string message, DateTime now) =>
         status with
         {
             Phase = StoreBackupStatus.Failed,
-            Message = why,
+            Message = message,
             CompletedAt = now,
         };
 
@@ -160,7 +198,8 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask = null)
             Phase = StoreBackupStatus.Succeeded,
             Message = null,
             CompletedAt = now,
-            // Who restores it by name is not to meet the backups of a copy, which has the same id.
+            // The incarnation keeps a restore of this StoreBackup from using the backups of a clone with the same
+            // cluster ID.
             BackupSetId = newest.Incarnation ?? status.ClusterId,
             Location = newest.Location,
             Id = full.Id,
@@ -170,37 +209,44 @@ public sealed record BackupRun(StoreBackupStatus Status, MemberName? Ask = null)
             StoredBytes = full.StoredBytes,
         };
 
-    /// <summary>Who tells of the newest full backup that most agents see, or that there is none; null while most see
-    /// nothing in common, or have yet to look. Each lists the location by itself, so what one of them claims to have
-    /// taken is not believed: an old state would be given up for a backup that does not exist.</summary>
-    static AgentReport? Seen(IReadOnlyDictionary<MemberName, AgentReport> agents, StoreCluster? cluster)
+    /// <summary>
+    /// Returns a report that names the latest full backup, if there is any, according to a majority of agents. Returns
+    /// <c>null</c> if there is no majority yet. Each agent lists the backup target independently. A single agent is not
+    /// trusted, because a restore could otherwise discard the current state in favor of a backup that does not exist.
+    /// </summary>
+    static AgentReport? MajorityReport(IReadOnlyDictionary<MemberName, AgentReport> agents, StoreCluster? cluster)
     {
         var members = Math.Max(agents.Count, cluster is null ? 0 : cluster.Status?.Voters ?? cluster.Spec.Replicas);
         return agents
             .ByNumber()
             .Select(pair => pair.Value)
-            .Where(agent => agent.HasLooked)
-            .GroupBy(agent => (agent.Folder, agent.LastFull))
+            .Where(agent => agent.HasScanned)
+            .GroupBy(agent => (agent.Directory, agent.LastFull))
             .FirstOrDefault(same => 2 * same.Count() > members)
             ?.First();
     }
 
-    /// <summary>Whose turn it is; where nobody's is known to be, the first.</summary>
-    static MemberName? Asked(IReadOnlyDictionary<MemberName, AgentReport> agents) =>
+    /// <summary>
+    /// Returns the member with the active agent, or the first member if no agent is known to be active.
+    /// </summary>
+    static MemberName? SelectAgent(IReadOnlyDictionary<MemberName, AgentReport> agents) =>
         agents
             .ByNumber()
-            .OrderByDescending(pair => pair.Value.Turn)
+            .OrderByDescending(pair => pair.Value.Active)
             .Select(pair => (MemberName?)pair.Key)
             .FirstOrDefault();
 
-    static string Wait(StoreCluster? cluster, IReadOnlyDictionary<MemberName, AgentReport> agents, string? refused) =>
-        agents.Count == 0 ? "no backup agent answers"
-        : refused is not null ? $"it could not be asked for: {refused}"
-        : $"it is being taken{Failure(cluster, agents)}";
+    static string ProgressMessage(
+        StoreCluster? cluster,
+        IReadOnlyDictionary<MemberName, AgentReport> agents,
+        string? requestError
+    ) =>
+        agents.Count == 0 ? "no backup agent is responding"
+        : requestError is not null ? $"the backup request failed: {requestError}"
+        : $"the backup is in progress{LastFailureSuffix(cluster, agents)}";
 
-    static string Failure(StoreCluster? cluster, IReadOnlyDictionary<MemberName, AgentReport> agents) =>
-        agents.LastFailure() is { } failure
-            ? "; the last failure was:"
-                + $" {(cluster?.Spec.Backup is { } backup ? AgentContainer.Words(backup, failure) : failure.Message)}"
-            : "";
+    static string LastFailureSuffix(StoreCluster? cluster, IReadOnlyDictionary<MemberName, AgentReport> agents) =>
+        agents.LastFailure() is not { } failure ? ""
+        : cluster?.Spec.Backup is { } backup ? $"; last failure: {AgentContainer.DescribeFailure(backup, failure)}"
+        : $"; last failure: {failure.Message}";
 }

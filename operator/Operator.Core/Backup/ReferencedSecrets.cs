@@ -5,27 +5,31 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>A referenced Secret is missing or invalid.</summary>
-/// <param name="Reason">In one word.</param>
-/// <param name="Message">What is wrong with which Secret, and what to do. It tells nothing of what the Secret holds:
-/// who writes StoreClusters may not be allowed to read it.</param>
+/// <summary>Describes a referenced Secret that is missing or invalid.</summary>
+/// <param name="Reason">The machine-readable cause.</param>
+/// <param name="Message">
+/// A message that names the Secret, the problem and the remedy. It never includes the Secret's contents, because users
+/// who can edit StoreClusters may not have permission to read Secrets.
+/// </param>
 public sealed record SecretError(Reason Reason, string Message);
 
-/// <summary>Validates the backup and image pull Secrets during bootstrap. Agents report problems only later, and the
-/// kubelet does not report a missing pull Secret.</summary>
+/// <summary>
+/// Validates the backup and image pull Secrets during bootstrap. The backup agents would report a problem only after
+/// bootstrap, and the kubelet does not report a missing pull Secret.
+/// </summary>
 public static class ReferencedSecrets
 {
     const int KeyBytes = 32;
 
-    static readonly string[] OfS3 = ["access-key-id", "secret-access-key"];
-    static readonly string[] OfAzure = ["connection-string", "account-key", "sas-token"];
+    static readonly string[] S3Keys = ["access-key-id", "secret-access-key"];
+    static readonly string[] AzureKeys = ["connection-string", "account-key", "sas-token"];
 
-    public static IReadOnlyList<string> Of(StoreClusterSpec spec) =>
+    public static IReadOnlyList<string> Names(StoreClusterSpec spec) =>
         [
             .. new[]
             {
                 spec.Backup?.Target.S3?.CredentialsSecret?.Name,
-                spec.Backup?.Target.S3?.Authority?.Name,
+                spec.Backup?.Target.S3?.CASecret?.Name,
                 spec.Backup?.Target.Azure?.CredentialsSecret.Name,
                 spec.Backup?.EncryptionKeySecret?.Name,
             }
@@ -34,129 +38,141 @@ public static class ReferencedSecrets
                 .Distinct(StringComparer.Ordinal),
         ];
 
-    /// <param name="there">By name; without those that do not exist.</param>
-    /// <param name="restored">The key of the backups that the cluster begins with; null for none.</param>
-    public static IReadOnlyList<SecretError> OfBackup(
+    /// <summary>Validates the Secrets that the backup settings reference.</summary>
+    /// <param name="secrets">The Secrets that exist, by name.</param>
+    /// <param name="restored">
+    /// The encryption key of the backups from which the cluster is bootstrapped, or <c>null</c> if there is no such
+    /// key.
+    /// </param>
+    public static IReadOnlyList<SecretError> ValidateBackup(
         BackupSpec backup,
         string @namespace,
-        IReadOnlyDictionary<string, V1Secret> there,
+        IReadOnlyDictionary<string, V1Secret> secrets,
         BackupKeyReference? restored
     ) =>
         [
             .. new[]
             {
-                Credentials(backup.Target, @namespace, there),
-                Authority(backup.Target, @namespace, there),
-                Key(backup, @namespace, there, isInUse: backup.EncryptionKeySecret == restored),
+                ValidateCredentials(backup.Target, @namespace, secrets),
+                ValidateCA(backup.Target, @namespace, secrets),
+                ValidateKey(backup, @namespace, secrets, isInUse: backup.EncryptionKeySecret == restored),
             }.OfType<SecretError>(),
         ];
 
-    /// <inheritdoc cref="OfBackup"/>
-    public static SecretError? OfImages(
+    /// <summary>
+    /// Returns an error for the first missing image pull Secret, or <c>null</c> if all of them exist.
+    /// </summary>
+    public static SecretError? ValidatePullSecrets(
         StoreClusterSpec spec,
         string @namespace,
-        IReadOnlyDictionary<string, V1Secret> there
+        IReadOnlyDictionary<string, V1Secret> secrets
     ) =>
-        (spec.PodTemplate?.Spec?.ImagePullSecrets ?? []).FirstOrDefault(secret => !there.ContainsKey(secret.Name))
+        (spec.PodTemplate?.Spec?.ImagePullSecrets ?? []).FirstOrDefault(secret => !secrets.ContainsKey(secret.Name))
             is { Name: var name }
             ? new SecretError(
                 Reason.SecretMissing,
-                $"Secret {name} does not exist, and spec.podTemplate.spec.imagePullSecrets names it; make it:"
-                    + $" kubectl create secret docker-registry {name} -n {@namespace}"
-                    + " --docker-server=... --docker-username=... --docker-password=..."
+                $"Secret {name} in spec.podTemplate.spec.imagePullSecrets does not exist; create it: kubectl create"
+                    + $" secret docker-registry {name} -n {@namespace} --docker-server=... --docker-username=..."
+                    + $" --docker-password=..."
             )
             : null;
 
-    static SecretError? Credentials(
+    static SecretError? ValidateCredentials(
         BackupTargetSpec target,
         string @namespace,
-        IReadOnlyDictionary<string, V1Secret> there
+        IReadOnlyDictionary<string, V1Secret> secrets
     )
     {
         if ((target.S3?.CredentialsSecret ?? target.Azure?.CredentialsSecret) is not { Name: var name })
             return null;
-        var entries = target.S3 is null ? OfAzure[..1] : OfS3;
-        if (!there.TryGetValue(name, out var secret))
+        var entries = target.S3 is null ? AzureKeys[..1] : S3Keys;
+        if (!secrets.TryGetValue(name, out var secret))
             return new SecretError(
                 Reason.SecretMissing,
-                $"Secret {name} does not exist; make it with the credentials for backups: kubectl create secret generic"
-                    + $" {name} -n {@namespace}"
+                $"Secret {name} does not exist; create it with the credentials for the backup target: kubectl create"
+                    + $" secret generic {name} -n {@namespace}"
                     + $" {string.Join(' ', entries.Select(entry => $"--from-literal={entry}=..."))}"
             );
         if (target.S3 is null)
-            return OfAzure.Any(entry => Entry(secret, entry) is not null)
+            return AzureKeys.Any(entry => Entry(secret, entry) is not null)
                 ? null
                 : new SecretError(
                     Reason.SecretInvalid,
-                    $"Secret {name} has none of {string.Join(", ", OfAzure)}; add one of them"
+                    $"Secret {name} has none of the keys {string.Join(", ", AzureKeys)}; add one of them"
                 );
-        return OfS3.FirstOrDefault(entry => Entry(secret, entry) is null) is { } lacks
+        return S3Keys.FirstOrDefault(entry => Entry(secret, entry) is null) is { } missing
             ? new SecretError(
                 Reason.SecretInvalid,
-                $"Secret {name} has no {lacks}; backups need {OfS3[0]} and {OfS3[1]}, spelled like this"
+                $"Secret {name} has no key {missing}; backups require the keys {S3Keys[0]} and {S3Keys[1]}"
             )
             : null;
     }
 
-    static SecretError? Authority(
+    static SecretError? ValidateCA(
         BackupTargetSpec target,
         string @namespace,
-        IReadOnlyDictionary<string, V1Secret> there
+        IReadOnlyDictionary<string, V1Secret> secrets
     )
     {
-        if (target.S3?.Authority is not { } authority)
+        if (target.S3?.CASecret is not { } ca)
             return null;
-        if (!there.TryGetValue(authority.Name, out var secret))
+        if (!secrets.TryGetValue(ca.Name, out var secret))
             return new SecretError(
                 Reason.SecretMissing,
-                $"Secret {authority.Name} does not exist; make it with the authority of the backups' server:"
-                    + $" kubectl create secret generic {authority.Name} -n {@namespace}"
-                    + $" --from-file={authority.Key}=FILE"
+                $"Secret {ca.Name} does not exist; create it with the CA certificate of the backup target: kubectl"
+                    + $" create secret generic {ca.Name} -n {@namespace} --from-file={ca.Key}=FILE"
             );
-        return Entry(secret, authority.Key) is null
+        return Entry(secret, ca.Key) is null
             ? new SecretError(
                 Reason.SecretInvalid,
-                $"Secret {authority.Name} has no {authority.Key}; add it, or name another key"
+                $"Secret {ca.Name} has no key {ca.Key}; add it, or specify another key"
             )
             : null;
     }
 
-    /// <param name="isInUse">There are backups that were made with it. Whoever made another one could not restore
-    /// them.</param>
-    static SecretError? Key(
+    /// <summary>Validates the Secret with the encryption key.</summary>
+    /// <param name="isInUse">
+    /// Whether existing backups are encrypted with this key. Such backups could not be restored with a new key.
+    /// </param>
+    static SecretError? ValidateKey(
         BackupSpec backup,
         string @namespace,
-        IReadOnlyDictionary<string, V1Secret> there,
+        IReadOnlyDictionary<string, V1Secret> secrets,
         bool isInUse
     )
     {
         if (backup.EncryptionKeySecret is not { } key)
             return null;
-        var make =
-            $"kubectl create secret generic {key.Name} -n {@namespace} --from-literal={key.Key}=$(openssl rand -hex"
-            + $" {KeyBytes}), and keep it elsewhere, too";
-        if (!there.TryGetValue(key.Name, out var secret))
+        var createCommand =
+            $"'kubectl create secret generic {key.Name} -n {@namespace} --from-literal={key.Key}=$(openssl rand -hex"
+            + $" {KeyBytes})', and keep a copy outside the cluster";
+        if (!secrets.TryGetValue(key.Name, out var secret))
             return new SecretError(
                 Reason.SecretMissing,
-                $"Secret {key.Name} does not exist; make it with the key that "
+                $"Secret {key.Name} does not exist; create it with "
                     + (
                         isInUse
-                            ? "the backups were made with: no other one reads them"
-                            : $"backups are encrypted with: {make}"
+                            ? "the original encryption key, because no other key can decrypt the backups"
+                            : $"a backup encryption key: {createCommand}"
                     )
             );
         if (Entry(secret, key.Key) is not { } content)
             return new SecretError(
                 Reason.SecretInvalid,
-                $"Secret {key.Name} has no {key.Key}; add it, or name another in spec.backup.encryptionKeySecretRef.key"
+                $"Secret {key.Name} has no key {key.Key}; add it, or specify another key in"
+                    + $" spec.backup.encryptionKeySecretRef.key"
             );
         return IsKey(content)
             ? null
             : new SecretError(
                 Reason.SecretInvalid,
-                $"{key.Key} of Secret {key.Name} is no encryption key, which is {KeyBytes} bytes, or these in"
-                    + " hexadecimal or base64;"
-                    + $" {(isInUse ? "put in the one that the backups were made with" : $"make another one: {make}")}"
+                $"{key.Key} in Secret {key.Name} is not a valid encryption key ({KeyBytes} bytes, either raw or encoded"
+                    + $" as hexadecimal or base64); "
+                    + (
+                        isInUse
+                            ? "use the key that the backups were encrypted with"
+                            : $"generate a new one: {createCommand}"
+                    )
             );
     }
 
@@ -165,7 +181,9 @@ public static class ReferencedSecrets
             ? content
             : null;
 
-    /// <summary>As the agent reads it. What it says of a key for RSA is its own.</summary>
+    /// <summary>
+    /// Returns whether the content has a key format that the agent accepts. RSA keys are left to the agent to validate.
+    /// </summary>
     static bool IsKey(byte[] content)
     {
         var text = Encoding.ASCII.GetString(content).Trim();
@@ -175,15 +193,18 @@ public static class ReferencedSecrets
             || (Convert.TryFromBase64String(text, new byte[KeyBytes], out var count) && count == KeyBytes);
     }
 
-    /// <summary>Nothing waits for them: members serve without backups, and an image may be public or there.</summary>
+    /// <summary>
+    /// Reports the Secret errors without blocking other rules. Members can serve without backups, and the image may be
+    /// public or already on the node.
+    /// </summary>
     internal static Decision? Check(Diagnosis diagnosis)
     {
-        var flaws = diagnosis
+        var errors = diagnosis
             .View.Backup.SecretErrors.Append(diagnosis.View.Backup.PullSecretError)
             .OfType<SecretError>()
             .ToList();
-        return flaws.Count == 0
+        return errors.Count == 0
             ? null
-            : new Decision.Decline(flaws[0].Reason, SpecValidation.Together(flaws.Select(flaw => flaw.Message))!);
+            : new Decision.Decline(errors[0].Reason, SpecValidation.Combine(errors.Select(error => error.Message))!);
     }
 }

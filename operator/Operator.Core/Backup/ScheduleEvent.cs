@@ -4,62 +4,72 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>An event of a StoreBackupSchedule. Events derive from status changes, so each is recorded once.</summary>
+/// <summary>
+/// An event of a StoreBackupSchedule. Events are derived from status changes, so each is recorded once.
+/// </summary>
 public sealed record ScheduleEvent(Reason Reason, string Note)
 {
-    /// <param name="schedule">With its status as it was.</param>
-    /// <param name="now">As it is.</param>
-    /// <param name="mine">The StoreBackups that it owns.</param>
-    public static IReadOnlyList<ScheduleEvent> Of(
+    /// <summary>Returns the events for a status change.</summary>
+    /// <param name="schedule">The schedule with its previous status.</param>
+    /// <param name="now">The new status.</param>
+    /// <param name="owned">The StoreBackups that the schedule owns.</param>
+    public static IReadOnlyList<ScheduleEvent> FromStatusChange(
         StoreBackupSchedule schedule,
         StoreBackupScheduleStatus now,
-        IReadOnlyList<StoreBackup> mine
+        IReadOnlyList<StoreBackup> owned
     )
     {
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
-        var made =
+        var created =
             now.LastScheduleTime is { } time && time != before.LastScheduleTime
                 ? ScheduleRun.NameOf(schedule, time)
                 : null;
-        var ended = mine.Where(backup =>
-                backup.Status is { Ended: true } && now.Active?.Contains(backup.Metadata.Name) != true
+        var finished = owned
+            .Where(backup =>
+                backup.Status is { IsFinished: true } && now.Active?.Contains(backup.Metadata.Name) != true
             )
-            .Where(backup => backup.Metadata.Name == made || before.Active?.Contains(backup.Metadata.Name) == true);
+            .Where(backup => backup.Metadata.Name == created || before.Active?.Contains(backup.Metadata.Name) == true);
         return
         [
-            .. made is null
+            .. created is null
                 ? []
                 : new[]
                 {
                     new ScheduleEvent(
                         BackupReasons.BackupCreated,
-                        $"StoreBackup {made} was made, for {now.LastScheduleTime:u}"
+                        $"created StoreBackup {created} for {now.LastScheduleTime:u}"
                     ),
                 },
-            .. ended.Select(Ended),
-            .. Said(now) is { } said && Said(before) is var last && IsNews(said, last) ? new[] { Told(said) } : [],
+            .. finished.Select(FromFinishedBackup),
+            .. FindScheduled(now) is { } condition && FindScheduled(before) is var last && HasChanged(condition, last)
+                ? new[] { FromCondition(condition) }
+                : [],
         ];
     }
 
-    static ScheduleEvent Ended(StoreBackup backup) =>
+    static ScheduleEvent FromFinishedBackup(StoreBackup backup) =>
         backup.Status!.Phase == StoreBackupStatus.Succeeded
             ? new(BackupReasons.BackupSucceeded, $"StoreBackup {backup.Metadata.Name} succeeded")
             : new(Reason.BackupFailed, $"StoreBackup {backup.Metadata.Name} failed: {backup.Status.Message}");
 
-    /// <summary>A retry can fail with a different message each time, which is not a new event.</summary>
-    static bool IsNews(V1Condition said, V1Condition? last) =>
-        Reasons.Of(said) is var reason
+    /// <summary>
+    /// Returns whether the condition has changed enough to record a new event. A change to the message alone, such as
+    /// after a failed retry, is ignored.
+    /// </summary>
+    static bool HasChanged(V1Condition condition, V1Condition? last) =>
+        Reasons.FromCondition(condition) is var reason
         && reason != BackupReasons.Scheduled
         && (
-            reason != Reasons.Of(last)
+            reason != Reasons.FromCondition(last)
             || (
-                said.Message != last?.Message
+                condition.Message != last?.Message
                 && !reason.IsAnyOf(BackupReasons.BackupNotCreated, BackupReasons.BackupNotDeleted)
             )
         );
 
-    static ScheduleEvent Told(V1Condition said) => new(Reasons.Of(said), said.Message);
+    static ScheduleEvent FromCondition(V1Condition condition) =>
+        new(Reasons.FromCondition(condition), condition.Message);
 
-    static V1Condition? Said(StoreBackupScheduleStatus status) =>
+    static V1Condition? FindScheduled(StoreBackupScheduleStatus status) =>
         Conditions.Find(status.Conditions, ScheduleRun.ScheduledCondition);
 }

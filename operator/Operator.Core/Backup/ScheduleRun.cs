@@ -5,63 +5,79 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Backup;
 
-/// <summary>What comes next for a StoreBackupSchedule. Pure; the shell makes the StoreBackup, then writes the status,
-/// then deletes.</summary>
+/// <summary>
+/// Decides the next step for a StoreBackupSchedule. The decision has no side effects. The controller creates the new
+/// StoreBackup, writes the status, and then deletes an old StoreBackup.
+/// </summary>
 /// <remarks>
-/// 1. the schedule comes into force: status says which, and from when on its times count;
-/// 2. a time has come: its StoreBackup is made, under a name that the time gives;
-/// 3. status says that the time is settled;
-/// 4. the StoreBackup has ended, and once there are too many of its kind the oldest is deleted.
-/// A crash between 2 and 3 makes it again and finds it there, and so does another operator. Nothing is deleted for a
-/// time that is not settled, or it would be made again.
+/// 1. The schedule takes effect. The status records the schedule and the time from which it applies.
+/// 2. A run is due. Its StoreBackup is created with a name that is derived from the scheduled time.
+/// 3. The status records the scheduled time as processed.
+/// 4. The StoreBackup finishes. Once the history limit is exceeded, the oldest StoreBackup is deleted.
+/// After a crash or failover between steps 2 and 3, the create request is repeated and finds the existing object. A
+/// StoreBackup is never deleted before its scheduled time is recorded as processed, because the schedule would create
+/// it again.
 /// </remarks>
-/// <param name="Create">The StoreBackup to make before the status is written; null for none.</param>
-/// <param name="Delete">The StoreBackup to delete after; null for none.</param>
-/// <param name="Again">When to look again at the latest; null for when something changes.</param>
+/// <param name="Create">The StoreBackup to create before the status is written, or <c>null</c>.</param>
+/// <param name="Delete">The StoreBackup to delete after the status is written, or <c>null</c>.</param>
+/// <param name="RequeueAfter">The maximum delay until the next reconcile, or <c>null</c> to wait for a change.</param>
 public sealed record ScheduleRun(
     StoreBackupScheduleStatus Status,
     StoreBackup? Create,
     StoreBackup? Delete,
-    TimeSpan? Again
+    TimeSpan? RequeueAfter
 )
 {
     public const string ScheduledCondition = "Scheduled";
-    const string TimeInName = "yyyyMMddHHmm";
+    const string NameTimeFormat = "yyyyMMddHHmm";
 
-    /// <summary>Clocks are put right and put back, so nobody sleeps through long.</summary>
-    static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(1);
+    /// <summary>
+    /// The maximum requeue interval. It is short, because the wall clock can be adjusted in either direction.
+    /// </summary>
+    static readonly TimeSpan MaxRequeueInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>StoreBackups tell by themselves that they have ended only to those that look.</summary>
-    static readonly TimeSpan RestWhileActive = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The requeue interval while a StoreBackup is running. Polling is needed because a finished backup does not
+    /// trigger a reconcile of the schedule.
+    /// </summary>
+    static readonly TimeSpan ActiveRequeueInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Nobody tells a schedule that its StoreCluster is there.</summary>
-    static readonly TimeSpan RestWithoutCluster = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// The requeue interval while the StoreCluster is missing. Polling is needed because creating the StoreCluster does
+    /// not trigger a reconcile of the schedule.
+    /// </summary>
+    static readonly TimeSpan MissingClusterRequeueInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Settled so far ahead of the clock, times were settled by a clock that was wrong.</summary>
-    static readonly TimeSpan MostAhead = TimeSpan.FromDays(1);
+    /// <summary>
+    /// How far in the future the last processed time in the status may be. A later value is assumed to come from a
+    /// wrong clock and is reset.
+    /// </summary>
+    static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
 
-    /// <param name="cluster">That spec.clusterRef names; null when there is none.</param>
-    /// <param name="zone">spec.timeZone; null when it is not known.</param>
-    /// <param name="mine">The StoreBackups that this schedule owns.</param>
-    /// <param name="undeleted">What was said against deleting the last one; null when nothing was. It is said where
-    /// there is nothing worse.</param>
+    /// <summary>Computes the new status and the StoreBackups to create and delete.</summary>
+    /// <param name="cluster">The StoreCluster in spec.clusterRef, or <c>null</c> if it does not exist.</param>
+    /// <param name="zone">The zone in spec.timeZone, or <c>null</c> if it is unknown.</param>
+    /// <param name="owned">The StoreBackups that this schedule owns.</param>
+    /// <param name="deleteError">
+    /// The error from the last deletion, or <c>null</c>. It is reported unless there is a more serious problem.
+    /// </param>
     public static ScheduleRun Decide(
         StoreBackupSchedule schedule,
         StoreCluster? cluster,
         TimeZoneInfo? zone,
-        IReadOnlyList<StoreBackup> mine,
+        IReadOnlyList<StoreBackup> owned,
         DateTime now,
-        string? undeleted = null
+        string? deleteError = null
     )
     {
-        var run = Next(schedule, cluster, zone, mine, now);
+        var run = Next(schedule, cluster, zone, owned, now);
         return
-            undeleted is not null
+            deleteError is not null
             && run is { Delete: not null, Status.Conditions: [var only] }
-            && Reasons.Of(only) == BackupReasons.Scheduled
-            ? run.Say(
+            && Reasons.FromCondition(only) == BackupReasons.Scheduled
+            ? run.WithCondition(
                 schedule,
-                ConditionValue.True(BackupReasons.BackupNotDeleted, undeleted),
+                ConditionValue.True(BackupReasons.BackupNotDeleted, deleteError),
                 now,
                 run.Status.NextScheduleTime
             )
@@ -72,71 +88,82 @@ public sealed record ScheduleRun(
         StoreBackupSchedule schedule,
         StoreCluster? cluster,
         TimeZoneInfo? zone,
-        IReadOnlyList<StoreBackup> mine,
+        IReadOnlyList<StoreBackup> owned,
         DateTime now
     )
     {
-        var told = Told(schedule, mine);
-        var old = Old(schedule, mine);
-        var rest = new ScheduleRun(
-            told,
+        var status = UpdateFromBackups(schedule, owned);
+        var old = FindExpired(schedule, owned);
+        var baseline = new ScheduleRun(
+            status,
             Create: null,
             Delete: old,
             old is not null ? TimeSpan.Zero
-                : mine.Any(backup => !Ended(backup)) ? RestWhileActive
+                : owned.Any(backup => !IsFinished(backup)) ? ActiveRequeueInterval
                 : null
         );
-        // What is due before it is first in force is settled by that: it was not wanted then.
-        var idle = told with { SettledUntil = told.SettledUntil ?? now };
-        if (Wrong(schedule, zone, out var times) is { } wrong)
-            return (rest with { Status = idle }).Say(schedule, wrong, now, next: null);
+        // Runs that are due before the schedule first takes effect count as processed, so they are not started later.
+        var idle = status with { ProcessedUntil = status.ProcessedUntil ?? now };
+        if (Validate(schedule, zone, out var times) is { } error)
+            return (baseline with { Status = idle }).WithCondition(schedule, error, now, next: null);
         if (schedule.Spec.Suspend)
-            return (rest with { Status = idle with { InForce = null } }).Say(
+            return (baseline with { Status = idle with { ActiveSchedule = null } }).WithCondition(
                 schedule,
-                ConditionValue.False(Reason.Suspended, "spec.suspend is set: nothing is taken until it is taken away"),
+                ConditionValue.False(
+                    Reason.Suspended,
+                    "the schedule is suspended; set spec.suspend to false to resume backups"
+                ),
                 now,
                 next: null
             );
-        if (BackupRun.NothingToBackUp(schedule.Spec.Cluster, cluster) is { } nothing)
-            return (rest with { Status = idle, Again = rest.Again ?? RestWithoutCluster }).Say(
-                schedule,
-                ConditionValue.False(BackupReasons.NothingToBackUp, nothing),
-                now,
-                next: null
-            );
+        if (BackupRun.NothingToBackUp(schedule.Spec.Cluster, cluster) is { } blocker)
+            return (
+                baseline with
+                {
+                    Status = idle,
+                    RequeueAfter = baseline.RequeueAfter ?? MissingClusterRequeueInterval,
+                }
+            ).WithCondition(schedule, ConditionValue.False(BackupReasons.NothingToBackUp, blocker), now, next: null);
 
-        var inForce = $"{schedule.Spec.Schedule} {schedule.Spec.TimeZone}";
-        if (told.InForce != inForce || told.SettledUntil > now + MostAhead)
+        var activeSchedule = $"{schedule.Spec.Schedule} {schedule.Spec.TimeZone}";
+        if (status.ActiveSchedule != activeSchedule || status.ProcessedUntil > now + MaxClockSkew)
         {
-            // What another schedule would have had done meanwhile is not made up for.
+            // When the schedule changes, do not start runs that would have been due earlier under the new schedule.
             var since =
-                told.SettledUntil is null && schedule.Metadata.CreationTimestamp is { } made
-                    ? made.ToUniversalTime()
+                status.ProcessedUntil is null && schedule.Metadata.CreationTimestamp is { } created
+                    ? created.ToUniversalTime()
                     : now;
-            told = told with { InForce = inForce, SettledUntil = since };
-            if (!(schedule.Spec.Immediate && told.LastScheduleTime is null))
-                return (rest with { Status = told, Again = TimeSpan.Zero }).Wait(schedule, times!, now, said: null);
-            return Take(schedule, rest with { Status = told }, times!, mine, since, now);
+            status = status with { ActiveSchedule = activeSchedule, ProcessedUntil = since };
+            if (!(schedule.Spec.Immediate && status.LastScheduleTime is null))
+                return (baseline with { Status = status, RequeueAfter = TimeSpan.Zero }).WaitForNext(
+                    schedule,
+                    times!,
+                    now,
+                    outcome: null
+                );
+            return ProcessDueRun(schedule, baseline with { Status = status }, times!, owned, since, now);
         }
 
-        return times!.LastWithin(told.SettledUntil!.Value, now) is { } due
-            ? Take(schedule, rest, times, mine, due, now)
-            : rest.Wait(schedule, times, now, said: null);
+        return times!.LastWithin(status.ProcessedUntil!.Value, now) is { } due
+            ? ProcessDueRun(schedule, baseline, times, owned, due, now)
+            : baseline.WaitForNext(schedule, times, now, outcome: null);
     }
 
-    /// <summary>What is said when a StoreBackup could not be made. Its time is not settled, so it is tried
-    /// again.</summary>
-    public static StoreBackupScheduleStatus Refused(
+    /// <summary>
+    /// Returns the schedule's status after a StoreBackup could not be created. The scheduled time is not recorded as
+    /// processed, so the creation is retried.
+    /// </summary>
+    public static StoreBackupScheduleStatus CreateFailed(
         StoreBackupSchedule schedule,
-        StoreBackup wanted,
-        string why,
+        StoreBackup desired,
+        string message,
         DateTime now
     )
     {
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
         var value = ConditionValue.False(
             BackupReasons.BackupNotCreated,
-            $"StoreBackup {wanted.Metadata.Name} could not be made: {why}"
+            $"StoreBackup {desired.Metadata.Name} could not be created: {message}"
         );
         return before with
         {
@@ -145,61 +172,72 @@ public sealed record ScheduleRun(
         };
     }
 
-    /// <summary>Settles a time that has come.</summary>
-    static ScheduleRun Take(
+    /// <summary>Processes a run that is due, by either starting or skipping it.</summary>
+    static ScheduleRun ProcessDueRun(
         StoreBackupSchedule schedule,
-        ScheduleRun rest,
-        CronTimes times,
-        IReadOnlyList<StoreBackup> mine,
+        ScheduleRun baseline,
+        CronSchedule times,
+        IReadOnlyList<StoreBackup> owned,
         DateTime due,
         DateTime now
     )
     {
         var name = NameOf(schedule, due);
-        var settled = rest with { Status = rest.Status with { SettledUntil = due }, Again = TimeSpan.Zero };
+        var settled = baseline with
+        {
+            Status = baseline.Status with { ProcessedUntil = due },
+            RequeueAfter = TimeSpan.Zero,
+        };
         if (schedule.Spec.StartingDeadlineSeconds is { } deadline && now - due > TimeSpan.FromSeconds(deadline))
-            return settled.Wait(
+            return settled.WaitForNext(
                 schedule,
                 times,
                 now,
                 ConditionValue.True(
                     BackupReasons.BackupMissed,
-                    $"{due:u} was missed: no operator looked within {deadline} s (startingDeadlineSeconds)"
+                    $"the run at {due:u} was missed, because the operator could not start it within {deadline} s"
+                        + $" (startingDeadlineSeconds)"
                 )
             );
-        if (mine.FirstOrDefault(backup => !Ended(backup) && backup.Metadata.Name != name) is { } before)
-            return settled.Wait(
+        if (owned.FirstOrDefault(backup => !IsFinished(backup) && backup.Metadata.Name != name) is { } before)
+            return settled.WaitForNext(
                 schedule,
                 times,
                 now,
                 ConditionValue.True(
                     BackupReasons.BackupSkipped,
-                    $"{due:u} was skipped: StoreBackup {before.Metadata.Name} is still under way"
-                        + $" ({before.Status?.Message ?? "nobody has looked at it"})"
+                    $"the run at {due:u} was skipped, because StoreBackup {before.Metadata.Name} is still in progress"
+                        + $" ({before.Status?.Message ?? "not reconciled yet"})"
                 )
             );
         var taken = settled with
         {
-            Create = mine.Any(backup => backup.Metadata.Name == name) ? null : Backup(schedule, name),
+            Create = owned.Any(backup => backup.Metadata.Name == name) ? null : Backup(schedule, name),
             Status = settled.Status with
             {
                 LastScheduleTime = due,
                 Active = [.. (settled.Status.Active ?? []).Append(name).Distinct().Order(StringComparer.Ordinal)],
             },
         };
-        return taken.Wait(schedule, times, now, said: null);
+        return taken.WaitForNext(schedule, times, now, outcome: null);
     }
 
-    /// <summary>nightly-202611280200: by the minute, since no schedule has two times in one.</summary>
+    /// <summary>
+    /// Returns the name of a StoreBackup, such as nightly-202611280200. Minutes are precise enough, because a schedule
+    /// runs at most once a minute.
+    /// </summary>
     internal static string NameOf(StoreBackupSchedule schedule, DateTime time) =>
-        $"{schedule.Metadata.Name}-{time.ToString(TimeInName, CultureInfo.InvariantCulture)}";
+        $"{schedule.Metadata.Name}-{time.ToString(NameTimeFormat, CultureInfo.InvariantCulture)}";
 
-    /// <summary>To the minute; null for a name that somebody else gave.</summary>
+    /// <summary>
+    /// Parses the scheduled time from the name of a StoreBackup. Returns <c>null</c> if the name was not generated by a
+    /// schedule.
+    /// </summary>
     static DateTime? TimeOf(StoreBackup backup) =>
-        backup.Metadata.Name.Length > TimeInName.Length
+        backup.Metadata.Name.Length > NameTimeFormat.Length
         && DateTime.TryParseExact(
-            backup.Metadata.Name[^TimeInName.Length..],
-            TimeInName,
+            backup.Metadata.Name[^NameTimeFormat.Length..],
+            NameTimeFormat,
             CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
             out var time
@@ -223,14 +261,20 @@ public sealed record ScheduleRun(
             },
         };
 
-    /// <summary>What the StoreBackups say. What succeeded is remembered when its object is gone. One is there before
-    /// status says that it was made, and is then all that tells of it:
-    /// 1. the first is made, at once, and the operator dies; 2. the schedule is suspended; 3. its StoreBackup is
-    /// deleted by somebody; 4. it goes on, and another first one would be made.</summary>
-    static StoreBackupScheduleStatus Told(StoreBackupSchedule schedule, IReadOnlyList<StoreBackup> mine)
+    /// <summary>
+    /// Updates the schedule's status from the StoreBackups that it owns. The last successful backup stays in the status
+    /// after its StoreBackup is deleted. The last schedule time is recovered from the StoreBackups, because each is
+    /// created before the status records it. Otherwise, the following could happen:
+    /// 1. The immediate first backup is created, and the operator crashes.
+    /// 2. The schedule is suspended.
+    /// 3. A user deletes the StoreBackup.
+    /// 4. The schedule is resumed, and creates a second immediate backup.
+    /// </summary>
+    static StoreBackupScheduleStatus UpdateFromBackups(StoreBackupSchedule schedule, IReadOnlyList<StoreBackup> owned)
     {
         var before = schedule.Status ?? new StoreBackupScheduleStatus();
-        var active = mine.Where(backup => !Ended(backup))
+        var active = owned
+            .Where(backup => !IsFinished(backup))
             .Select(backup => backup.Metadata.Name)
             .Order(StringComparer.Ordinal)
             .ToList();
@@ -238,87 +282,98 @@ public sealed record ScheduleRun(
         {
             ObservedGeneration = schedule.Metadata.Generation,
             Active = active.Count > 0 ? active : null,
-            LastScheduleTime = before.LastScheduleTime ?? mine.Max(TimeOf),
-            LastSuccessfulTime = mine.Where(backup => backup.Status is { Phase: StoreBackupStatus.Succeeded })
+            LastScheduleTime = before.LastScheduleTime ?? owned.Max(TimeOf),
+            LastSuccessfulTime = owned
+                .Where(backup => backup.Status is { Phase: StoreBackupStatus.Succeeded })
                 .Select(backup => backup.Status!.CompletedAt)
                 .Append(before.LastSuccessfulTime)
                 .Max(),
         };
     }
 
-    /// <summary>The oldest of those that ended and are too many of their kind; names sort as times do.</summary>
-    static StoreBackup? Old(StoreBackupSchedule schedule, IReadOnlyList<StoreBackup> mine)
+    /// <summary>
+    /// Returns the oldest finished StoreBackup beyond the history limit. StoreBackup names sort in chronological order.
+    /// </summary>
+    static StoreBackup? FindExpired(StoreBackupSchedule schedule, IReadOnlyList<StoreBackup> owned)
     {
-        if (schedule.Status?.SettledUntil is not { } settled)
+        if (schedule.Status?.ProcessedUntil is not { } settled)
             return null;
         var last = NameOf(schedule, settled);
         var limits = schedule.Spec.HistoryLimit;
-        IEnumerable<StoreBackup> Beyond(string phase, int limit) =>
-            mine.Where(backup => backup.Status?.Phase == phase && backup.Metadata.DeletionTimestamp is null)
+        IEnumerable<StoreBackup> OverHistoryLimit(string phase, int limit) =>
+            owned
+                .Where(backup => backup.Status?.Phase == phase && backup.Metadata.DeletionTimestamp is null)
                 .OrderByDescending(backup => backup.Metadata.Name, StringComparer.Ordinal)
                 .Skip(limit)
                 .Where(backup => string.CompareOrdinal(backup.Metadata.Name, last) <= 0);
-        return Beyond(StoreBackupStatus.Succeeded, limits.Succeeded)
-            .Concat(Beyond(StoreBackupStatus.Failed, limits.Failed))
+        return OverHistoryLimit(StoreBackupStatus.Succeeded, limits.Succeeded)
+            .Concat(OverHistoryLimit(StoreBackupStatus.Failed, limits.Failed))
             .MinBy(backup => backup.Metadata.Name, StringComparer.Ordinal);
     }
 
-    static bool Ended(StoreBackup backup) => backup.Status is { Ended: true };
+    static bool IsFinished(StoreBackup backup) => backup.Status is { IsFinished: true };
 
-    /// <summary>An error in the schedule that CEL cannot detect; null if there is none.</summary>
+    /// <summary>
+    /// Returns an error in the schedule that CEL cannot detect, or <c>null</c> if the schedule is valid.
+    /// </summary>
     public static string? SpecError(StoreBackupSchedule schedule) =>
-        Wrong(schedule, CronTimes.ZoneOf(schedule.Spec.TimeZone), out _)?.Message;
+        Validate(schedule, CronSchedule.ZoneOf(schedule.Spec.TimeZone), out _)?.Message;
 
-    static ConditionValue? Wrong(StoreBackupSchedule schedule, TimeZoneInfo? zone, out CronTimes? times)
+    static ConditionValue? Validate(StoreBackupSchedule schedule, TimeZoneInfo? zone, out CronSchedule? times)
     {
         times = null;
         if (zone is null)
             return ConditionValue.False(
                 BackupReasons.InvalidSchedule,
-                $"spec.timeZone is \"{schedule.Spec.TimeZone}\", which the operator does not know; write an"
-                    + " IANA name such as Europe/Lisbon, or UTC"
+                $"spec.timeZone \"{schedule.Spec.TimeZone}\" is unknown to the operator; use an IANA name such as"
+                    + $" Europe/Lisbon, or UTC"
             );
-        (times, var wrong) = CronTimes.Parse(schedule.Spec.Schedule, zone);
-        return wrong is null ? null : ConditionValue.False(BackupReasons.InvalidSchedule, wrong);
+        (times, var error) = CronSchedule.Parse(schedule.Spec.Schedule, zone);
+        return error is null ? null : ConditionValue.False(BackupReasons.InvalidSchedule, error);
     }
 
-    /// <summary>Until the next time.</summary>
-    /// <param name="said">What became of the last one, when it is worth saying; it stays said until another one is
-    /// taken.</param>
-    ScheduleRun Wait(StoreBackupSchedule schedule, CronTimes times, DateTime now, ConditionValue? said)
+    /// <summary>Returns a result that waits for the next scheduled time.</summary>
+    /// <param name="outcome">
+    /// The condition for a skipped or missed run, if any. It is kept until the next backup is created.
+    /// </param>
+    ScheduleRun WaitForNext(StoreBackupSchedule schedule, CronSchedule times, DateTime now, ConditionValue? outcome)
     {
-        var next = times.After(Status.SettledUntil > now ? Status.SettledUntil.Value : now);
-        var until = next is { } time && time - now < LongestRest ? time - now : LongestRest;
-        var waiting = this with { Again = Again is { } sooner && sooner < until ? sooner : until };
+        var next = times.After(Status.ProcessedUntil > now ? Status.ProcessedUntil.Value : now);
+        var until = next is { } time && time - now < MaxRequeueInterval ? time - now : MaxRequeueInterval;
+        var waiting = this with { RequeueAfter = RequeueAfter is { } sooner && sooner < until ? sooner : until };
         if (next is null)
-            return waiting.Say(
+            return waiting.WithCondition(
                 schedule,
                 ConditionValue.False(
                     BackupReasons.InvalidSchedule,
-                    $"spec.schedule {schedule.Spec.Schedule} names no time in the future"
+                    $"spec.schedule {schedule.Spec.Schedule} never matches a future time"
                 ),
                 now,
                 next
             );
-        var kept = Create is null ? Kept(schedule) : null;
-        return waiting.Say(
+        var kept = Create is null ? LastSkippedRun(schedule) : null;
+        return waiting.WithCondition(
             schedule,
-            said ?? kept ?? ConditionValue.True(BackupReasons.Scheduled, "the next one is taken at nextScheduleTime"),
+            outcome
+                ?? kept
+                ?? ConditionValue.True(BackupReasons.Scheduled, "the next backup starts at nextScheduleTime"),
             now,
             next
         );
     }
 
-    /// <summary>What was skipped or missed last, as long as nothing was taken since.</summary>
-    ConditionValue? Kept(StoreBackupSchedule schedule) =>
-        schedule.Status?.InForce == Status.InForce
+    /// <summary>
+    /// Returns the condition for the last skipped or missed run, unless a backup was created after that run.
+    /// </summary>
+    ConditionValue? LastSkippedRun(StoreBackupSchedule schedule) =>
+        schedule.Status?.ActiveSchedule == Status.ActiveSchedule
         && schedule.Status?.LastScheduleTime == Status.LastScheduleTime
         && Conditions.Find(schedule.Status?.Conditions, ScheduledCondition) is { } before
-        && Reasons.Of(before).IsAnyOf(BackupReasons.BackupSkipped, BackupReasons.BackupMissed)
-            ? new ConditionValue(before.Status, Reasons.Of(before), before.Message)
+        && Reasons.FromCondition(before).IsAnyOf(BackupReasons.BackupSkipped, BackupReasons.BackupMissed)
+            ? new ConditionValue(before.Status, Reasons.FromCondition(before), before.Message)
             : null;
 
-    ScheduleRun Say(StoreBackupSchedule schedule, ConditionValue value, DateTime now, DateTime? next) =>
+    ScheduleRun WithCondition(StoreBackupSchedule schedule, ConditionValue value, DateTime now, DateTime? next) =>
         this with
         {
             Status = Status with { NextScheduleTime = next, Conditions = ConditionsOf(schedule, value, now) },
@@ -329,7 +384,7 @@ public sealed record ScheduleRun(
         var (before, generation) = (schedule.Status?.Conditions, schedule.Metadata.Generation);
         var scheduled = Conditions.Set(before, ScheduledCondition, value, generation, now);
         return value.Reason.Class == ReasonClass.NeedsAction
-            ? [scheduled, ProgressCondition.Of(before, value, generation, now)]
+            ? [scheduled, ProgressCondition.Build(before, value, generation, now)]
             : [scheduled];
     }
 }

@@ -6,7 +6,7 @@ namespace Operator.Core.Bootstrap;
 /// <summary>The source of a new cluster's data.</summary>
 public sealed record BootstrapObservation
 {
-    /// <summary>The StoreBackup that spec.bootstrap.restore names; null where there is none.</summary>
+    /// <summary>The StoreBackup that spec.bootstrap.restore references, or <c>null</c> if it does not exist.</summary>
     public StoreBackup? SourceBackup { get; init; }
 }
 

@@ -4,7 +4,7 @@ namespace Operator.Core.Bootstrap;
 
 public static class BootstrapReasons
 {
-    // An autoscaler may be adding a node.
+    // The grace period gives an autoscaler time to add a node.
     [ReasonInfo(ReasonClass.InProgress, Troubleshooting.Storage, GraceSeconds = 120)]
     public static readonly Reason VolumePending = Reason.Named();
 
@@ -13,5 +13,5 @@ public static class BootstrapReasons
         StatusLost = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage)]
-    public static readonly Reason VolumesKept = Reason.Named();
+    public static readonly Reason VolumesRetained = Reason.Named();
 }

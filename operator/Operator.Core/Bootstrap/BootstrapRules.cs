@@ -6,84 +6,97 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>Bootstraps a new cluster exactly once, or resumes one from retained volumes.</summary>
+/// <summary>Bootstraps a new cluster exactly once, or resumes an existing cluster from retained volumes.</summary>
 static class BootstrapRules
 {
-    /// <summary>The token is in status before the first object exists, and with it what a StoreBackup's name stood for.
-    /// StatefulSets carry it too: a StoreCluster whose status was lost (restored from a backup of Kubernetes objects,
-    /// say) finds its name again instead of becoming another cluster. Where only volumes are left, they tell it
-    /// (<see cref="RetainedData"/>).</summary>
+    /// <summary>
+    /// Records the cluster token in the status before any object is created. If the spec references a StoreBackup, the
+    /// resolved backup source is recorded as well. StatefulSets also carry the token, so a StoreCluster whose status
+    /// was lost keeps its identity instead of becoming a new cluster. The status can be lost, for example, when
+    /// Kubernetes objects are restored from a backup. If only volumes remain, the token is read from them (see
+    /// <see cref="RetainedData"/>).
+    /// </summary>
     public static Decision? MintToken(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.ClusterToken is not null)
             return null;
-        var begun = RetainedData.OfStatefulSets(view);
-        if (begun is null && (Unlabelled(view) ?? Misnamed(view)) is { } unseen)
-            return unseen;
-        var left = begun is null ? RetainedData.Of(view) : [];
-        var kept = left.FirstOrDefault(data => !IsLeftAlone(view.Spec, data));
-        if (kept is not null)
-            return Continue(view, kept, left);
-        if (begun is null && (LeftByRepair(view) ?? Unmarked(view)) is { } asked)
-            return asked;
-        var source = RestoreSource.Of(view);
-        if (source is RestoreSource.Awaited awaited && !HasBegun(diagnosis, begun?.Token))
+        var existing = RetainedData.IdentityFromStatefulSets(view);
+        if (existing is null && (CheckUnlabeled(view) ?? CheckMisnamed(view)) is { } blocked)
+            return blocked;
+        var left = existing is null ? RetainedData.FindAll(view) : [];
+        var retained = left.FirstOrDefault(data => !IsIgnored(view.Spec, data));
+        if (retained is not null)
+            return Resume(view, retained, left);
+        if (existing is null && (CheckExcludedByRepair(view) ?? CheckUnannotated(view)) is { } halt)
+            return halt;
+        var source = RestoreSource.Resolve(view);
+        if (source is RestoreSource.Pending awaited && !HasBootstrapped(diagnosis, existing?.Token))
             return new Decision.Halt(awaited.Reason, awaited.Message);
-        return new MintToken(begun?.Token)
+        return new MintToken(existing?.Token)
         {
-            // Above all that is there, so that this is the one which an applied StoreCluster goes on with next
-            // time.
-            Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : begun?.Epoch,
-            Bootstrap = BootstrapLatch.Latch(view.Spec),
-            Restore = view.Spec.Bootstrap?.Restore?.Backup is null ? null : (source as RestoreSource.Found)?.Restore,
+            // Use a higher epoch than that of any retained data, so that a reapplied StoreCluster resumes from the new
+            // cluster's data.
+            Epoch = left.Count > 0 ? left.Max(data => data.Mark.Epoch) + 1 : existing?.Epoch,
+            Bootstrap = BootstrapSource.Identify(view.Spec),
+            Restore = view.Spec.Bootstrap?.Restore?.Backup is null ? null : (source as RestoreSource.Resolved)?.Restore,
         };
     }
 
-    /// <summary>Somebody asked to begin with something else: with a backup or an etcd that this data did not begin
-    /// with, or beside this very data. One that never formed holds nothing that could be hidden.</summary>
-    static bool IsLeftAlone(StoreClusterSpec spec, RetainedData data) =>
+    /// <summary>
+    /// Returns whether the spec opts out of using the retained data. A spec opts out by listing the cluster in
+    /// ignoreVolumesOf, or by naming a different backup or etcd cluster as its source. If the retained cluster never
+    /// bootstrapped, any different source is sufficient, because its volumes contain no data.
+    /// </summary>
+    static bool IsIgnored(StoreClusterSpec spec, RetainedData data) =>
         (
-            !BootstrapLatch.IsLatched(spec, data.Mark.Bootstrap)
-            && (!data.Formed || spec.Bootstrap is { Restore: not null } or { Etcd: not null })
+            !BootstrapSource.Matches(spec, data.Mark.Bootstrap)
+            && (!data.IsBootstrapped || spec.Bootstrap is { Restore: not null } or { Etcd: not null })
         ) || (data.Mark.ClusterId is { } id && spec.Bootstrap?.IgnoreVolumesOf?.Contains(id) == true);
 
-    /// <summary>A repair went on without the members of these volumes, and of the one that it went on with nothing is
-    /// left. Should that one come back, there would be two clusters: only a person knows.</summary>
-    static Decision.Halt? LeftByRepair(ClusterView view) =>
-        RetainedData.Of(view, repaired: true).FirstOrDefault(data => !IsLeftAlone(view.Spec, data)) is { } left
+    /// <summary>
+    /// Halts if the only remaining volumes belong to members that were excluded by a quorum repair. Resuming from them
+    /// would result in two clusters if the surviving member's volume reappeared, so the user must decide.
+    /// </summary>
+    static Decision.Halt? CheckExcludedByRepair(ClusterView view) =>
+        RetainedData.FindAll(view, repaired: true).FirstOrDefault(data => !IsIgnored(view.Spec, data)) is { } left
             ? new Decision.Halt(
-                BootstrapReasons.VolumesKept,
-                $"volumes of cluster {left.Mark.ClusterId} are kept"
-                    + $" ({string.Join(", ", left.Members.Select(member => member.Claim))}). A StoreRestore had it"
-                    + " go on without them, and the volume that it went on with is gone. "
-                    + "To go on with these, if that one never comes back, take the annotation"
-                    + $" {Annotations.Removed} off each. "
-                    + "To start empty and keep them, name the cluster in spec.bootstrap.ignoreVolumesOf"
+                BootstrapReasons.VolumesRetained,
+                $"found retained volumes of cluster {left.Mark.ClusterId}"
+                    + $" ({string.Join(", ", left.Members.Select(member => member.Claim))}). A StoreRestore repaired"
+                    + $" the cluster without them, and the volume of the surviving member is missing. If that volume is"
+                    + $" permanently lost, remove the annotation {Annotations.Removed} from each PVC to resume from the"
+                    + $" retained volumes. To start an empty cluster and keep those volumes, add the cluster ID to"
+                    + $" spec.bootstrap.ignoreVolumesOf"
             )
             : null;
 
-    /// <summary>Without its labels the operator does not see a claim after this, and a member might get that volume as
-    /// an empty one.</summary>
-    static Decision.Halt? Unlabelled(ClusterView view)
+    /// <summary>
+    /// Halts if a PVC has the name of a member's PVC but lacks this cluster's labels. The operator would not observe
+    /// such a PVC later, and a member could mount it as if it were empty.
+    /// </summary>
+    static Decision.Halt? CheckUnlabeled(ClusterView view)
     {
-        var claims = HoldingData(view, view.UnlabelledClaims);
+        var claims = ClaimsWithData(view, view.UnlabeledClaims);
         return claims.Count == 0
             ? null
             : new Decision.Halt(
-                BootstrapReasons.VolumesKept,
-                "volume claims have the names of this cluster's, and not its labels, by which the operator finds them."
-                    + $" Run kubectl label pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
-                    + $" -n {view.Namespace} --overwrite {Labels.ManagedByOperator} {Labels.Cluster}={view.Name}."
-                    + " Then it is said here how to go on. If they are another application's, rename the StoreCluster"
+                BootstrapReasons.VolumesRetained,
+                $"found PVCs with this cluster's names but without the labels that the operator uses to find them. Run"
+                    + $" 'kubectl label pvc {string.Join(' ', claims.Select(claim => claim.Name))} -n {view.Namespace}"
+                    + $" --overwrite {Labels.ManagedByOperator} {Labels.Cluster}={view.Name}', and then check this"
+                    + $" message again for the next step. If the PVCs belong to another application, rename the"
+                    + $" StoreCluster"
             );
     }
 
-    /// <summary>Somebody has copied claims for another name, to rename a StoreCluster for example. A member has its
-    /// data in a folder of its own name: on such a volume it would find none.</summary>
-    static Decision.Halt? Misnamed(ClusterView view)
+    /// <summary>
+    /// Halts if PVCs were copied under another name, for example to rename a StoreCluster. A member's data directory is
+    /// named after the member, so the renamed member would find no data on such a volume.
+    /// </summary>
+    static Decision.Halt? CheckMisnamed(ClusterView view)
     {
-        var claims = HoldingData(
+        var claims = ClaimsWithData(
             view,
             view.Claims.Where(claim =>
                 VolumeIdentity.Of(claim) is not { IsRemoved: true } && FormerMember(claim.Metadata) is not null
@@ -93,18 +106,20 @@ static class BootstrapRules
             return null;
         var former = FormerMember(claims[0]);
         return new Decision.Halt(
-            BootstrapReasons.VolumesKept,
-            $"volume claim {claims[0].Name} was copied from that of {former}. Only a member of that name finds the data"
-                + $" on its volume. To use it, make claim data-{former}-0 for it instead, and apply the StoreCluster"
-                + " that it belongs to. This one can begin with a backup of that (spec.bootstrap.restore). To start"
-                + " empty and keep the volumes, run kubectl annotate pvc"
-                + $" {string.Join(' ', claims.Select(claim => claim.Name))} -n {view.Namespace} --overwrite"
-                + $" {Annotations.ClusterToken}={claims[0].Uid} {Annotations.Removed}={RetentionPolicySpec.Retain}"
+            BootstrapReasons.VolumesRetained,
+            $"PVC {claims[0].Name} was copied from the PVC of {former}, and only a member with that name can find the"
+                + $" data on the volume. To use the volume, bind it to a PVC named data-{former}-0 instead, and apply"
+                + $" the original StoreCluster. You can then bootstrap this StoreCluster from a backup of the original"
+                + $" (spec.bootstrap.restore). To start an empty cluster and retain the volumes, run 'kubectl annotate"
+                + $" pvc {string.Join(' ', claims.Select(claim => claim.Name))} -n {view.Namespace} --overwrite"
+                + $" {Annotations.ClusterToken}={claims[0].Uid} {Annotations.Removed}={RetentionPolicySpec.Retain}'"
         );
     }
 
-    /// <summary>Whose volume a claim was made for, by its label; null where that is the member of its name, or nobody
-    /// says.</summary>
+    /// <summary>
+    /// Returns the member named in the PVC's label. Returns <c>null</c> if the label is missing or is consistent with
+    /// the PVC's name.
+    /// </summary>
     static string? FormerMember(V1ObjectMeta claim) =>
         claim.Labels is { } labels
         && labels.TryGetValue(Labels.Member, out var member)
@@ -112,186 +127,214 @@ static class BootstrapRules
             ? member
             : null;
 
-    /// <summary>Of members' claims those that have a volume, and that nobody else owns.</summary>
-    static List<V1ObjectMeta> HoldingData(ClusterView view, IEnumerable<V1PersistentVolumeClaim> claims) =>
+    /// <summary>Returns the PVCs that are named after a member, have a volume, and have no other owner.</summary>
+    static List<V1ObjectMeta> ClaimsWithData(ClusterView view, IEnumerable<V1PersistentVolumeClaim> claims) =>
         [
             .. claims
                 .Where(claim =>
                     claim.Metadata.DeletionTimestamp is null
-                    && !view.IsOthers(claim)
+                    && !view.HasOtherOwner(claim)
                     && !ClaimState.IsUnbound(claim)
-                    && MemberName.OfClaim(view.Name, claim.Metadata.Name) is not null
+                    && MemberName.FromClaimName(view.Name, claim.Metadata.Name) is not null
                 )
                 .Select(claim => claim.Metadata)
                 .Take(MemberList.MaxMembers),
         ];
 
-    /// <summary>Somebody made claims anew for volumes that were left, by hand or with a tool that copies no
-    /// annotations. An empty cluster beside them would hide the data.</summary>
-    static Decision.Halt? Unmarked(ClusterView view)
+    /// <summary>
+    /// Halts if PVCs lack the identity annotations, because bootstrapping an empty cluster would hide their data. The
+    /// annotations are missing if the PVCs for retained volumes were recreated manually, or by a tool that drops
+    /// annotations.
+    /// </summary>
+    static Decision.Halt? CheckUnannotated(ClusterView view)
     {
-        var claims = HoldingData(view, view.Claims.Where(claim => VolumeIdentity.Of(claim) is null));
+        var claims = ClaimsWithData(view, view.Claims.Where(claim => VolumeIdentity.Of(claim) is null));
         if (claims.Count == 0 || view.Spec.Bootstrap is { Restore: not null } or { Etcd: not null })
             return null;
         return new Decision.Halt(
-            BootstrapReasons.VolumesKept,
-            "volume claims have the names of this cluster's, and do not say whose data they hold. Each has to have the"
-                + " volume that the claim of its name had before: a member finds no other's data. To go on with that"
-                + $" data, run kubectl annotate pvc {string.Join(' ', claims.Select(claim => claim.Name))}"
-                + $" -n {view.Namespace} {Annotations.ClusterToken}={claims[0].Uid}. To start empty and keep"
-                + $" them, run it with {Annotations.Removed}={RetentionPolicySpec.Retain} at the end. Are they empty?"
-                + " Then delete them: the operator makes its own"
+            BootstrapReasons.VolumesRetained,
+            $"found PVCs with this cluster's names but without annotations that identify their data. Each PVC must be"
+                + $" bound to the same volume as the previous PVC of that name, because a member cannot use another"
+                + $" member's data. To resume from this data, run 'kubectl annotate pvc"
+                + $" {string.Join(' ', claims.Select(claim => claim.Name))} -n {view.Namespace}"
+                + $" {Annotations.ClusterToken}={claims[0].Uid}'. To start an empty cluster and retain the PVCs, append"
+                + $" {Annotations.Removed}={RetentionPolicySpec.Retain} to that command. If the PVCs are empty, delete"
+                + $" them; the operator creates its own"
         );
     }
 
-    static Decision? Continue(ClusterView view, RetainedData kept, IReadOnlyList<RetainedData> left)
+    static Decision? Resume(ClusterView view, RetainedData retained, IReadOnlyList<RetainedData> left)
     {
-        // It took etcd's place once, perhaps for a trial, and etcd has gone on since.
-        if (kept.Formed && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
+        // This data comes from an earlier switchover, possibly a trial run, and etcd may have changed since.
+        if (retained.IsBootstrapped && view.Spec.Bootstrap?.Etcd is { SwitchOver: false })
             return new Decision.Halt(
-                BootstrapReasons.VolumesKept,
-                $"volumes of cluster {kept.Mark.ClusterId ?? "that took etcd's place before"} are kept"
-                    + $" ({string.Join(", ", kept.Members.Select(member => member.Claim))}). "
-                    + "To go on with them, set spec.bootstrap.etcd.switchOver: true. To copy etcd anew and keep"
-                    + $" them, {LeaveAlone(view, kept)}"
+                BootstrapReasons.VolumesRetained,
+                $"found retained volumes of cluster {retained.Mark.ClusterId ?? "(ID unknown)"} from an earlier"
+                    + $" migration ({string.Join(", ", retained.Members.Select(member => member.Claim))}). To resume"
+                    + $" from them, set spec.bootstrap.etcd.switchOver: true. To keep them and copy the data from etcd"
+                    + $" again, {IgnoreInstructions(view, retained)}"
             );
-        // Somebody may have left later data aside. What serves now is what an applied StoreCluster goes on with next
-        // time, also when it does not name that data any more.
-        var aside = left.Where(data => data.Formed && data.Mark.Token != kept.Mark.Token);
-        var epoch = aside.Select(data => data.Mark.Epoch + 1).Append(kept.Mark.Epoch).Max();
-        return new MintToken(kept.Mark.Token, kept)
+        // The ignored data may belong to a later epoch than the data that is resumed. Give the resumed cluster the
+        // highest epoch, so that a reapplied StoreCluster selects it even if the spec no longer lists the ignored data.
+        var ignored = left.Where(data => data.IsBootstrapped && data.Mark.Token != retained.Mark.Token);
+        var epoch = ignored.Select(data => data.Mark.Epoch + 1).Append(retained.Mark.Epoch).Max();
+        return new MintToken(retained.Mark.Token, retained)
         {
             Epoch = epoch > 1 ? epoch : null,
-            Bootstrap = kept.Mark.Bootstrap,
+            Bootstrap = retained.Mark.Bootstrap,
         };
     }
 
-    /// <summary>How to begin beside kept volumes. Those of a cluster that has not formed do not say its id, so no field
-    /// can name it.</summary>
-    static string LeaveAlone(ClusterView view, RetainedData kept) =>
-        kept.Mark.ClusterId is not null
-            ? "name the cluster in spec.bootstrap.ignoreVolumesOf"
-            : $"run kubectl annotate pvc {string.Join(' ', kept.Members.Select(member => member.Claim))}"
-                + $" -n {view.Namespace} --overwrite {Annotations.Removed}={RetentionPolicySpec.Retain}";
+    /// <summary>
+    /// Returns instructions for bootstrapping a new cluster while retaining the volumes. Volumes of a cluster that
+    /// never bootstrapped have no cluster ID, so ignoreVolumesOf cannot refer to them.
+    /// </summary>
+    static string IgnoreInstructions(ClusterView view, RetainedData retained) =>
+        retained.Mark.ClusterId is not null
+            ? "add the cluster ID to spec.bootstrap.ignoreVolumesOf"
+            : $"run 'kubectl annotate pvc {string.Join(' ', retained.Members.Select(member => member.Claim))} -n"
+                + $" {view.Namespace} --overwrite {Annotations.Removed}={RetentionPolicySpec.Retain}'";
 
     /// <summary>
-    /// One seed, one time for each token:
-    ///   1. number and operation go to status;
-    ///   2. the seed's StatefulSet is made with state "new";
-    ///   3. it answers, and its cluster id and the time are latched in status. From here on "new" is never rendered
-    ///      again under this token.
-    /// A crash between any two of these resumes at the next.
+    /// Bootstraps the cluster from a single seed member, exactly once per cluster token:
+    /// 1. The member number and the operation are recorded in the status.
+    /// 2. The seed's StatefulSet is created with the initial cluster state "new".
+    /// 3. When the seed responds, its cluster ID and the time are recorded in the status. The state "new" is never used
+    ///    again for this token.
+    /// After a crash, the bootstrap resumes at the next step.
     /// </summary>
-    /// <remarks>Only who has a StatefulSet of this StoreCluster speaks for it:
-    ///   1. a StoreCluster is deleted and made anew at once, by kubectl replace --force for example;
-    ///   2. the StatefulSets of the former are collected, and its pods have half a minute to end, in which they answer;
-    ///   3. were their store taken for this one, its members would be made again, on volumes that may be gone as
-    ///      well.</remarks>
-    public static Decision? Form(Diagnosis diagnosis)
+    /// <remarks>
+    /// A member is considered only if its StatefulSet belongs to this StoreCluster. Otherwise, the following could
+    /// happen:
+    /// 1. A StoreCluster is deleted and immediately recreated, for example by kubectl replace --force.
+    /// 2. The old StatefulSets are garbage collected, but their pods still respond for up to half a minute while they
+    ///    terminate.
+    /// 3. The operator mistakes the old cluster for the new cluster and recreates its members, on volumes that may have
+    ///    been deleted as well.
+    /// </remarks>
+    public static Decision? Bootstrap(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Formed)
-            // The volumes from which it was taken up may not have told its id.
-            return view is { Status.ClusterId: null, Membership: { } formed }
-                ? new LatchFormed(formed.ClusterId)
+        if (view.IsBootstrapped)
+            // If the status was recovered from volumes, the cluster ID may be missing because the volumes did not
+            // record it.
+            return view is { Status.ClusterId: null, Membership: { } memberList }
+                ? new RecordBootstrapped(memberList.ClusterId)
                 : null;
         if (view.Membership is { } membership)
         {
             return diagnosis.Members.Any(member =>
-                member.Set is not null && member.Report?.ClusterId == membership.ClusterId
+                member.StatefulSet is not null && member.Report?.ClusterId == membership.ClusterId
             )
-                ? new LatchFormed(membership.ClusterId)
+                ? new RecordBootstrapped(membership.ClusterId)
                 : new Decision.Halt(
                     Reason.PodTerminating,
-                    "pods of an earlier StoreCluster of this name still answer; they are waited for until they"
-                        + " have ended"
+                    "pods of a previous StoreCluster with this name still respond; waiting for them to terminate"
                 );
         }
 
-        // Those that have a StatefulSet may be too few for a quorum, or nobody has one. Volumes name all members.
+        // There may be too few StatefulSets left to form a quorum, so use the volumes to identify all members.
         if (
-            RetainedData.Of(view).FirstOrDefault(data => data.Formed && data.Mark.Token == view.Status.ClusterToken) is
-            { } kept
+            RetainedData
+                .FindAll(view)
+                .FirstOrDefault(data => data.IsBootstrapped && data.Mark.Token == view.Status.ClusterToken) is
+            { } retained
         )
-            return new TakeUp(kept);
+            return new RecoverStatus(retained);
         if (diagnosis.Members.Any(HasJoined))
             return new Decision.Halt(
                 BootstrapReasons.StatusLost,
-                "members exist that have joined a cluster; waiting for one of them to answer instead of"
-                    + " forming another cluster"
+                "found members that have already joined a cluster; waiting for one of them to respond instead of"
+                    + " bootstrapping a new cluster"
             );
-        if (view.Status.Restoration is null && RestoreSource.Of(view) is null && diagnosis.Members.Any(IsRestoring))
+        if (
+            view.Status.Restoration is null
+            && RestoreSource.Resolve(view) is null
+            && diagnosis.Members.Any(IsRestoring)
+        )
             return new Decision.Halt(
                 BootstrapReasons.StatusLost,
-                $"epoch {view.Epoch} began with a StoreRestore that is gone, as is what status said of it;"
-                    + " nothing is formed in its place. Make another StoreRestore, with from and backupSetID"
+                $"epoch {view.Epoch} was started by a StoreRestore, but both that StoreRestore and its record in status"
+                    + $" are missing, so the cluster is not bootstrapped. Create another StoreRestore that sets"
+                    + $" spec.from and spec.backupSetID"
             );
-        if (diagnosis.Operation is not { Kind: Operations.Form } operation)
-            return new Step.StartOperation(Operations.Form, BegunSeed(diagnosis) ?? MemberNumbers.Next(view));
-        if (RestoreSource.Of(view) is RestoreSource.Awaited awaited)
+        if (diagnosis.Operation is not { Kind: Operations.Bootstrap } operation)
+            return new Step.StartOperation(Operations.Bootstrap, ExistingSeed(diagnosis) ?? MemberNumbers.Next(view));
+        if (RestoreSource.Resolve(view) is RestoreSource.Pending awaited)
             return new Decision.Halt(awaited.Reason, awaited.Message);
         var seed = diagnosis.Find(operation.Member)!;
-        if (SeedRules.Leave(diagnosis, seed) is { } left)
+        if (SeedRules.Abandon(diagnosis, seed) is { } left)
             return left;
-        if (seed.Set is null && ClaimState.IsDisposable(view, seed.Claim))
+        if (seed.StatefulSet is null && ClaimState.IsDisposable(view, seed.Claim))
             return new Decision.Halt(
                 BootstrapReasons.VolumePending,
-                $"volume claim {seed.Name.Claim} never had a volume, and is made anew"
+                $"PVC {seed.Name.Claim} was never bound and is being recreated"
             );
-        var mode = BootstrapMode.Form(seed.Name, view.Namespace);
-        var rendered = DesiredStatefulSet.Member(view, seed.Name, mode, seed.Set);
-        if (seed.Set is null)
+        var mode = BootstrapMode.Seed(seed.Name, view.Namespace);
+        var rendered = DesiredStatefulSet.Member(view, seed.Name, mode, seed.StatefulSet);
+        if (seed.StatefulSet is null)
             return new Step.Apply(rendered);
         if (
-            seed is { HasWantedTemplate: false, Pod.Metadata.DeletionTimestamp: null }
-            && PodDryRun.Of(view, seed, rendered) is { } tried
+            seed is { HasDesiredTemplate: false, Pod.Metadata.DeletionTimestamp: null }
+            && PodDryRun.Check(view, seed, rendered) is { } dryRun
         )
-            return tried is Decision.Decline refused ? new Decision.Halt(refused.Reason, refused.Message) : tried;
-        if (!ChildObject.IsCurrent(seed.Set, rendered) || !seed.HasWantedTemplate)
+            return dryRun is Decision.Decline rejected ? new Decision.Halt(rejected.Reason, rejected.Message) : dryRun;
+        if (!ChildObject.IsCurrent(seed.StatefulSet, rendered) || !seed.HasDesiredTemplate)
             return new Step.Apply(rendered);
         if (seed is { Outdated: true, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod })
-            return new Step.DeletePod(pod, "it runs an older template and is not ready");
-        if (MigrationRules.Tell(view, seed, rendered.Spec.Template.Spec) is { } told)
-            return told;
-        if (KnowsOthers(view, seed))
-            return new TakeUp(
+            return new Step.DeletePod(pod, "the pod runs an outdated template and is not ready");
+        if (MigrationRules.Reconcile(view, seed, rendered.Spec.Template.Spec) is { } migrationStep)
+            return migrationStep;
+        if (BelongsToLargerCluster(view, seed))
+            return new RecoverStatus(
                 new RetainedData(VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!), [seed.Name])
             );
         return new Decision.Halt(
             seed.Health.Reason == Reason.FollowingEtcd ? Reason.FollowingEtcd : Reason.Bootstrapping,
-            seed.Health.Message.Length > 0 ? seed.Health.Message : $"waiting for {seed.Name} to form the cluster"
+            seed.Health.Message.Length > 0 ? seed.Health.Message : $"waiting for {seed.Name} to bootstrap the cluster"
         );
     }
 
-    /// <summary>Whoever forms a cluster leads it at once. One that answers and finds no leader has the disk of a member
-    /// of several: somebody made the claim anew for the only volume that is left, and it says nothing of them. A repair
-    /// can go on with it once the cluster counts as formed.</summary>
-    static bool KnowsOthers(ClusterView view, MemberHealth seed) =>
+    /// <summary>
+    /// Returns whether the seed's disk belongs to an existing cluster with several members. The seed of a new cluster
+    /// becomes the leader immediately. If a seed responds but has no leader, it is running on the last remaining volume
+    /// of an existing cluster. The PVC of that volume was recreated and does not identify the other members. A quorum
+    /// repair can use that member once the cluster is recorded as bootstrapped.
+    /// </summary>
+    static bool BelongsToLargerCluster(ClusterView view, MemberHealth seed) =>
         view.Status.Restoration is null
         && seed is { Report.Leader: 0, Claim: not null, Pod: { Metadata.DeletionTimestamp: null } pod }
         && PodHealth.IsStuck(pod, seed.Name, view.ObservedAt);
 
-    /// <summary>Status was lost after it was made. A second seed beside it would form a second cluster with the same
-    /// token.</summary>
-    static MemberName? BegunSeed(Diagnosis diagnosis) =>
+    /// <summary>
+    /// Returns a seed that was created before the status was lost. Creating a second seed would bootstrap a second
+    /// cluster with the same token.
+    /// </summary>
+    static MemberName? ExistingSeed(Diagnosis diagnosis) =>
         diagnosis
             .Members.FirstOrDefault(member =>
-                member.Set is not null && BootstrapMode.Of(member.Set) is { Kind: BootstrapKind.Form }
+                member.StatefulSet is not null
+                && BootstrapMode.FromAnnotations(member.StatefulSet) is { Kind: BootstrapKind.Seed }
             )
             ?.Name;
 
-    /// <summary>Then nothing is restored any more, whatever has become of the StoreBackup since. Members with TLS
-    /// cannot be asked before their Secrets are taken back; their volumes tell it, too.</summary>
-    static bool HasBegun(Diagnosis diagnosis, string? token) =>
+    /// <summary>
+    /// Returns whether the cluster has already bootstrapped. In that case, nothing is restored and the state of the
+    /// StoreBackup is irrelevant. The volumes are checked as well as the members, because members that use TLS cannot
+    /// be queried until their Secrets are adopted.
+    /// </summary>
+    static bool HasBootstrapped(Diagnosis diagnosis, string? token) =>
         diagnosis.View.Membership is not null
         || diagnosis.Members.Any(HasJoined)
-        || RetainedData.Of(diagnosis.View).Any(data => data.Formed && data.Mark.Token == token);
+        || RetainedData.FindAll(diagnosis.View).Any(data => data.IsBootstrapped && data.Mark.Token == token);
 
-    /// <summary>It was made to begin with a backup.</summary>
+    /// <summary>Returns whether the member was created to bootstrap from a backup.</summary>
     static bool IsRestoring(MemberHealth member) =>
-        member.Set?.Spec.Template.Spec.InitContainers?.Any(container => container.Name == ContainerNames.Restore)
-        == true;
+        member.StatefulSet?.Spec.Template.Spec.InitContainers?.Any(container =>
+            container.Name == ContainerNames.Restore
+        ) == true;
 
     static bool HasJoined(MemberHealth member) =>
-        member.Set is not null && BootstrapMode.Of(member.Set) is { Kind: not BootstrapKind.Form };
+        member.StatefulSet is not null
+        && BootstrapMode.FromAnnotations(member.StatefulSet) is { Kind: not BootstrapKind.Seed };
 }

@@ -3,14 +3,16 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>Names the cluster. <see cref="Recovered"/> is set when objects exist that carry a token already;
-/// otherwise a random one is made.</summary>
-/// <param name="Kept">The retained data that the cluster resumes with; null for a new cluster.</param>
-public sealed record MintToken(string? Recovered, RetainedData? Kept = null)
+/// <summary>
+/// Assigns the cluster token. If existing objects carry a token, that token is passed in <see cref="Recovered"/> and
+/// reused. Otherwise, a random token is generated.
+/// </summary>
+/// <param name="Retained">The retained data that the cluster resumes from, or <c>null</c> for a new cluster.</param>
+public sealed record MintToken(string? Recovered, RetainedData? Retained = null)
     : Step(
-        Kept is { Formed: true }
-            ? $"going on with the kept volumes of {string.Join(", ", Kept.Members)}"
-            : "naming the cluster"
+        Retained is { IsBootstrapped: true }
+            ? $"resuming from the retained volumes of {string.Join(", ", Retained.Members)}"
+            : "assigning the cluster token"
     )
 {
     /// <inheritdoc cref="StoreClusterStatus.Bootstrap"/>
@@ -19,11 +21,11 @@ public sealed record MintToken(string? Recovered, RetainedData? Kept = null)
     /// <inheritdoc cref="StoreClusterStatus.Restore"/>
     public RestoreSpec? Restore { get; init; }
 
-    /// <summary>Null in the first one.</summary>
+    /// <summary>The epoch, or <c>null</c> for the first epoch.</summary>
     public int? Epoch { get; init; }
 }
 
-public sealed record LatchToken(string Token, MintToken Minted) : Step.Journal("naming the cluster")
+public sealed record RecordToken(string Token, MintToken Minted) : Step.Journal("assigning the cluster token")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now)
     {
@@ -34,31 +36,31 @@ public sealed record LatchToken(string Token, MintToken Minted) : Step.Journal("
             Restore = Minted.Restore,
             Epoch = Minted.Epoch,
         };
-        return Minted.Kept switch
+        return Minted.Retained switch
         {
             null => named,
-            { Formed: false, Members: [var seed, ..] } => named with
+            { IsBootstrapped: false, Members: [var seed, ..] } => named with
             {
-                Operation = Operations.Start(Operations.Form, seed, now),
+                Operation = Operations.Start(Operations.Bootstrap, seed, now),
                 MemberHighWater = seed.Number,
             },
-            var kept => new TakeUp(kept).Record(named, now),
+            var retained => new RecoverStatus(retained).Record(named, now),
         };
     }
 }
 
-/// <summary>Writes again what status knew of a cluster that had formed, from what its volumes tell.</summary>
-public sealed record TakeUp(RetainedData Kept) : Step.Journal("recovering status from the retained volumes")
+/// <summary>Rebuilds the status of a bootstrapped cluster from the annotations of its PVCs.</summary>
+public sealed record RecoverStatus(RetainedData Retained) : Step.Journal("recovering status from the retained volumes")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
-            ClusterId = Kept.Mark.ClusterId,
-            FormedAt = now,
-            MemberHighWater = Kept.Members[^1].Number,
+            ClusterId = Retained.Mark.ClusterId,
+            BootstrappedAt = now,
+            MemberHighWater = Retained.Members[^1].Number,
             Members =
             [
-                .. Kept.Members.Select(member => new MemberStatus
+                .. Retained.Members.Select(member => new MemberStatus
                 {
                     Name = member.ToString(),
                     State = nameof(MemberState.Missing),
@@ -67,13 +69,13 @@ public sealed record TakeUp(RetainedData Kept) : Step.Journal("recovering status
         };
 }
 
-public sealed record LatchFormed(string ClusterId) : Step.Journal("the cluster has formed")
+public sealed record RecordBootstrapped(string ClusterId) : Step.Journal("the cluster is bootstrapped")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
             ClusterId = ClusterId,
-            FormedAt = now,
+            BootstrappedAt = now,
             Operation = null,
         };
 }

@@ -5,34 +5,39 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>Puts a backup onto the seed's empty disk before its store starts. It is there until the cluster has formed:
-/// a member whose mode is not <c>form</c> never restores, whatever becomes of its disk.</summary>
+/// <summary>
+/// Adds the init container that restores a backup to the seed's empty disk before the store starts. The container is
+/// present only until the cluster is bootstrapped: a member in any other bootstrap mode never restores, even if it
+/// loses its disk.
+/// </summary>
 /// <remarks>
-/// 1. the container is started again until it succeeds, and the store's is not started before: a damaged backup is
-/// never served;
-/// 2. it starts over where it was interrupted, and does nothing on a disk that holds this member already (--once);
-/// 3. ids follow from the cluster's own token, so a restored cluster is another one than that which was backed up.
+/// - The container is restarted until it succeeds, and the store does not start before that, so a corrupt backup is
+///   never served.
+/// - An interrupted restore starts over. The container does nothing if the disk already contains this member's data
+///   (--once).
+/// - IDs are derived from the cluster token, so the restored cluster has a different identity than the one that was
+///   backed up.
 /// </remarks>
 public static class RestoreContainer
 {
-    /// <summary>What `store snapshot restore` adds to the revision by itself.</summary>
-    public const long Raise = 1_000_000_000;
+    /// <summary>The amount by which <c>store snapshot restore</c> increases the revision by default.</summary>
+    public const long RevisionBump = 1_000_000_000;
 
     public static void AddTo(PodBuilder pod, MemberIdentity member)
     {
         var cluster = pod.Cluster;
-        // Status has the source with a StoreBackup's name resolved.
+        // Status contains the restore source with any StoreBackup reference already resolved.
         if (
-            member.Mode.Kind != BootstrapKind.Form
+            member.Mode.Kind != BootstrapKind.Seed
             || (cluster.Status?.Restore ?? cluster.Spec.Bootstrap?.Restore) is not { } restore
         )
             return;
-        var mounts = RestoreMounts.Of(ContainerNames.Restore, restore, pod.Platform);
+        var mounts = RestoreMounts.Build(ContainerNames.Restore, restore, pod.Platform);
         var container = pod.NewContainer(ContainerNames.Restore, "snapshot", "restore");
         container.Args =
         [
             .. mounts.Arguments,
-            .. Above(cluster),
+            .. RevisionFloorArguments(cluster),
             "--once",
             $"--name={member.Name}",
             $"--data-dir=/data/{member.Name}",
@@ -46,9 +51,11 @@ public static class RestoreContainer
         pod.AddVolumes(mounts.Volumes);
     }
 
-    /// <summary>A cluster that goes back hands out nothing that it has handed out before, however often it
-    /// does.</summary>
-    static IEnumerable<string> Above(StoreCluster cluster)
+    /// <summary>
+    /// Returns the argument that prevents a restored cluster from reusing revision numbers, even after repeated
+    /// restores.
+    /// </summary>
+    static IEnumerable<string> RevisionFloorArguments(StoreCluster cluster)
     {
         if (cluster.Status?.Restoration is { AboveRevision: var above and > 0 })
             yield return $"--above-revision={above}";

@@ -5,46 +5,49 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>What is restored as a container sees it: arguments of `store snapshot restore`, and the volumes that stand
-/// behind them.</summary>
+/// <summary>
+/// The arguments of <c>store snapshot restore</c> for a restore source, and the volumes and mounts that they refer to.
+/// </summary>
 sealed record RestoreMounts(
     IReadOnlyList<string> Arguments,
     IReadOnlyList<V1VolumeMount> Mounts,
     IReadOnlyList<V1Volume> Volumes
 )
 {
-    /// <summary>Where something is unpacked or brought to first: on the disk that has to take the state.</summary>
+    /// <summary>
+    /// Places downloaded and unpacked files on the data volume, which must be large enough for the restored state
+    /// anyway.
+    /// </summary>
     const string Scratch = "--scratch-dir=/data/restore";
 
-    /// <param name="name">What names of volumes begin with.</param>
-    public static RestoreMounts Of(string name, RestoreSpec restore, PlatformPolicy platform) =>
+    /// <summary>Builds the arguments, mounts and volumes for a restore source.</summary>
+    /// <param name="name">The prefix of the volume names.</param>
+    public static RestoreMounts Build(string name, RestoreSpec restore, PlatformPolicy platform) =>
         restore.Snapshot switch
         {
-            { Url: { } url } snapshot => OfUrl(name, snapshot, url, platform),
-            { From: { } from, Path: { } path } => OfFile(new BackupMounts(name, from, Key: null), path),
-            _ => OfBackups(name, restore),
+            { Url: { } url } snapshot => ForUrl(name, snapshot, url, platform),
+            { From: { } from, Path: { } path } => ForFile(new BackupMounts(name, from, Key: null), path),
+            _ => ForBackups(name, restore),
         };
 
-    static RestoreMounts OfBackups(string name, RestoreSpec restore)
+    static RestoreMounts ForBackups(string name, RestoreSpec restore)
     {
         var mounts = new BackupMounts(
             name,
             restore.From
-                ?? throw new InvalidOperationException(
-                    "a StoreBackup's name was not resolved before it was restored from"
-                ),
+                ?? throw new InvalidOperationException("the StoreBackup reference must be resolved before the restore"),
             restore.EncryptionKeySecret
         );
         return new(
-            [$"--from={mounts.Location}", .. mounts.Arguments(), .. State(restore), Scratch],
+            [$"--from={mounts.Location}", .. mounts.Arguments(), .. RecoveryPointArguments(restore), Scratch],
             [.. mounts.Mounts()],
             [.. mounts.Volumes()]
         );
     }
 
-    static RestoreMounts OfFile(BackupMounts mounts, string path) =>
+    static RestoreMounts ForFile(BackupMounts mounts, string path) =>
         new(
-            // What lies in a volume is read where it is.
+            // A file on a volume is read in place and needs no scratch directory.
             [
                 $"{mounts.Location}/{path}",
                 .. mounts.Arguments(),
@@ -54,7 +57,7 @@ sealed record RestoreMounts(
             [.. mounts.Volumes()]
         );
 
-    static RestoreMounts OfUrl(string name, SnapshotSpec snapshot, string url, PlatformPolicy platform)
+    static RestoreMounts ForUrl(string name, SnapshotSpec snapshot, string url, PlatformPolicy platform)
     {
         var (arguments, mounts, volumes) = (
             new List<string> { url, Scratch },
@@ -64,21 +67,21 @@ sealed record RestoreMounts(
         if (!platform.AllowsPrivateAddress(url))
             arguments.Add("--public-hosts-only");
         Mount("authorization", "http-authorization-file", snapshot.CredentialsSecret?.Name, "authorization");
-        Mount("authority", "http-cacert", snapshot.Authority?.Name, snapshot.Authority?.Key ?? "");
+        Mount("ca", "http-cacert", snapshot.CASecret?.Name, snapshot.CASecret?.Key ?? "");
         return new(arguments, mounts, volumes);
 
-        void Mount(string what, string flag, string? secret, string entry)
+        void Mount(string purpose, string flag, string? secret, string entry)
         {
             if (secret is null)
                 return;
-            var folder = $"/etc/store/{name}/{what}";
-            arguments.Add($"--{flag}={folder}/{entry}");
-            mounts.Add(PodVolumes.ReadOnly($"{name}-{what}", folder));
-            volumes.Add(BackupMounts.Secret($"{name}-{what}", secret, entry));
+            var directory = $"/etc/store/{name}/{purpose}";
+            arguments.Add($"--{flag}={directory}/{entry}");
+            mounts.Add(PodVolumes.ReadOnly($"{name}-{purpose}", directory));
+            volumes.Add(BackupMounts.Secret($"{name}-{purpose}", secret, entry));
         }
     }
 
-    static IEnumerable<string> State(RestoreSpec restore)
+    static IEnumerable<string> RecoveryPointArguments(RestoreSpec restore)
     {
         if (restore.BackupSetId is { } cluster)
             yield return $"--backup-cluster={cluster.PadLeft(16, '0')}";

@@ -6,26 +6,29 @@ namespace Operator.Core.Bootstrap;
 /// <summary>Describes a bootstrap from spec.bootstrap.restore or from a StoreRestore.</summary>
 static class RestoreReport
 {
-    /// <summary>A StoreRestore gives its own advice, because that cluster has data to lose.</summary>
+    /// <summary>
+    /// Returns advice for a failed restore. Deleting the StoreCluster is not suggested during a StoreRestore, because
+    /// that could destroy existing data. The StoreRestore provides its own advice instead.
+    /// </summary>
     public static string Advice(ClusterView view, MemberHealth failed) =>
         failed.Health.Reason != Reason.RestoreFailed ? ""
-        : view.Status.Restoration is not null ? ". The restore is retried"
-        : ". The restore is retried; to restore something else, delete this StoreCluster and apply it with another"
-            + " spec.bootstrap.restore";
+        : view.Status.Restoration is not null ? ". The restore will be retried"
+        : ". The restore will be retried; to restore from another source, delete this StoreCluster and apply it with a"
+            + " different spec.bootstrap.restore";
 
-    /// <summary>Null if nothing is restored.</summary>
+    /// <summary>Returns a description of the restore source, or <c>null</c> if nothing is being restored.</summary>
     public static string? Source(ClusterView view)
     {
-        if ((view.Status.Restoration is null ? view.Spec.Bootstrap?.Restore : view.Status.Restore) is not { } wanted)
+        if ((view.Status.Restoration is null ? view.Spec.Bootstrap?.Restore : view.Status.Restore) is not { } restore)
             return null;
-        if (wanted.Snapshot is { } snapshot)
+        if (restore.Snapshot is { } snapshot)
             return $"the snapshot {snapshot.Url?.Split('?')[0] ?? snapshot.Path}";
-        var whose = wanted.Backup is { } name ? $"of StoreBackup {name}" : "of the backups";
-        return (view.Status.Restore ?? wanted) switch
+        var origin = restore.Backup is { } name ? $"from StoreBackup {name}" : "from the backups";
+        return (view.Status.Restore ?? restore) switch
         {
-            { Time: { } time } => $"the last state up to {time} {whose}",
-            { Revision: { } revision } => $"revision {revision} {whose}",
-            _ => $"the latest state {whose}",
+            { Time: { } time } => $"the state as of {time} {origin}",
+            { Revision: { } revision } => $"revision {revision} {origin}",
+            _ => $"the latest state {origin}",
         };
     }
 }

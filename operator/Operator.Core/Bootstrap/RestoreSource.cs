@@ -3,62 +3,72 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>What is to be restored: said in full, or by the name of a StoreBackup.</summary>
+/// <summary>The source of a restore, specified either in full or as a reference to a StoreBackup.</summary>
 public abstract record RestoreSource
 {
     RestoreSource() { }
 
-    /// <param name="Restore">With <see cref="RestoreSpec.From"/> and all else that is needed, and no name.</param>
-    public sealed record Found(RestoreSpec Restore) : RestoreSource;
+    /// <summary>A source that is ready to be restored.</summary>
+    /// <param name="Restore">
+    /// The resolved spec, which has <see cref="RestoreSpec.From"/> and all other required fields instead of a
+    /// StoreBackup reference.
+    /// </param>
+    public sealed record Resolved(RestoreSpec Restore) : RestoreSource;
 
+    /// <summary>A StoreBackup that cannot be restored yet.</summary>
     /// <param name="Reason">BackupMissing, BackupRunning or BackupFailed.</param>
-    /// <param name="Message">A sentence that says what to do.</param>
-    public sealed record Awaited(Reason Reason, string Message) : RestoreSource;
+    /// <param name="Message">A description of the problem and how to fix it.</param>
+    public sealed record Pending(Reason Reason, string Message) : RestoreSource;
 
-    /// <param name="named">The StoreBackup of the name that is wanted; null when there is none, or none is
-    /// named.</param>
-    public static RestoreSource Of(RestoreSpec wanted, StoreBackup? named)
+    /// <summary>Resolves the StoreBackup reference of a restore spec.</summary>
+    /// <param name="named">
+    /// The referenced StoreBackup, or <c>null</c> if it does not exist or the spec has no reference.
+    /// </param>
+    public static RestoreSource Resolve(RestoreSpec requested, StoreBackup? named)
     {
-        if (wanted.Backup is not { } name)
-            return new Found(wanted);
+        if (requested.Backup is not { } name)
+            return new Resolved(requested);
         return named?.Status switch
         {
-            _ when named is null => new Awaited(
+            _ when named is null => new Pending(
                 Reason.BackupMissing,
-                $"there is no StoreBackup {name} in this namespace; it is waited for"
+                $"StoreBackup {name} does not exist in this namespace; waiting for it to be created"
             ),
-            { Phase: StoreBackupStatus.Failed } failed => new Awaited(
+            { Phase: StoreBackupStatus.Failed } failed => new Pending(
                 Reason.BackupFailed,
-                $"StoreBackup {name} failed: {failed.Message}; restore from another one, or delete it and have"
-                    + " it taken again under the same name"
+                $"StoreBackup {name} failed: {failed.Message}; restore from another backup, or delete this one and"
+                    + $" recreate it with the same name"
             ),
-            { Phase: StoreBackupStatus.Succeeded, Source: { } source, Revision: { } revision } taken => new Found(
+            { Phase: StoreBackupStatus.Succeeded, Source: { } source, Revision: { } revision } backup => new Resolved(
                 new RestoreSpec
                 {
                     From = source.Target,
-                    EncryptionKeySecret = wanted.EncryptionKeySecret ?? source.EncryptionKeySecret,
-                    BackupSetId = taken.BackupSetId,
-                    Time = wanted.Time,
-                    Revision = wanted is { Time: null, Revision: null } ? revision : wanted.Revision,
+                    EncryptionKeySecret = requested.EncryptionKeySecret ?? source.EncryptionKeySecret,
+                    BackupSetId = backup.BackupSetId,
+                    Time = requested.Time,
+                    Revision = requested is { Time: null, Revision: null } ? revision : requested.Revision,
                 }
             ),
-            { Phase: StoreBackupStatus.Succeeded } => new Awaited(
+            { Phase: StoreBackupStatus.Succeeded } => new Pending(
                 Reason.BackupFailed,
-                $"StoreBackup {name} does not say in status where it is; restore with from"
+                $"the status of StoreBackup {name} does not contain its location; specify the backup target in the"
+                    + $" 'from' field instead"
             ),
-            var status => new Awaited(
+            var status => new Pending(
                 Reason.BackupRunning,
-                $"StoreBackup {name} is not there yet: {status?.Message ?? "nobody has looked at it"}; it is waited for"
+                $"waiting for StoreBackup {name} to complete: {status?.Message ?? "it has not been reconciled yet"}"
             ),
         };
     }
 
-    /// <summary>What the present epoch begins with: as it was latched, else what spec.bootstrap.restore stands for now.
-    /// Null where a cluster begins empty.</summary>
-    internal static RestoreSource? Of(ClusterView view)
+    /// <summary>
+    /// Returns the restore source of the current epoch. The source recorded in the status takes precedence over
+    /// spec.bootstrap.restore. Returns <c>null</c> if the cluster starts empty.
+    /// </summary>
+    internal static RestoreSource? Resolve(ClusterView view)
     {
-        if (view.Status.Restore is { } latched)
-            return new Found(latched);
-        return view.Spec.Bootstrap?.Restore is { } wanted ? Of(wanted, view.Bootstrap.SourceBackup) : null;
+        if (view.Status.Restore is { } recorded)
+            return new Resolved(recorded);
+        return view.Spec.Bootstrap?.Restore is { } requested ? Resolve(requested, view.Bootstrap.SourceBackup) : null;
     }
 }

@@ -4,24 +4,31 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Bootstrap;
 
-/// <summary>The node of the first member is lost before the cluster has formed: another one begins elsewhere.</summary>
+/// <summary>Replaces the seed member if its node is lost before the cluster is bootstrapped.</summary>
 /// <remarks>
-/// 1. orders-1 is put on node-1, whose power is cut before the store has started;
-/// 2. its volume is marked as a removed member's. From here on nobody goes on with it;
-/// 3. its StatefulSet goes, and then its pod;
-/// 4. orders-2 forms the cluster. When all members serve, the volume of orders-1 goes as any removed member's.
+/// For example:
+/// 1. orders-1 is scheduled on node-1, which loses power before the store has started.
+/// 2. Its PVC is marked as belonging to a removed member, so the cluster never resumes from it.
+/// 3. Its StatefulSet is deleted, and then its pod.
+/// 4. orders-2 bootstraps the cluster. Once all members are ready, the PVC of orders-1 is handled like that of any
+///    removed member.
 /// </remarks>
 static class SeedRules
 {
-    /// <summary>Kubernetes makes a claim and its first pod in one go.</summary>
-    static readonly TimeSpan InOneGo = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The maximum time between the creation of a PVC and the creation of its first pod. Kubernetes creates the two
+    /// together.
+    /// </summary>
+    static readonly TimeSpan MaxCreationGap = TimeSpan.FromSeconds(1);
 
-    /// <summary>Null while it may still form the cluster.</summary>
-    public static Decision? Leave(Diagnosis diagnosis, MemberHealth seed)
+    /// <summary>
+    /// Returns the next step in abandoning the seed, or <c>null</c> while the seed may still bootstrap the cluster.
+    /// </summary>
+    public static Decision? Abandon(Diagnosis diagnosis, MemberHealth seed)
     {
         var view = diagnosis.View;
         if (seed.Claim is { } claim && VolumeIdentity.Of(claim) is { IsRemoved: true })
-            return End(view, seed);
+            return TearDown(view, seed);
         if (
             seed is not { Loss: { } loss, Claim: { Metadata.DeletionTimestamp: null } volume, Pod: { } pod }
             || view.Spec.Healing.Mode == HealingSpec.Manual
@@ -31,9 +38,9 @@ static class SeedRules
         if (!HasNeverServed(pod, volume))
             return new Decision.Halt(
                 BootstrapReasons.SeedLost,
-                $"{loss.Message}. {seed.Name} may have served before, so nothing begins beside its volume."
-                    + $" Bring the node back; or, if nobody needs what was written, delete StoreCluster {view.Name}"
-                    + $" and volume claim {volume.Metadata.Name}, and apply the StoreCluster again"
+                $"{loss.Message}. {seed.Name} may already have served clients, so no new cluster is bootstrapped while"
+                    + $" its volume exists. Recover the node or, if the data is not needed, delete StoreCluster"
+                    + $" {view.Name} and PVC {volume.Metadata.Name} and apply the StoreCluster again"
             );
         var mark = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!) with
         {
@@ -42,21 +49,24 @@ static class SeedRules
         return new Step.MarkClaim(volume.Metadata.Name, mark);
     }
 
-    /// <summary>Clients come through a Service, which leads to pods that are ready. This one is the first that was made
-    /// for its volume, and its store has not started: no client was ever told that anything is stored.</summary>
+    /// <summary>
+    /// Returns whether it is certain that the pod has never acknowledged a write. This is true if the pod is the first
+    /// to use its volume and its store has never started. Clients cannot have reached such a pod, because the Service
+    /// routes only to ready pods.
+    /// </summary>
     static bool HasNeverServed(V1Pod pod, V1PersistentVolumeClaim claim) =>
-        pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= InOneGo
+        pod.Metadata.CreationTimestamp - claim.Metadata.CreationTimestamp <= MaxCreationGap
         && Conditions.Find(pod, "Ready")?.Status != "True"
         && PodHealth.StoreStatus(pod)
             is null
                 or { Started: not true, Ready: false, RestartCount: 0, LastState: null or { Terminated: null } };
 
-    static Decision? End(ClusterView view, MemberHealth seed)
+    static Decision? TearDown(ClusterView view, MemberHealth seed)
     {
-        if (seed.Set is { Metadata.DeletionTimestamp: null } set)
+        if (seed.StatefulSet is { Metadata.DeletionTimestamp: null } set)
             return new Step.DeleteStatefulSet(seed.Name, set.Metadata.Uid);
         if (seed.Pod is not { } pod)
-            return new Step.StartOperation(Operations.Form, MemberNumbers.Next(view));
+            return new Step.StartOperation(Operations.Bootstrap, MemberNumbers.Next(view));
         return PodRemoval.Await(view, pod);
     }
 }

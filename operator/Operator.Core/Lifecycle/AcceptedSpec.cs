@@ -3,51 +3,62 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Lifecycle;
 
-/// <summary>The last valid spec. It stays in force while an edit is invalid in a way that admission cannot detect: a
-/// typo must not stop healing and certificate renewal.</summary>
+/// <summary>
+/// Provides the last valid spec. That spec stays in effect if an edit passes admission but fails the operator's own
+/// validation. A typo must not stop healing or certificate renewal.
+/// </summary>
 public static class AcceptedSpec
 {
-    /// <summary>The view with the spec in force, and with what is wrong with the one that was written.</summary>
-    public static ClusterView Of(ClusterView view) =>
-        SpecValidation.Check(view) is { } mistake
-        && Former(view) is { } former
+    /// <summary>
+    /// Returns a view with the spec that is in effect. If the submitted spec is invalid, the view also contains the
+    /// validation error.
+    /// </summary>
+    public static ClusterView Resolve(ClusterView view) =>
+        SpecValidation.Check(view) is { } error
+        && WithLastValidSpec(view) is { } former
         && view with { Cluster = former } is var accepted
         && SpecValidation.Check(accepted) is null
             ? accepted with
             {
-                SpecError = mistake,
+                SpecError = error,
             }
             : view;
 
-    /// <summary>The name of its revision, for status.</summary>
+    /// <summary>Returns the name of the accepted spec's ControllerRevision, to be recorded in status.</summary>
     internal static string? Revision(Diagnosis diagnosis) =>
         diagnosis.InvalidSpec is null && !SpecRevisions.IsFrozen(diagnosis.View)
             ? SpecRevisions.NameOf(diagnosis.View.Cluster)
             : diagnosis.View.Status.AcceptedRevision;
 
-    /// <summary>The StoreCluster with the last valid spec; null if there was none.</summary>
-    static StoreCluster? Former(ClusterView view)
+    /// <summary>
+    /// Returns the StoreCluster with the last valid spec, or <c>null</c> if no such spec is available.
+    /// </summary>
+    static StoreCluster? WithLastValidSpec(ClusterView view)
     {
         if (SpecRevisions.Read(view, view.Status.AcceptedRevision) is not { } spec)
             return null;
         var cluster = view.Cluster;
-        // Pausing and retaining data take effect immediately, whatever else is wrong.
+        // Changes to spec.paused and changes that retain data take effect immediately, even if the rest of the spec is
+        // invalid.
         return cluster with
         {
-            Flaw = null,
+            SpecDecodeError = null,
             Spec = spec with
             {
                 Paused = cluster.Spec.Paused,
                 Storage = spec.Storage with
                 {
-                    RetentionPolicy = Least(spec.Storage.RetentionPolicy, cluster.Spec.Storage.RetentionPolicy),
+                    RetentionPolicy = MostConservative(
+                        spec.Storage.RetentionPolicy,
+                        cluster.Spec.Storage.RetentionPolicy
+                    ),
                 },
             },
         };
     }
 
-    /// <summary>Deletes what both would delete.</summary>
-    static RetentionPolicySpec Least(RetentionPolicySpec accepted, RetentionPolicySpec written) =>
+    /// <summary>Combines two retention policies so that data is deleted only if both would delete it.</summary>
+    static RetentionPolicySpec MostConservative(RetentionPolicySpec accepted, RetentionPolicySpec written) =>
         new()
         {
             WhenDeleted =

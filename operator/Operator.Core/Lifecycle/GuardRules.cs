@@ -8,23 +8,29 @@ namespace Operator.Core.Lifecycle;
 /// <summary>Rules that halt the planner while the spec, the ownership or the cluster's identity is in doubt.</summary>
 static class GuardRules
 {
-    /// <summary>Owner references do the deleting, so there is no finalizer that could wedge a namespace.</summary>
+    /// <summary>
+    /// Halts while the StoreCluster is being deleted. Owner references handle the cleanup, so there is no finalizer
+    /// that could block the deletion of a namespace.
+    /// </summary>
     public static Decision? Deleting(Diagnosis diagnosis) =>
         diagnosis.View.Cluster.Metadata.DeletionTimestamp is null
             ? null
-            : new Decision.Halt(Reason.Deleting, "the StoreCluster is being deleted; Kubernetes removes what it owns");
+            : new Decision.Halt(
+                Reason.Deleting,
+                "the StoreCluster is being deleted; Kubernetes garbage collects the objects that it owns"
+            );
 
     static Decision.Act? WhilePaused(Diagnosis diagnosis)
     {
-        if (!diagnosis.View.Formed)
+        if (!diagnosis.View.IsBootstrapped)
             return null;
-        Decision.Act? refused = null;
+        Decision.Act? rejected = null;
         foreach (var rule in diagnosis.View.Rules.Where(rule => rule.RunsWhilePaused))
         {
             switch (rule.Decide(diagnosis))
             {
-                case Decision.Act act when diagnosis.View.IsRefused(act.Step):
-                    refused ??= act;
+                case Decision.Act act when diagnosis.View.IsRejected(act.Step):
+                    rejected ??= act;
                     break;
                 case Decision.Act act:
                     return act;
@@ -33,17 +39,19 @@ static class GuardRules
             }
         }
 
-        return refused;
+        return rejected;
     }
 
-    /// <summary>What waits for the pause to end is what would be done now without it.</summary>
+    /// <summary>
+    /// Halts while spec.paused is set. The step that the planner would otherwise take is reported as pending.
+    /// </summary>
     public static Decision? Paused(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (!view.Spec.Paused)
             return null;
-        if (WhilePaused(diagnosis) is { } guarding)
-            return guarding;
+        if (WhilePaused(diagnosis) is { } decision)
+            return decision;
         var resumed = diagnosis with
         {
             View = view with { Cluster = view.Cluster with { Spec = view.Spec with { Paused = false } } },
@@ -55,66 +63,75 @@ static class GuardRules
             : null;
         return new Decision.Halt(
             Reason.Paused,
-            $"spec.paused is set, so nothing is changed{(next is null ? "" : $". Pending: {next}")}"
+            $"spec.paused is set, so the operator makes no changes{(next is null ? "" : $". Pending: {next}")}"
         );
     }
 
-    /// <summary>Where there was a valid one before, members are looked after by that.</summary>
+    /// <summary>Halts if the spec is invalid, unless the members can be managed with an earlier valid spec.</summary>
     public static Decision? InvalidSpec(Diagnosis diagnosis) =>
         diagnosis switch
         {
             { InvalidSpec: null } => null,
-            { View.SpecError: { } mistake } => new Decision.Decline(
+            { View.SpecError: { } error } => new Decision.Decline(
                 Reason.InvalidSpec,
-                $"{mistake}. Until that is put right, the last valid spec is in force"
+                $"{error}. The last valid spec stays in effect until this is fixed"
             ),
             _ => new Decision.Halt(Reason.InvalidSpec, diagnosis.InvalidSpec),
         };
 
-    /// <summary>Objects of an earlier StoreCluster of this name that are still being collected, or somebody else's.
-    /// Pods and volume claims have other owners by nature and are told apart by their never-reused names.</summary>
+    /// <summary>
+    /// Halts if an object with another owner uses one of this cluster's reserved names. For example, the objects of a
+    /// previous StoreCluster with the same name may still be awaiting garbage collection. Pods and PVCs are exempt,
+    /// because they always have other owners. They are identified by their names, which are never reused.
+    /// </summary>
     public static Decision? ForeignObjects(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        // Taken for missing, a volume would count as lost.
+        // If an unreadable PVC were treated as missing, its volume would count as lost.
         if (view.Unreadable is [var unreadable, ..])
             return new Decision.Halt(
                 Reason.ObjectUnreadable,
-                $"{unreadable}; nothing is changed until that is put right"
+                $"{unreadable}; the operator makes no changes until this is fixed"
             );
         foreach (var child in Children(view))
         {
-            // A label alone makes nothing ours: anybody can write it onto anything.
+            // A label does not prove ownership, because any user can set it on any object.
             if (
                 !view.Owns(child)
                 && !RetainedData.IsOrphan(view, child)
                 && ReservedNames.Contains(view.Name, child.Metadata.Name)
             )
-                return new Decision.Halt(Reason.ResourceConflict, Taken(view, child));
+                return new Decision.Halt(Reason.ResourceConflict, ConflictMessage(view, child));
         }
 
         return null;
     }
 
-    static string Taken(ClusterView view, IKubernetesObject<V1ObjectMeta> child)
+    static string ConflictMessage(ClusterView view, IKubernetesObject<V1ObjectMeta> child)
     {
         var name = $"{child.Kind ?? child.GetType().Name[2..]} {child.Metadata.Name}";
-        return view.IsOthers(child)
-            ? $"{name} belongs to another owner; it is waited for until it is gone"
-            : $"{name} has the name of one of this cluster's objects and was not made for it; rename it, or give"
-                + " this StoreCluster another name"
-                + (child is V1Secret ? ". Delete it if an earlier StoreCluster of this name left it" : "");
+        return view.HasOtherOwner(child)
+            ? $"{name} belongs to another owner; waiting for it to be deleted"
+            : $"{name} has a name that this cluster needs, but the operator did not create it for this cluster; rename"
+                + $" the object, or use a different name for this StoreCluster"
+                + (
+                    child is V1Secret
+                        ? ". If the Secret is left over from a previous StoreCluster with this name, delete it"
+                        : ""
+                );
     }
 
-    /// <summary>Everything of this cluster that lost its owner is taken back. StatefulSets first: without them members
-    /// would seem to have none.</summary>
+    /// <summary>
+    /// Adopts objects of this cluster that have lost their owner reference. StatefulSets are adopted first, because the
+    /// members would otherwise appear to have no StatefulSets.
+    /// </summary>
     public static Decision? OrphanedMembers(Diagnosis diagnosis) => Adopt(diagnosis.View, diagnosis.View.StatefulSets);
 
     /// <inheritdoc cref="OrphanedMembers"/>
     public static Decision? Orphans(Diagnosis diagnosis) => Adopt(diagnosis.View, Children(diagnosis.View));
 
     static Decision.Act? Adopt(ClusterView view, IEnumerable<IKubernetesObject<V1ObjectMeta>> children) =>
-        view.First(
+        view.NextStep(
             children
                 .Where(child => RetainedData.IsOrphan(view, child) || (view.Owns(child) && !view.Controls(child)))
                 .Select(child => new Step.Adopt(child))

@@ -3,7 +3,10 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Lifecycle;
 
-/// <summary>Deletion, pausing, suspension, validation, and the ownership and metadata of child objects.</summary>
+/// <summary>
+/// Handles deletion, pausing, suspension and validation of a cluster, and the ownership and metadata of its child
+/// objects.
+/// </summary>
 sealed class LifecycleFeature : Feature
 {
     internal static readonly Rule Pause = new("Pause", Stage.Guard + 30, GuardRules.Paused)
@@ -34,7 +37,7 @@ sealed class LifecycleFeature : Feature
         new("Adopt", Stage.Guard + 80, GuardRules.OrphanedMembers) { Blocking = Blocking.Always },
         new("AdoptOthers", Stage.Guard + 90, GuardRules.Orphans),
         new("Labels", Stage.Prerequisites + 60, MetadataRules.Relabel),
-        new("Suspend", Stage.Prerequisites + 80, SuspendRules.Keep) { Blocking = Blocking.WhileSuspended },
+        new("Suspend", Stage.Prerequisites + 80, SuspendRules.Reconcile) { Blocking = Blocking.WhileSuspended },
         new("InheritedMetadata", Stage.Prerequisites + 90, MetadataRules.Propagate),
     ];
 

@@ -5,15 +5,18 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Lifecycle;
 
-/// <summary>Maintains the labels and annotations of objects that the operator does not write as a whole.</summary>
+/// <summary>Maintains the labels and annotations of objects that the operator patches instead of replacing.</summary>
 static class MetadataRules
 {
-    /// <summary>Restores the operator's labels on PVCs, pods and Secrets, which it does not write as a whole. Without
-    /// them no volume is marked when its member leaves, and no Service leads to the pod.</summary>
+    /// <summary>
+    /// Restores the operator's labels on PVCs, pods and Secrets, which the operator patches instead of replacing. An
+    /// unlabeled PVC would not be marked when its member is removed, and an unlabeled pod would receive no Service
+    /// traffic.
+    /// </summary>
     public static Decision? Relabel(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        static Step.Inherit? Restore(string kind, V1ObjectMeta metadata, Dictionary<string, string> labels) =>
+        static Step.PatchMetadata? Restore(string kind, V1ObjectMeta metadata, Dictionary<string, string> labels) =>
             metadata.DeletionTimestamp is null
             && labels.Except(metadata.Labels?.AsEnumerable() ?? []).ToList() is [_, ..] lost
                 ? new(
@@ -28,20 +31,20 @@ static class MetadataRules
                 }
                 : null;
         var claims =
-            from claim in view.UnlabelledClaims.Concat(diagnosis.Members.Select(member => member.Claim))
+            from claim in view.UnlabeledClaims.Concat(diagnosis.Members.Select(member => member.Claim))
             where claim is not null && VolumeIdentity.Of(claim)?.Token == view.Status.ClusterToken
-            let member = MemberName.OfClaim(view.Name, claim.Metadata.Name)
+            let member = MemberName.FromClaimName(view.Name, claim.Metadata.Name)
             where member is not null
-            select Restore("PersistentVolumeClaim", claim.Metadata, Labels.OfClaim(member.Value));
+            select Restore("PersistentVolumeClaim", claim.Metadata, Labels.ForClaim(member.Value));
         var pods =
-            from pod in view.UnlabelledPods.Concat(view.Pods)
-            let member = MemberName.OfPod(view.Name, pod.Metadata.Name)
+            from pod in view.UnlabeledPods.Concat(view.Pods)
+            let member = MemberName.FromPodName(view.Name, pod.Metadata.Name)
             where member is not null
-            select Restore("Pod", pod.Metadata, Labels.OfMember(member.Value));
+            select Restore("Pod", pod.Metadata, Labels.ForMember(member.Value));
         var secrets = view
             .Secrets.Where(view.Manages)
-            .Select(secret => Restore("Secret", secret.Metadata, Labels.OfSecret(view.Name, secret.Name())));
-        return view.First(claims.Concat(pods).Concat(secrets).OfType<Step>());
+            .Select(secret => Restore("Secret", secret.Metadata, Labels.ForSecret(view.Name, secret.Name())));
+        return view.NextStep(claims.Concat(pods).Concat(secrets).OfType<Step>());
     }
 
     /// <summary>Propagates spec.inheritedMetadata to PVCs and Secrets.</summary>
@@ -53,7 +56,7 @@ static class MetadataRules
             .. diagnosis.Members.Select(member => member.Claim).OfType<V1PersistentVolumeClaim>(),
             .. view.Secrets.Where(view.Manages),
         ];
-        return view.First(
+        return view.NextStep(
             items
                 .Where(item => item.Metadata.DeletionTimestamp is null)
                 .Select(item => Inherit(view, item))
@@ -61,10 +64,11 @@ static class MetadataRules
         );
     }
 
-    static Step.Inherit? Inherit(ClusterView view, IKubernetesObject<V1ObjectMeta> item)
+    static Step.PatchMetadata? Inherit(ClusterView view, IKubernetesObject<V1ObjectMeta> item)
     {
         var (labels, annotations) = Missing(view.Spec.InheritedMetadata, item.Metadata);
-        // A StoreRestore changes the token. A Secret with the old one could not be adopted after losing its owner.
+        // Keep the cluster token on Secrets up to date, because a StoreRestore changes it. A Secret with the old token
+        // could not be adopted if it lost its owner reference.
         if (
             item is V1Secret
             && view.Status.ClusterToken is { } token
@@ -73,7 +77,7 @@ static class MetadataRules
             annotations[Annotations.ClusterToken] = token;
         return labels.Count + annotations.Count == 0
             ? null
-            : new Step.Inherit(
+            : new Step.PatchMetadata(
                 item is V1Secret ? "Secret" : "PersistentVolumeClaim",
                 item.Metadata.Name,
                 item.Metadata.Uid,
@@ -82,14 +86,14 @@ static class MetadataRules
             );
     }
 
-    /// <summary>As a merge patch: null takes an entry away.</summary>
+    /// <summary>Returns the required changes as a merge patch, in which <c>null</c> removes an entry.</summary>
     static (Dictionary<string, string?> Labels, Dictionary<string, string?> Annotations) Missing(
         InheritedMetadataSpec? inherited,
         V1ObjectMeta metadata
     )
     {
         var before =
-            metadata.Annotations is { } there && there.TryGetValue(Annotations.Inherited, out var names)
+            metadata.Annotations is { } current && current.TryGetValue(Annotations.Inherited, out var names)
                 ? names.Split(' ')
                 : [];
         var labels = Difference("l:", inherited?.Labels, metadata.Labels, before);
@@ -102,8 +106,8 @@ static class MetadataRules
 
     static Dictionary<string, string?> Difference(
         string kind,
-        IReadOnlyDictionary<string, string>? wanted,
-        IDictionary<string, string>? there,
+        IReadOnlyDictionary<string, string>? desired,
+        IDictionary<string, string>? current,
         IReadOnlyList<string> before
     )
     {
@@ -112,13 +116,13 @@ static class MetadataRules
             var name in before.Where(name => name.StartsWith(kind, StringComparison.Ordinal)).Select(name => name[2..])
         )
         {
-            if (wanted?.ContainsKey(name) != true && there?.ContainsKey(name) == true)
+            if (desired?.ContainsKey(name) != true && current?.ContainsKey(name) == true)
                 changes[name] = null;
         }
 
-        foreach (var (name, value) in wanted ?? new Dictionary<string, string>())
+        foreach (var (name, value) in desired ?? new Dictionary<string, string>())
         {
-            if (there is null || !there.TryGetValue(name, out var present) || present != value)
+            if (current is null || !current.TryGetValue(name, out var present) || present != value)
                 changes[name] = value;
         }
 

@@ -4,9 +4,11 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Membership;
 
-/// <summary>Keeps a quorum through node drains. Of 3 wanted members 2 must stay, of 5 three, and of 1 that one: so a
-/// single member's node cannot be drained until somebody decides to, which is better than a store that is gone without
-/// asking.</summary>
+/// <summary>
+/// Builds the PodDisruptionBudget that preserves a quorum during node drains. It requires 2 of 3, 3 of 5, or 1 of 1
+/// members to remain available. The node of a single-member cluster therefore cannot be drained without manual
+/// intervention, which is preferable to an unexpected outage.
+/// </summary>
 public static class DisruptionBudget
 {
     public static V1PodDisruptionBudget Build(StoreCluster cluster, int voters)
@@ -16,12 +18,13 @@ public static class DisruptionBudget
             cluster,
             new V1PodDisruptionBudget
             {
-                Metadata = new V1ObjectMeta { Name = Names.Budget(cluster.Metadata.Name) },
+                Metadata = new V1ObjectMeta { Name = Names.DisruptionBudget(cluster.Metadata.Name) },
                 Spec = new V1PodDisruptionBudgetSpec
                 {
                     MinAvailable = MemberList.Quorum(counted),
-                    // A pod that does not serve holds up no drain while the others are a quorum. Without one nobody is
-                    // ready, and a drain would take every member, with its data where disks are local.
+                    // This policy allows an unready pod to be evicted only while the other members form a quorum. After
+                    // a quorum loss, all pods are unready, so a drain could otherwise evict every member and destroy
+                    // the data on local disks.
                     UnhealthyPodEvictionPolicy = "IfHealthyBudget",
                     Selector = new V1LabelSelector { MatchLabels = Labels.Selector(cluster.Metadata.Name) },
                 },
@@ -29,13 +32,14 @@ public static class DisruptionBudget
         );
     }
 
-    internal static Decision? Keep(Diagnosis diagnosis)
+    internal static Decision? Reconcile(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         return view.Spec.Disruption.Budget == DisruptionSpec.None
             ? Remove(view)
-            : ChildObject.Keep(Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets);
+            : ChildObject.Ensure(Build(view.Cluster, diagnosis.Voters.Count()), view.Budgets);
     }
 
-    internal static Decision.Act? Remove(ClusterView view) => ChildObject.Remove(view.Budgets, Names.Budget(view.Name));
+    internal static Decision.Act? Remove(ClusterView view) =>
+        ChildObject.Remove(view.Budgets, Names.DisruptionBudget(view.Name));
 }

@@ -4,11 +4,14 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Membership;
 
-/// <summary>Transfers leadership as <see cref="Annotations.TransferLeader"/> requests.</summary>
+/// <summary>Transfers leadership as requested by the <see cref="Annotations.TransferLeader"/> annotation.</summary>
 public static class LeaderTransfer
 {
-    /// <summary>A request names the Raft term in which it applies. The transfer starts a new term, so the request takes
-    /// effect once without a journal entry, and does not pull leadership back after a later election.</summary>
+    /// <summary>
+    /// Formats a transfer request, which is valid only for the given Raft term. The transfer itself starts a new term,
+    /// so the request takes effect only once and needs no journal entry. For the same reason, the request cannot move
+    /// leadership back after a later election.
+    /// </summary>
     public static string Request(string member, long term) => $"{member}@{term}";
 
     internal static Decision? Decide(Diagnosis diagnosis)

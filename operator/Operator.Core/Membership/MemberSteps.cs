@@ -2,7 +2,9 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Membership;
 
-/// <summary>A change that members agree on. They refuse it while it would cost the quorum.</summary>
+/// <summary>
+/// A membership change that requires consensus. The store rejects a change that would cause a quorum loss.
+/// </summary>
 public abstract record MemberChange(string Description) : Step(Description);
 
 public sealed record AddLearner(MemberName Member, string PeerUrl) : MemberChange($"adding {Member} as a learner");
@@ -10,6 +12,6 @@ public sealed record AddLearner(MemberName Member, string PeerUrl) : MemberChang
 public sealed record Promote(MemberName Member, ulong Id) : MemberChange($"promoting {Member}");
 
 public sealed record MoveLeader(MemberName From, MemberName To, ulong ToId)
-    : MemberChange($"moving leadership from {From} to {To}");
+    : MemberChange($"transferring leadership from {From} to {To}");
 
 public sealed record RemoveMember(MemberName Member, ulong Id) : MemberChange($"removing {Member}");

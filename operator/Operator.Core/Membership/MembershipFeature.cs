@@ -8,14 +8,22 @@ sealed class MembershipFeature : Feature
 {
     public override IEnumerable<Rule> Rules { get; } =
     [
-        new("Budget", Stage.Members + 20, DisruptionBudget.Keep),
-        new("Quorum", Stage.Quorum, MembershipRules.Quorum),
+        new("Budget", Stage.Members + 20, DisruptionBudget.Reconcile),
+        new("Quorum", Stage.Quorum, MembershipRules.RequireQuorum),
         new("TransferLeader", Stage.Quorum + 10, LeaderTransfer.Decide),
-        new("Leave", Stage.Quorum + 20, VolumeSizes.GrowMeanwhile(MemberListAgreement.Needed(MembershipRules.Leave))),
-        new("RemovedElsewhere", Stage.Quorum + 30, MemberListAgreement.Needed(MembershipRules.RemovedElsewhere)),
-        new("Replace", Stage.Quorum + 40, MemberListAgreement.Needed(Replacement.RemoveFirst)),
-        new("Heal", Stage.Quorum + 50, MemberListAgreement.Needed(HealingRules.Replace)),
-        new("Join", Stage.Quorum + 60, VolumeSizes.GrowMeanwhile(MemberListAgreement.Needed(MembershipRules.Join))),
-        new("Scale", Stage.Change + 20, MemberListAgreement.Needed(MembershipRules.Scale)),
+        new(
+            "Leave",
+            Stage.Quorum + 20,
+            VolumeSizes.ExpandWhileBlocked(MemberListAgreement.Require(MembershipRules.Leave))
+        ),
+        new("RemovedExternally", Stage.Quorum + 30, MemberListAgreement.Require(MembershipRules.RemovedExternally)),
+        new("Replace", Stage.Quorum + 40, MemberListAgreement.Require(Replacement.RemoveFirst)),
+        new("Heal", Stage.Quorum + 50, MemberListAgreement.Require(HealingRules.Replace)),
+        new(
+            "Join",
+            Stage.Quorum + 60,
+            VolumeSizes.ExpandWhileBlocked(MemberListAgreement.Require(MembershipRules.Join))
+        ),
+        new("Scale", Stage.Change + 20, MemberListAgreement.Require(MembershipRules.Scale)),
     ];
 }

@@ -5,7 +5,7 @@ namespace Operator.Core.Membership;
 public static class MembershipReasons
 {
     [ReasonInfo(ReasonClass.Settled)]
-    public static readonly Reason RemovedElsewhere = Reason.Named(),
+    public static readonly Reason RemovedExternally = Reason.Named(),
         ReplacedOnRequest = Reason.Named(),
         StorageClassChanged = Reason.Named();
 
@@ -13,11 +13,11 @@ public static class MembershipReasons
     public static readonly Reason ChangePending = Reason.Named(),
         LearnerCatchingUp = Reason.Named(),
         LearnerStarting = Reason.Named(),
-        MemberServes = Reason.Named();
+        MemberStillActive = Reason.Named();
 
     [ReasonInfo(ReasonClass.Recovering)]
     public static readonly Reason FailoverDelay = Reason.Named(),
-        NoSuccessor = Reason.Named();
+        NoLeaderCandidate = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Quorum)]
     public static readonly Reason ForeignMember = Reason.Named(),

@@ -5,16 +5,22 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Membership;
 
-/// <summary>Adding and removing members. All of these stand below the Quorum rule: the member list is at hand and
-/// fresh.</summary>
+/// <summary>
+/// Adds and removes members. These rules run after the Quorum rule, so a current member list is always available.
+/// </summary>
 static class MembershipRules
 {
-    /// <summary>How far a learner's applied index may be behind the leader's when it is offered for promotion; the
-    /// store itself decides again.</summary>
-    const ulong CaughtUpEntries = 1000;
+    /// <summary>
+    /// The maximum number of entries by which a learner's applied index may lag behind the leader when the operator
+    /// requests its promotion. The store performs its own check as well.
+    /// </summary>
+    const ulong MaxLearnerLag = 1000;
 
-    /// <summary>Removes a member: leadership away, out of the member list, then its StatefulSet. Its volume stays until
-    /// others serve in its place (<see cref="VolumeRules.Leftover"/>).</summary>
+    /// <summary>
+    /// Removes a member by transferring leadership away from it, removing it from the member list, and deleting its
+    /// StatefulSet. The member's volume is retained until the other members have taken over (see
+    /// <see cref="VolumeRules.DeleteLeftoverClaims"/>).
+    /// </summary>
     public static Decision? Leave(Diagnosis diagnosis)
     {
         if (
@@ -23,94 +29,112 @@ static class MembershipRules
         )
             return null;
         if (leaving.Listed is { } listed)
-            return IsBack(diagnosis, leaving) ? new Step.FinishOperation() : LeaveList(diagnosis, leaving, listed);
-        if (MemberListAgreement.StillServes(diagnosis, leaving.Name))
+            return HasRecovered(diagnosis, leaving)
+                ? new Step.FinishOperation()
+                : RemoveFromList(diagnosis, leaving, listed);
+        if (MemberListAgreement.IsStillActive(diagnosis, leaving.Name))
             return new Decision.Halt(
-                MembershipReasons.MemberServes,
-                $"{leaving.Name} is said to be removed, and still serves as a member; nothing of it is deleted"
+                MembershipReasons.MemberStillActive,
+                $"{leaving.Name} is reported as removed but is still an active member; its resources are not deleted"
             );
-        if (leaving.Set is { Metadata.DeletionTimestamp: null } set)
+        if (leaving.StatefulSet is { Metadata.DeletionTimestamp: null } set)
             return new Step.DeleteStatefulSet(leaving.Name, set.Metadata.Uid);
-        // Something else holds its StatefulSet back with a finalizer, and nobody ends the pod.
-        if (leaving is { Set: not null, Pod: { Metadata.DeletionTimestamp: null } left })
+        // A third-party finalizer is blocking the deletion of the StatefulSet, so the operator must delete the pod
+        // directly.
+        if (leaving is { StatefulSet: not null, Pod: { Metadata.DeletionTimestamp: null } left })
             return new Step.DeletePod(left, "its StatefulSet is being deleted");
         if (leaving.Pod is { } pod)
             return PodRemoval.Await(diagnosis.View, pod);
-        return Mark(diagnosis.View, leaving, diagnosis.View.Spec.Storage.RetentionPolicy.WhenScaled)
+        return MarkClaim(diagnosis.View, leaving, diagnosis.View.Spec.Storage.RetentionPolicy.WhenScaled)
             ?? new Step.FinishRemoval();
     }
 
-    /// <summary>Null when its volume says so, or there is none. Nor is it waited for where Kubernetes refuses it again
-    /// and again: a volume without a mark is kept, and a lost member that nobody replaces would be worse.</summary>
-    static Decision.Act? Mark(ClusterView view, MemberHealth leaving, string removed)
+    /// <summary>
+    /// Returns the step that marks the member's PVC, or <c>null</c> if the PVC is missing or already marked. The step
+    /// is skipped if Kubernetes keeps rejecting it, so that a lost member can still be replaced. The only consequence
+    /// is that the unmarked PVC is retained.
+    /// </summary>
+    static Decision.Act? MarkClaim(ClusterView view, MemberHealth leaving, string removed)
     {
         if (leaving.Claim is not { Metadata.DeletionTimestamp: null } claim)
             return null;
-        var wanted = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!) with { Removed = removed };
-        var mark = new Step.MarkClaim(claim.Metadata.Name, wanted);
-        return wanted.IsOn(claim) || view.RefusedSteps.GetValueOrDefault(mark.Identity()) is { Lasts: true }
+        var desired = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!) with { Removed = removed };
+        var mark = new Step.MarkClaim(claim.Metadata.Name, desired);
+        return desired.Matches(claim) || view.RejectedSteps.GetValueOrDefault(mark.Identity()) is { IsPersistent: true }
             ? null
             : mark;
     }
 
-    /// <summary>It was considered lost, its node came back in time, and it is still wanted.</summary>
-    static bool IsBack(Diagnosis diagnosis, MemberHealth leaving) =>
-        Serves(leaving)
+    /// <summary>Returns whether a member that was considered lost has recovered in time and is still needed.</summary>
+    static bool HasRecovered(Diagnosis diagnosis, MemberHealth leaving) =>
+        IsServing(leaving)
         && diagnosis.Voters.Count() <= diagnosis.View.Spec.Replicas
         && Replacement.Requested(diagnosis)?.Name != leaving.Name;
 
-    /// <summary>Its health says no more than that it is leaving.</summary>
-    static bool Serves(MemberHealth leaving) =>
+    /// <summary>
+    /// Returns whether a member that is being removed is healthy. Its <see cref="Health"/> cannot be used for this
+    /// check, because that value reports only that the member is leaving.
+    /// </summary>
+    static bool IsServing(MemberHealth leaving) =>
         leaving is { Voter: true, Loss: null, Report.Leader: not 0 } && PodHealth.ReadySince(leaving.Pod) is not null;
 
-    static Decision LeaveList(Diagnosis diagnosis, MemberHealth leaving, ListedMember listed)
+    static Decision RemoveFromList(Diagnosis diagnosis, MemberHealth leaving, ListedMember listed)
     {
         var others = diagnosis.View.Membership!.Members.Count(member => !member.Learner && member.Id != listed.Id);
         var healthyOthers = diagnosis.HealthyVoters.Count(member => member.Name != leaving.Name);
         if (!listed.Learner && (others == 0 || healthyOthers < MemberList.Quorum(others)))
-            // Another one has failed since. That one goes first: Heal and Scale take the sick before the healthy.
-            return Serves(leaving) && diagnosis.Voters.Any(other => other.Health.State == MemberState.Failed)
+            // Another member has failed in the meantime and must be removed first. The Heal and Scale rules remove
+            // unhealthy members before healthy ones.
+            return IsServing(leaving) && diagnosis.Voters.Any(other => other.Health.State == MemberState.Failed)
                 ? new Step.FinishOperation()
                 : new Decision.Halt(
                     Reason.QuorumAtRisk,
-                    $"without {leaving.Name} only {healthyOthers} of {others} voters would serve, which is no quorum"
+                    $"without {leaving.Name}, only {healthyOthers} of {others} voters would be healthy, which is not a"
+                        + $" quorum"
                 );
         if (diagnosis.Leader?.Name == leaving.Name)
         {
-            return HandOver(diagnosis, leaving) is { } handOver
-                ? handOver
-                : new Decision.Halt(MembershipReasons.NoSuccessor, $"{leaving.Name} leads and no other voter serves");
+            return TransferLeadership(diagnosis, leaving) is { } transfer
+                ? transfer
+                : new Decision.Halt(
+                    MembershipReasons.NoLeaderCandidate,
+                    $"{leaving.Name} is the leader, and no other voter is healthy enough to take over"
+                );
         }
 
-        return Mark(diagnosis.View, leaving, VolumeIdentity.Leaving) ?? new RemoveMember(leaving.Name, listed.Id);
+        return MarkClaim(diagnosis.View, leaving, VolumeIdentity.Leaving) ?? new RemoveMember(leaving.Name, listed.Id);
     }
 
-    /// <summary>Somebody took a member out of the list by hand: what is left of it is cleaned up, and Scale makes a new
-    /// one.</summary>
-    public static Decision? RemovedElsewhere(Diagnosis diagnosis)
+    /// <summary>
+    /// Cleans up after a member that was manually removed from the member list. The Scale rule then adds a replacement.
+    /// </summary>
+    public static Decision? RemovedExternally(Diagnosis diagnosis)
     {
         if (diagnosis.Operation is not null)
             return null;
-        var gone = diagnosis.Members.FirstOrDefault(member =>
-            member is { Listed: null, Set: not null }
-            && !IsListedAsAnother(diagnosis.View.Membership!, member)
-            && !MemberListAgreement.StillServes(diagnosis, member.Name)
+        var removed = diagnosis.Members.FirstOrDefault(member =>
+            member is { Listed: null, StatefulSet: not null }
+            && !IsListedUnderOtherName(diagnosis.View.Membership!, member)
+            && !MemberListAgreement.IsStillActive(diagnosis, member.Name)
         );
-        return gone is null
+        return removed is null
             ? null
             : new Step.StartRemoval(
-                gone.Name,
-                MembershipReasons.RemovedElsewhere,
-                "it was taken out of the member list, as etcdctl member remove does"
+                removed.Name,
+                MembershipReasons.RemovedExternally,
+                "the member was removed from the member list outside the operator, for example with 'etcdctl member"
+                    + " remove'"
             );
     }
 
-    /// <summary>Its id is in the list, with an address and a name that tell nothing of it.</summary>
-    static bool IsListedAsAnother(MemberList membership, MemberHealth member) =>
+    /// <summary>Returns whether the member's ID is in the member list under a different peer URL and name.</summary>
+    static bool IsListedUnderOtherName(MemberList membership, MemberHealth member) =>
         member.Report is { } report && membership.Members.Any(listed => listed.Id == report.MemberId);
 
-    /// <summary>Adds a member: learner in the list, StatefulSet (by the Templates rule, from the list), caught up,
-    /// voter.</summary>
+    /// <summary>
+    /// Adds a member as a learner, and later promotes it to a voter. The promotion waits until the Templates rule has
+    /// created the member's StatefulSet and the member has caught up.
+    /// </summary>
     public static Decision? Join(Diagnosis diagnosis)
     {
         if (
@@ -120,57 +144,57 @@ static class MembershipRules
             return null;
         if (joining.Voter)
             return new Step.FinishOperation();
-        // The wish was taken back before the member became a voter.
-        if (diagnosis.Voters.Count() >= Wanted(diagnosis))
+        // The scale-up was reverted before the member became a voter.
+        if (diagnosis.Voters.Count() >= DesiredVoters(diagnosis))
             return new Step.StartRemoval(
                 joining.Name,
                 Reason.ScaledDown,
-                "it was no longer wanted before it became a voter"
+                "the cluster was scaled down before the member became a voter"
             );
         if (joining.Listed is null)
             return Add(diagnosis, joining.Name);
         if (joining.Listed is not { Started: true } || joining.Report is null)
-            return (Decision?)VolumeRules.MakeRoom(diagnosis, joining)
+            return (Decision?)VolumeRules.FreeCapacity(diagnosis, joining)
                 ?? new Decision.Halt(
                     MembershipReasons.LearnerStarting,
                     joining.Health.Message.Length > 0 ? joining.Health.Message : $"waiting for {joining.Name} to join"
                 );
-        return CaughtUp(diagnosis, joining)
+        return IsCaughtUp(diagnosis, joining)
             ? new Promote(joining.Name, joining.Listed.Id)
             : new Decision.Halt(MembershipReasons.LearnerCatchingUp, $"{joining.Name} is catching up with the leader");
     }
 
     static Decision Add(Diagnosis diagnosis, MemberName member)
     {
-        if (Hindrance(diagnosis) is { } hindrance)
-            return new Decision.Halt(hindrance.Reason, hindrance.Message);
+        if (AddBlocker(diagnosis) is { } blocker)
+            return new Decision.Halt(blocker.Reason, blocker.Message);
         if (diagnosis.View.Membership!.Members.FirstOrDefault(other => other.Learner || !other.Started) is { } pending)
             return new Decision.Halt(
                 MembershipReasons.ChangePending,
-                $"member {pending.Id:x} of the list has yet to become a voter"
+                $"waiting for member {pending.Id:x} to become a voter"
             );
         return new AddLearner(member, member.PeerUrl(diagnosis.View.Namespace));
     }
 
-    static bool CaughtUp(Diagnosis diagnosis, MemberHealth learner) =>
-        diagnosis.Leader?.Report is { } leader && learner.Report!.AppliedIndex + CaughtUpEntries >= leader.RaftIndex;
+    static bool IsCaughtUp(Diagnosis diagnosis, MemberHealth learner) =>
+        diagnosis.Leader?.Report is { } leader && learner.Report!.AppliedIndex + MaxLearnerLag >= leader.RaftIndex;
 
-    /// <summary>One member more or one fewer; the rest follows in later passes.</summary>
+    /// <summary>Starts adding or removing one member. Later reconciles handle any further members.</summary>
     public static Decision? Scale(Diagnosis diagnosis)
     {
         if (diagnosis.Operation is not null)
             return null;
         var listed = diagnosis.View.Membership!.Members;
-        if (listed.FirstOrDefault(member => member.Name is null) is { } stranger)
+        if (listed.FirstOrDefault(member => member.Name is null) is { } foreign)
             return new Decision.Halt(
                 MembershipReasons.ForeignMember,
-                $"member {stranger.Id:x} ({string.Join(',', stranger.PeerUrls)}) was not made by this"
-                    + " operator; remove it with etcdctl member remove"
+                $"member {foreign.Id:x} ({string.Join(',', foreign.PeerUrls)}) was not created by this operator; remove"
+                    + $" it with 'etcdctl member remove'"
             );
-        // Its operation gave way to a repair, or was lost with status: it goes on.
+        // Resume an AddMember operation that was preempted by healing, or whose record was lost along with the status.
         if (
             diagnosis.Members.FirstOrDefault(member => member.Learner) is { } unfinished
-            && diagnosis.Voters.Count() < Wanted(diagnosis)
+            && diagnosis.Voters.Count() < DesiredVoters(diagnosis)
         )
             return new Step.StartOperation(Operations.Add, unfinished.Name);
         var missing = diagnosis.View.Spec.Replicas - listed.Count;
@@ -179,48 +203,54 @@ static class MembershipRules
         if (
             missing == 0
             && Replacement.Requested(diagnosis) is null
-            && UpdateWindows.Closed(diagnosis.View) is { } closed
+            && UpdateWindows.DeclineIfClosed(diagnosis.View) is { } closed
         )
             return closed;
         if (missing == -1 && Successor(diagnosis) is { } successor)
             return new Decision.Decline(
                 Reason.MemberNotReady,
-                $"the member that is being replaced stays until {successor.Name} is ready: {successor.Health.Message}"
+                $"the member being replaced is not removed until {successor.Name} is ready: {successor.Health.Message}"
             );
         if (missing < 0)
-            return Remove(diagnosis, Victim(diagnosis));
-        return Hindrance(diagnosis) is { } hindrance
-            ? new Decision.Decline(hindrance.Reason, hindrance.Message)
+            return Remove(diagnosis, SelectForRemoval(diagnosis));
+        return AddBlocker(diagnosis) is { } blocker
+            ? new Decision.Decline(blocker.Reason, blocker.Message)
             : new Step.StartOperation(Operations.Add, MemberNumbers.Next(diagnosis.View));
     }
 
-    /// <summary>Why nobody can join; null when somebody can. The store itself admits nobody while a voter is silent.
-    /// One that an update has stopped at stays so until somebody changes the spec, and a lost member's successor waits
-    /// for that.</summary>
-    static (Reason Reason, string Message)? Hindrance(Diagnosis diagnosis)
+    /// <summary>
+    /// Returns the reason why a member cannot be added, or <c>null</c> if nothing prevents it. The store rejects new
+    /// members while a voter is unreachable. If a rolling update fails on a voter, that voter stays down until the spec
+    /// changes. This also delays the replacement of a lost member.
+    /// </summary>
+    static (Reason Reason, string Message)? AddBlocker(Diagnosis diagnosis)
     {
-        if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is not { } sick)
+        if (diagnosis.Voters.FirstOrDefault(voter => !voter.Ready) is not { } unready)
             return null;
-        var message = $"no member is added while a voter does not serve: {sick.Health.Message}";
-        return PodHealth.IsOverdue(diagnosis, sick) && EffectiveSpec.Former(diagnosis.View, sick.Wanted) is not null
+        var message = $"cannot add a member while a voter is not ready: {unready.Health.Message}";
+        return
+            PodHealth.IsOverdue(diagnosis, unready)
+            && EffectiveSpec.StableFingerprint(diagnosis.View, unready.DesiredTemplate) is not null
             ? (
                 Reason.UpdateFailed,
-                $"{message}. The last change of the spec is what holds it up: correct it, or set"
-                    + " spec.update.onFailure: Rollback to have back what served"
+                $"{message}. This is caused by the last spec change; correct it, or set spec.update.onFailure: Rollback"
+                    + $" to return to the last working template"
             )
             : (Reason.MemberNotReady, message);
     }
 
-    static Step.StartRemoval Remove(Diagnosis diagnosis, MemberHealth victim) =>
-        Replacement.Removal(diagnosis, victim.Name)
+    static Step.StartRemoval Remove(Diagnosis diagnosis, MemberHealth member) =>
+        Replacement.Removal(diagnosis, member.Name)
         ?? new Step.StartRemoval(
-            victim.Name,
+            member.Name,
             Reason.ScaledDown,
-            $"spec.replicas was {diagnosis.View.Spec.Replicas}, and there was one member more"
+            $"the cluster had more members than spec.replicas ({diagnosis.View.Spec.Replicas})"
         );
 
-    /// <summary>The successor of a member that is being replaced, while it is not ready. It would otherwise be the
-    /// first to be removed.</summary>
+    /// <summary>
+    /// Returns the new member of a replacement in progress, if that member is not ready yet. Without this check, the
+    /// unready new member would be selected for removal first.
+    /// </summary>
     static MemberHealth? Successor(Diagnosis diagnosis)
     {
         var former = Replacement.Pending(diagnosis);
@@ -229,14 +259,19 @@ static class MembershipRules
             : diagnosis.Voters.FirstOrDefault(voter => !voter.Ready && !former.Contains(voter.Name));
     }
 
-    /// <summary>One more than the spec says while members are replaced: the new one votes before the old one
-    /// leaves.</summary>
-    public static int Wanted(Diagnosis diagnosis) =>
+    /// <summary>
+    /// Returns the desired number of voters. It exceeds spec.replicas by one during a replacement, because the new
+    /// member becomes a voter before the old one is removed.
+    /// </summary>
+    public static int DesiredVoters(Diagnosis diagnosis) =>
         diagnosis.View.Spec.Replicas + (Replacement.Pending(diagnosis) is [] ? 0 : 1);
 
-    /// <summary>Who costs least: a sick one before a healthy one, a learner before a voter, one whose volume goes with
-    /// its pod or that is being replaced, the leader last, and then the youngest.</summary>
-    static MemberHealth Victim(Diagnosis diagnosis)
+    /// <summary>
+    /// Selects the member whose removal is least disruptive. In order of precedence, it prefers an unhealthy member, a
+    /// learner, a member whose PVC is being deleted, a member that is being replaced, a follower, and the newest
+    /// member.
+    /// </summary>
+    static MemberHealth SelectForRemoval(Diagnosis diagnosis)
     {
         var leader = diagnosis.Leader?.Name;
         var former = Replacement.Pending(diagnosis);
@@ -244,7 +279,7 @@ static class MembershipRules
             .Members.Where(member => member.Listed is not null)
             .OrderBy(member => member.Ready)
             .ThenByDescending(member => member.Learner)
-            .ThenByDescending(member => ClaimState.LostWithPod(member) is not null)
+            .ThenByDescending(member => ClaimState.StopBlocker(member) is not null)
             .ThenByDescending(member => member.Name == Replacement.Requested(diagnosis)?.Name)
             .ThenByDescending(member => former.Contains(member.Name))
             .ThenBy(member => member.Name == leader)
@@ -252,30 +287,36 @@ static class MembershipRules
             .First();
     }
 
-    /// <summary>To the healthy voter that is furthest, an up-to-date pod before one that has yet to be
-    /// restarted.</summary>
-    public static MoveLeader? HandOver(Diagnosis diagnosis, MemberHealth leader)
+    /// <summary>
+    /// Transfers leadership to the healthy voter with the highest applied index, preferring voters whose pod is up to
+    /// date.
+    /// </summary>
+    public static MoveLeader? TransferLeadership(Diagnosis diagnosis, MemberHealth leader)
     {
-        var heir = diagnosis
+        var target = diagnosis
             .HealthyVoters.Where(member => member.Name != leader.Name)
             .OrderBy(member => member.Outdated)
             .ThenByDescending(member => member.Report!.AppliedIndex)
             .ThenBy(member => member.Name.Number)
             .FirstOrDefault();
-        return heir is null ? null : new MoveLeader(leader.Name, heir.Name, heir.Listed!.Id);
+        return target is null ? null : new MoveLeader(leader.Name, target.Name, target.Listed!.Id);
     }
 
-    /// <summary>It was to be added, and fewer are wanted since. A quota may refuse what it needs, and trying that again
-    /// would keep Join from giving it up.</summary>
-    public static bool IsUnwanted(Diagnosis diagnosis, MemberHealth member) =>
-        member is { Set: null, Voter: false }
+    /// <summary>
+    /// Returns whether a member that is being added is no longer needed. The operator must stop creating the objects of
+    /// such a member. If a quota rejected them, the retries would prevent the Join rule from abandoning the member.
+    /// </summary>
+    public static bool IsNoLongerNeeded(Diagnosis diagnosis, MemberHealth member) =>
+        member is { StatefulSet: null, Voter: false }
         && diagnosis.View.Membership is not null
         && diagnosis.Operation is { Kind: Operations.Add } operation
         && operation.Member == member.Name.ToString()
-        && diagnosis.Voters.Count() >= Wanted(diagnosis);
+        && diagnosis.Voters.Count() >= DesiredVoters(diagnosis);
 
-    /// <summary>No membership is changed without having read it linearizably in this very pass.</summary>
-    public static Decision? Quorum(Diagnosis diagnosis)
+    /// <summary>
+    /// Halts unless the member list was read linearizably in this reconcile, which every membership change requires.
+    /// </summary>
+    public static Decision? RequireQuorum(Diagnosis diagnosis)
     {
         if (diagnosis.View.Membership is not null)
             return null;
@@ -285,7 +326,7 @@ static class MembershipRules
             .FirstOrDefault();
         return new Decision.Halt(
             Reason.NoQuorum,
-            "the store's member list cannot be read" + (worst is null ? "" : $"; {worst}")
+            "cannot read the store's member list" + (worst is null ? "" : $"; {worst}")
         );
     }
 }

@@ -5,15 +5,22 @@ using Operator.Core.Storage;
 
 namespace Operator.Core.Membership;
 
-/// <summary>Members that are to be replaced although they are not lost: on request, or for a new StorageClass. Scale
-/// adds the successor first and then removes the old member.</summary>
+/// <summary>
+/// Selects members that are not lost but must be replaced, either because a user requested it or because the
+/// StorageClass changed. The Scale rule adds the new member (the successor) first, and then removes the old member.
+/// </summary>
 static class Replacement
 {
-    /// <summary>Shorter than the delay after which an unschedulable member stalls the cluster.</summary>
+    /// <summary>
+    /// How long the new member may be unschedulable before the operator removes the old member to make room. This is
+    /// shorter than the time after which an unschedulable member causes the cluster to be reported as Stalled.
+    /// </summary>
     static readonly TimeSpan SchedulingGrace = TimeSpan.FromSeconds(30);
 
-    /// <summary>The member that <see cref="Annotations.ReplaceMember"/> names. Member names are never reused, so the
-    /// annotation has no effect once that member is removed.</summary>
+    /// <summary>
+    /// Returns the member that <see cref="Annotations.ReplaceMember"/> names. Member names are never reused, so the
+    /// annotation has no effect once that member is removed.
+    /// </summary>
     public static MemberHealth? Requested(Diagnosis diagnosis) =>
         diagnosis.Find(diagnosis.View.Cluster.GetAnnotation(Annotations.ReplaceMember)) is { Listed: not null } member
             ? member
@@ -22,41 +29,49 @@ static class Replacement
     public static IReadOnlyList<MemberName> Pending(Diagnosis diagnosis) =>
         [
             .. VolumeRules
-                .OfFormerClass(diagnosis)
+                .WithOutdatedClass(diagnosis)
                 .Prepend(Requested(diagnosis))
                 .OfType<MemberHealth>()
                 .Select(member => member.Name),
         ];
 
-    /// <summary>Null for a member that is not being replaced.</summary>
+    /// <summary>
+    /// Returns the step that starts the member's removal, or <c>null</c> if the member is not being replaced.
+    /// </summary>
     public static Step.StartRemoval? Removal(Diagnosis diagnosis, MemberName member) =>
         Requested(diagnosis)?.Name == member
-            ? new(member, MembershipReasons.ReplacedOnRequest, $"annotation {Annotations.ReplaceMember} named it")
+            ? new(member, MembershipReasons.ReplacedOnRequest, $"requested by annotation {Annotations.ReplaceMember}")
         : Pending(diagnosis).Contains(member)
             ? new(
                 member,
                 MembershipReasons.StorageClassChanged,
-                $"its volume was not of StorageClass {diagnosis.View.Spec.Storage.StorageClassName}"
+                $"its volume did not use StorageClass {diagnosis.View.Spec.Storage.StorageClassName}"
             )
         : null;
 
-    /// <summary>Removes the requested member before its successor has joined, if the successor cannot join otherwise:
-    /// the store adds no member while a voter is down, and with required anti-affinity the successor may need the old
-    /// member's node. <see cref="VolumeRules.Leftover"/> keeps the old volume until all are ready.</summary>
+    /// <summary>
+    /// Removes the member that is being replaced before adding its successor, if the successor could not join
+    /// otherwise. This is necessary if the old member is down, because the store rejects new members while a voter is
+    /// unreachable. It is also necessary if required anti-affinity leaves only the old member's node for the successor.
+    /// <see cref="VolumeRules.DeleteLeftoverClaims"/> retains the old volume until all members are ready.
+    /// </summary>
     public static Decision? RemoveFirst(Diagnosis diagnosis)
     {
         if (
             Requested(diagnosis) is not { } member
-            || (diagnosis.Operation is { } operation && !HealingRules.GivesWay(diagnosis, operation))
+            || (diagnosis.Operation is { } operation && !HealingRules.IsPreemptible(diagnosis, operation))
             || (member.Ready && !(diagnosis.AllVotersHealthy && HasNoNodeForSuccessor(diagnosis)))
         )
             return null;
-        return HealingRules.Endangered(diagnosis, member) is { } danger
-            ? new Decision.Decline(Reason.QuorumAtRisk, $"{member.Name} cannot be replaced yet: {danger}")
+        return HealingRules.QuorumRisk(diagnosis, member) is { } risk
+            ? new Decision.Decline(Reason.QuorumAtRisk, $"{member.Name} cannot be replaced yet: {risk}")
             : Removal(diagnosis, member.Name)!;
     }
 
-    /// <summary>Only for a surplus member: one that is added to reach spec.replicas is not the successor.</summary>
+    /// <summary>
+    /// Returns whether required anti-affinity keeps the successor from being scheduled. A member that is added only to
+    /// reach spec.replicas does not count as the successor.
+    /// </summary>
     static bool HasNoNodeForSuccessor(Diagnosis diagnosis) =>
         diagnosis.Voters.Count() >= diagnosis.View.Spec.Replicas
         && diagnosis.Members.Any(successor =>

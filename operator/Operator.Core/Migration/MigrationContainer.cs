@@ -4,27 +4,30 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Migration;
 
-/// <summary>The init container that copies a running etcd to the first member's disk and follows it until the
-/// switchover.</summary>
+/// <summary>
+/// Adds the init container that copies a running etcd cluster to the first member's disk. The container keeps
+/// replicating changes until the switchover.
+/// </summary>
 /// <remarks>
-/// 1. it runs before the store's container, so nobody can write into the cluster while it follows etcd;
-/// 2. the annotation <see cref="Annotations.SwitchOver"/> of its pod tells it, and the pod need not be restarted;
-/// 3. started again, it copies anew, and does nothing on a disk that holds this member already.
+/// - The container runs before the store starts, so no client can write to the new cluster during replication.
+/// - The pod annotation <see cref="Annotations.SwitchOver"/> triggers the switchover without a pod restart.
+/// - After a restart, the container copies the data again from the beginning. It does nothing if the disk already
+///   contains this member's data.
 /// </remarks>
 public static class MigrationContainer
 {
-    /// <summary>Its volumes.</summary>
+    /// <summary>The names of the container's volumes.</summary>
     internal const string Credentials = "etcd-credentials",
         Switch = "switch-over";
 
-    const string CredentialsFolder = "/etc/store/etcd",
-        SwitchFolder = "/etc/store/switch-over";
+    const string CredentialsDirectory = "/etc/store/etcd",
+        SwitchDirectory = "/etc/store/switch-over";
 
     internal static void AddTo(PodBuilder pod, MemberIdentity member)
     {
-        // After a StoreRestore the cluster bootstraps from a backup instead.
+        // After a StoreRestore, the cluster bootstraps from a backup instead of migrating from etcd.
         if (
-            member.Mode.Kind != BootstrapKind.Form
+            member.Mode.Kind != BootstrapKind.Seed
             || pod.Cluster is not { Status: null or { Restoration: null }, Spec.Bootstrap.Etcd: { } etcd } cluster
         )
             return;
@@ -32,8 +35,8 @@ public static class MigrationContainer
         container.Args =
         [
             $"--from={string.Join(',', etcd.Endpoints)}",
-            .. etcd.CredentialsSecret is null ? Array.Empty<string>() : [$"--credentials-dir={CredentialsFolder}"],
-            $"--switch-file={SwitchFolder}/{Switch}",
+            .. etcd.CredentialsSecret is null ? Array.Empty<string>() : [$"--credentials-dir={CredentialsDirectory}"],
+            $"--switch-file={SwitchDirectory}/{Switch}",
             $"--listen-status-urls=http://0.0.0.0:{Ports.Agent}",
             $"--name={member.Name}",
             $"--data-dir=/data/{member.Name}",
@@ -42,12 +45,12 @@ public static class MigrationContainer
         ];
         container.Env =
         [
-            FieldVariable.Of("POD_NAMESPACE", "metadata.namespace"),
-            FieldVariable.Of("POD_NAME", "metadata.name"),
-            FieldVariable.Of("POD_UID", "metadata.uid"),
+            FieldVariable.Create("POD_NAMESPACE", "metadata.namespace"),
+            FieldVariable.Create("POD_NAME", "metadata.name"),
+            FieldVariable.Create("POD_UID", "metadata.uid"),
         ];
         container.Resources = ContainerResources.Store(cluster.Spec, ContainerNames.Migrate);
-        container.VolumeMounts = [PodVolumes.Data(), PodVolumes.ReadOnly(Switch, SwitchFolder)];
+        container.VolumeMounts = [PodVolumes.Data(), PodVolumes.ReadOnly(Switch, SwitchDirectory)];
         pod.Spec.InitContainers = [container, .. pod.Spec.InitContainers ?? []];
         var annotation = new V1ObjectFieldSelector { FieldPath = $"metadata.annotations['{Annotations.SwitchOver}']" };
         var file = new V1DownwardAPIVolumeFile { Path = Switch, FieldRef = annotation };
@@ -60,12 +63,15 @@ public static class MigrationContainer
         );
         if (etcd.CredentialsSecret is { Name: var secret })
         {
-            container.VolumeMounts.Add(PodVolumes.ReadOnly(Credentials, CredentialsFolder));
+            container.VolumeMounts.Add(PodVolumes.ReadOnly(Credentials, CredentialsDirectory));
             pod.AddVolumes(PodVolumes.Secret(Credentials, secret, entries: null));
         }
     }
 
-    /// <summary>Names the etcd that a pod copies, and with what; null where it copies none.</summary>
+    /// <summary>
+    /// Returns a string that identifies the source endpoints and credentials of a migrating pod, or <c>null</c> if the
+    /// pod is not performing a migration.
+    /// </summary>
     public static string? SourceOf(V1PodSpec? pod) =>
         pod?.InitContainers?.FirstOrDefault(container => container.Name == ContainerNames.Migrate)
             is { Args: [var from, ..] }

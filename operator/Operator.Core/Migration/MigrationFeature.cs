@@ -12,6 +12,6 @@ sealed class MigrationFeature : Feature
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with
         {
-            Etcd = MigrationReport.Numbers(diagnosis.View),
+            Etcd = MigrationReport.BuildStatus(diagnosis.View),
         };
 }

@@ -8,10 +8,10 @@ public static class MigrationReasons
     public static readonly Reason CopyingEtcd = Reason.Named();
 
     [ReasonInfo(ReasonClass.Recovering)]
-    public static readonly Reason EtcdCopyBehind = Reason.Named();
+    public static readonly Reason MigrationLagging = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Backups)]
-    public static readonly Reason EtcdCopyFailed = Reason.Named(),
+    public static readonly Reason MigrationFailed = Reason.Named(),
         EtcdCredentialsRejected = Reason.Named(),
         EtcdUnreachable = Reason.Named();
 }

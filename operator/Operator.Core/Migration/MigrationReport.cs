@@ -3,16 +3,19 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Migration;
 
-/// <summary>The progress of a migration from spec.bootstrap.etcd.</summary>
+/// <summary>Reports the progress of a migration from spec.bootstrap.etcd.</summary>
 static class MigrationReport
 {
-    /// <summary>More than this is no longer keeping up.</summary>
-    const int LagSecondsMost = 30;
+    /// <summary>The maximum lag at which the copy still counts as caught up.</summary>
+    const int MaxLagSeconds = 30;
 
-    static readonly TimeSpan Refresh = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>The Ready condition before the cluster has bootstrapped; null until the copy reports.</summary>
-    public static ConditionValue? Judge(ClusterView view)
+    /// <summary>
+    /// Returns the Ready condition of a cluster that is not bootstrapped yet, or <c>null</c> until the migration
+    /// reports progress.
+    /// </summary>
+    public static ConditionValue? Evaluate(ClusterView view)
     {
         if (
             view is not { Spec.Bootstrap.Etcd: { } etcd, Status.Restoration: null }
@@ -24,29 +27,36 @@ static class MigrationReport
             { Reason: { } reason } => Failure(reason, copy.Message, etcd),
             { Stage: MigrationProgress.Copying } => ConditionValue.False(
                 MigrationReasons.CopyingEtcd,
-                copy.Message is { Length: > 0 } why ? why : "copying etcd"
+                copy.Message is { Length: > 0 } message ? message : "copying data from etcd"
             ),
             _ when etcd.SwitchOver || copy.Stage == MigrationProgress.SwitchingOver => ConditionValue.False(
                 Reason.SwitchingOver,
                 "stopping writes to etcd and copying the remaining changes"
             ),
-            { LagSeconds: <= LagSecondsMost } => ConditionValue.True(
+            { LagSeconds: <= MaxLagSeconds } => ConditionValue.True(
                 Reason.FollowingEtcd,
-                "the copy keeps up with etcd and serves no clients; set spec.bootstrap.etcd.switchOver to replace etcd"
+                "the new cluster is in sync with etcd and does not serve clients yet; set"
+                    + " spec.bootstrap.etcd.switchOver to switch over from etcd"
             ),
             _ => ConditionValue.False(
-                MigrationReasons.EtcdCopyBehind,
-                $"the copy is more than {LagSecondsMost} seconds behind etcd"
+                MigrationReasons.MigrationLagging,
+                $"the new cluster is more than {MaxLagSeconds} seconds behind etcd"
             ),
         };
     }
 
-    /// <summary>Null once the cluster has formed.</summary>
-    public static EtcdStatus? Numbers(ClusterView view)
+    /// <summary>
+    /// Builds the migration statistics for status, or returns <c>null</c> once the cluster is bootstrapped.
+    /// </summary>
+    public static EtcdStatus? BuildStatus(ClusterView view)
     {
         var before = view.Status.Etcd;
-        if (view.Formed || view.Spec.Bootstrap?.Etcd is null || view.Observed<MigrationProgress>() is not { } copy)
-            return view.Formed ? null : before;
+        if (
+            view.IsBootstrapped
+            || view.Spec.Bootstrap?.Etcd is null
+            || view.Observed<MigrationProgress>() is not { } copy
+        )
+            return view.IsBootstrapped ? null : before;
         var now = new EtcdStatus
         {
             ClusterId = copy.ClusterId,
@@ -56,32 +66,34 @@ static class MigrationReport
             LagSeconds = copy.LagSeconds,
             ObservedAt = before?.ObservedAt,
         };
-        // A lag of a second or two comes and goes at rest.
-        var isSame = now with { LagSeconds = before?.LagSeconds } == before && now.LagSeconds <= LagSecondsMost;
-        var isYoung =
+        // The lag fluctuates by a second or two even when etcd is idle. These fluctuations must not cause status
+        // updates.
+        var isSame = now with { LagSeconds = before?.LagSeconds } == before && now.LagSeconds <= MaxLagSeconds;
+        var isRecent =
             (before?.ClusterId, before?.CopiedRevision is null) == (now.ClusterId, now.CopiedRevision is null)
-            && view.ObservedAt - before?.ObservedAt < Refresh;
-        return isSame || isYoung ? before : now with { ObservedAt = view.ObservedAt };
+            && view.ObservedAt - before?.ObservedAt < RefreshInterval;
+        return isSame || isRecent ? before : now with { ObservedAt = view.ObservedAt };
     }
 
     static ConditionValue Failure(string kind, string? message, EtcdSourceSpec etcd)
     {
         var secret = etcd.CredentialsSecret is { Name: var name }
             ? $"Secret {name}"
-            : "a Secret that spec.bootstrap.etcd.credentialsSecretRef names";
+            : "the Secret referenced by spec.bootstrap.etcd.credentialsSecretRef";
         var (reason, advice) = kind switch
         {
             "Unreachable" => (
                 MigrationReasons.EtcdUnreachable,
-                ". Retrying; check spec.bootstrap.etcd.endpoints, and that a NetworkPolicy admits this namespace"
+                ". Retrying; check spec.bootstrap.etcd.endpoints, and that NetworkPolicies allow traffic from this"
+                    + " namespace"
             ),
-            "ConnectionClosed" or "CertificateRefused" => (
+            "ConnectionClosed" or "CertificateRejected" => (
                 MigrationReasons.EtcdCredentialsRejected,
-                $". See ca.crt, tls.crt and tls.key in {secret}"
+                $". Check ca.crt, tls.crt and tls.key in {secret}"
             ),
-            "LoginRefused" => (MigrationReasons.EtcdCredentialsRejected, $". See etcd-root-password in {secret}"),
-            "CredentialsInvalid" => (MigrationReasons.EtcdCredentialsRejected, $". See {secret}"),
-            _ => (MigrationReasons.EtcdCopyFailed, ""),
+            "LoginRejected" => (MigrationReasons.EtcdCredentialsRejected, $". Check etcd-root-password in {secret}"),
+            "CredentialsInvalid" => (MigrationReasons.EtcdCredentialsRejected, $". Check {secret}"),
+            _ => (MigrationReasons.MigrationFailed, ""),
         };
         return ConditionValue.False(reason, message + advice);
     }

@@ -3,12 +3,13 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Migration;
 
-/// <summary>Keeps the migrating pod's source and switchover annotation in line with the spec.</summary>
+/// <summary>Keeps the migrating pod's source and switchover annotation in sync with the spec.</summary>
 static class MigrationRules
 {
-    /// <param name="wanted">Its pod's template, as the spec asks for it now.</param>
-    /// <returns>Null when there is nothing to tell.</returns>
-    public static Decision.Act? Tell(ClusterView view, MemberHealth seed, k8s.Models.V1PodSpec wanted)
+    /// <summary>Restarts the pod if its source has changed, or updates its switchover annotation.</summary>
+    /// <param name="desired">The pod template that the current spec renders.</param>
+    /// <returns>The step to execute, or <c>null</c> if the pod is up to date.</returns>
+    public static Decision.Act? Reconcile(ClusterView view, MemberHealth seed, k8s.Models.V1PodSpec desired)
     {
         if (
             seed is not { Pod: { Metadata.DeletionTimestamp: null } pod }
@@ -16,11 +17,11 @@ static class MigrationRules
             || view.Spec.Bootstrap?.Etcd is not { } etcd
         )
             return null;
-        if (MigrationContainer.SourceOf(pod.Spec) != MigrationContainer.SourceOf(wanted))
-            return new Step.DeletePod(pod, "it copies etcd from where it is no more");
-        var told = pod.GetAnnotation(Annotations.SwitchOver) == "true";
-        return told == etcd.SwitchOver
+        if (MigrationContainer.SourceOf(pod.Spec) != MigrationContainer.SourceOf(desired))
+            return new Step.DeletePod(pod, "the migration source has changed");
+        var isRequested = pod.GetAnnotation(Annotations.SwitchOver) == "true";
+        return isRequested == etcd.SwitchOver
             ? null
-            : new TellSwitchOver(pod.Metadata.Name, pod.Metadata.Uid, etcd.SwitchOver);
+            : new SetSwitchOver(pod.Metadata.Name, pod.Metadata.Uid, etcd.SwitchOver);
     }
 }

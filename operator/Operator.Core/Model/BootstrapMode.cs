@@ -2,36 +2,42 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>What a member may do when it starts with an empty disk. A disk with data overrides any mode.</summary>
+/// <summary>
+/// Determines what a member may do when it starts with an empty disk. The mode is ignored if the disk contains data.
+/// </summary>
 /// <remarks>
-/// The modes of the second member of <c>orders</c>:
+/// For example, the second member of <c>orders</c> uses these modes:
 /// <code>
-/// join      --initial-cluster=orders-1=...,orders-2=... --initial-cluster-state=existing   until it has joined
-/// existing  --initial-cluster=orders-2=...              --initial-cluster-state=existing   from then on
+///   join      --initial-cluster=orders-1=...,orders-2=... --initial-cluster-state=existing   until it has joined
+///   existing  --initial-cluster=orders-2=...              --initial-cluster-state=existing   afterwards
 /// </code>
-/// In the mode existing, a member with an empty disk finds no peers and fails. If it kept its first mode instead:
-///   1. orders-1 bootstraps the cluster, and a client writes x;
-///   2. orders-1 loses its disk and starts with state "new" again;
-///   3. it bootstraps a second cluster with the same IDs, passes health checks, and does not have x.
-/// Rejoining with an old ID and an empty log would likewise break the member's votes and acknowledgements. The mode
-/// changes without a restart, because the StatefulSet's update strategy is OnDelete.
+/// In the existing mode, a member with an empty disk finds no peers and fails. If a member kept its initial mode
+/// instead, data could be lost:
+/// 1. orders-1 bootstraps the cluster, and a client writes x.
+/// 2. orders-1 loses its disk and starts with the state "new" again.
+/// 3. It bootstraps a second cluster with the same IDs, which passes health checks but does not contain x.
+/// Rejoining with an old ID and an empty log would likewise invalidate the member's earlier votes and acknowledgments.
+/// Changing the mode does not restart the pod, because the StatefulSet's update strategy is OnDelete.
 /// </remarks>
 public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
 {
-    public static BootstrapMode Form(MemberName member, string @namespace) =>
-        new(BootstrapKind.Form, Entry(member, @namespace));
+    public static BootstrapMode Seed(MemberName member, string @namespace) =>
+        new(BootstrapKind.Seed, Entry(member, @namespace));
 
     public static BootstrapMode Existing(MemberName member, string @namespace) =>
         new(BootstrapKind.Existing, Entry(member, @namespace));
 
-    /// <summary>For the last one of a cluster that has lost its quorum for good (<c>RepairRules</c>).</summary>
+    /// <summary>
+    /// Returns the mode for the surviving member of a cluster that has permanently lost its quorum (see
+    /// <c>RepairRules</c>).
+    /// </summary>
     public static BootstrapMode Forced(MemberName member, string @namespace) =>
         new(BootstrapKind.Forced, Entry(member, @namespace));
 
-    /// <summary>Has the store remove everybody else at its start.</summary>
+    /// <summary>The flag that makes the store remove all other members at startup.</summary>
     public const string ForceFlag = "--force-new-cluster=true";
 
-    /// <summary>For a member that has been added: everybody in the list, itself included.</summary>
+    /// <summary>Returns the mode for a newly added member, which lists all members including itself.</summary>
     public static BootstrapMode Join(MemberList membership, string @namespace) =>
         new(
             BootstrapKind.Join,
@@ -44,12 +50,15 @@ public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
             )
         );
 
-    /// <summary>"new" belongs to a phase of the cluster, not to a member: only the one that forms it ever says
-    /// so.</summary>
-    public string InitialClusterState => Kind == BootstrapKind.Form ? "new" : "existing";
+    /// <summary>
+    /// The value of --initial-cluster-state. Only the seed member uses "new", and only while it bootstraps the cluster.
+    /// </summary>
+    public string InitialClusterState => Kind == BootstrapKind.Seed ? "new" : "existing";
 
-    /// <summary>The mode that a StatefulSet was made with; null when its annotations tell of none.</summary>
-    public static BootstrapMode? Of(V1StatefulSet set) =>
+    /// <summary>
+    /// Returns the mode recorded in a StatefulSet's annotations, or <c>null</c> if they contain none.
+    /// </summary>
+    public static BootstrapMode? FromAnnotations(V1StatefulSet set) =>
         Enum.TryParse<BootstrapKind>(set.GetAnnotation(Annotations.BootstrapMode), ignoreCase: true, out var kind)
         && set.GetAnnotation(Annotations.InitialCluster) is { } members
             ? new BootstrapMode(kind, members)
@@ -60,7 +69,7 @@ public sealed record BootstrapMode(BootstrapKind Kind, string InitialCluster)
 
 public enum BootstrapKind
 {
-    Form,
+    Seed,
     Join,
     Existing,
     Forced,

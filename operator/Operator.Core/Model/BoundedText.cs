@@ -1,11 +1,14 @@
 namespace Operator.Core.Model;
 
-/// <summary>What others say, cut off for a status: events, webhooks and members may say a megabyte. The operator reads
-/// no status of that size, not even its own.</summary>
+/// <summary>
+/// Truncates external text for use in the status. Events, webhooks and members can return up to a megabyte of text. A
+/// status of that size would exceed the operator's own read limit.
+/// </summary>
 public static class BoundedText
 {
-    /// <summary>Of a message. There may be a hundred in one status.</summary>
-    const int Most = 2048;
+    /// <summary>The maximum length of a message, in characters. One status can contain a hundred messages.</summary>
+    const int DefaultMaxLength = 2048;
 
-    public static string Of(string said, int most = Most) => said.Length <= most ? said : $"{said[..most]}...";
+    public static string Truncate(string text, int maxLength = DefaultMaxLength) =>
+        text.Length <= maxLength ? text : $"{text[..maxLength]}...";
 }

@@ -2,11 +2,13 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>Whether a PVC holds data, and whether stopping its pod would destroy that data.</summary>
+/// <summary>Determines whether a PVC contains data, and whether stopping its pod would destroy that data.</summary>
 static class ClaimState
 {
-    /// <summary>Whether no volume was ever bound to it, and so no data written. One that asks for a snapshot, or for a
-    /// certain volume, is about to hold data, and somebody has made it for that.</summary>
+    /// <summary>
+    /// Returns whether the PVC has never been bound and therefore contains no data. Returns <c>false</c> for a PVC that
+    /// references a snapshot or a specific volume, because such a PVC was created to receive existing data.
+    /// </summary>
     public static bool IsUnbound(V1PersistentVolumeClaim? claim) =>
         claim
             is {
@@ -14,41 +16,50 @@ static class ClaimState
                 Spec: { VolumeName: null or "", DataSource: null, DataSourceRef: null, Selector: null }
             };
 
-    /// <summary>Why a member's pod is not stopped: somebody has deleted its volume claim, and Kubernetes waits with
-    /// that for as long as the pod uses it. Null when it may be stopped.</summary>
-    public static string? LostWithPod(MemberHealth member) =>
+    /// <summary>
+    /// Returns the reason why a member's pod must not be stopped, or <c>null</c> if it is safe to stop. Kubernetes
+    /// postpones the deletion of a PVC only for as long as a pod uses the PVC.
+    /// </summary>
+    public static string? StopBlocker(MemberHealth member) =>
         member
             is {
                 Claim: { Metadata: { DeletionTimestamp: not null } claim } volume,
                 Pod.Metadata: { DeletionTimestamp: null } pod
             }
         && !IsUnbound(volume)
-            ? $"somebody deleted volume claim {claim.Name}, which goes with its data as soon as pod {pod.Name} stops"
+            ? $"PVC {claim.Name} is marked for deletion and will be removed with its data as soon as pod {pod.Name}"
+                + $" stops"
             : null;
 
-    /// <summary>How to keep the data of a claim that somebody has deleted.</summary>
+    /// <summary>Instructions for preserving the data of a PVC that is marked for deletion.</summary>
     public const string RetainAdvice = "set persistentVolumeReclaimPolicy of its PersistentVolume to Retain";
 
-    /// <summary>What comes before another claim for a volume whose claim is gone. Kubernetes gives it to none
-    /// else.</summary>
-    public const string ReleaseAdvice = "take spec.claimRef off that PersistentVolume";
+    /// <summary>
+    /// Instructions for releasing a volume whose PVC was deleted. Kubernetes does not bind the volume to a new PVC
+    /// until it is released.
+    /// </summary>
+    public const string ReleaseAdvice = "remove spec.claimRef from that PersistentVolume";
 
-    /// <summary>Why a StoreRestore does not end a member's pod for good, and how to go on; null when it may. It forgets
-    /// the pod of a lost node, which Kubernetes has told to end long before, and the volume claim goes then.</summary>
-    /// <param name="what">What ends the pod.</param>
-    public static string? LostForGood(ClusterView view, MemberHealth member, string what) =>
+    /// <summary>
+    /// Returns a message that explains why a StoreRestore must not remove a member's pod and how to proceed. Returns
+    /// <c>null</c> if the pod can be removed safely. A StoreRestore force-deletes pods, including a pod that is stuck
+    /// terminating on a lost node. Removing such a pod would complete the pending deletion of its PVC.
+    /// </summary>
+    /// <param name="operation">The operation that would delete the pod.</param>
+    public static string? ForceDeleteBlocker(ClusterView view, MemberHealth member, string operation) =>
         member is { Pod: not null, Claim: { Metadata.DeletionTimestamp: not null } claim } && !IsUnbound(claim)
-            ? $"somebody deleted volume claim {claim.Metadata.Name}, which goes with its data as soon as pod"
-                + $" {member.Name.Pod} is gone, and {what} ends that pod. To keep the data,"
-                + $" {RetainAdvice}. Then, or if nobody"
-                + $" needs it, run kubectl delete pod {member.Name.Pod} -n {view.Namespace} --force"
+            ? $"PVC {claim.Metadata.Name} is marked for deletion and will be removed with its data as soon as pod"
+                + $" {member.Name.Pod} is deleted, and {operation} has to delete that pod. To preserve the data,"
+                + $" {RetainAdvice}. After that, or if the data is not needed, run 'kubectl delete pod"
+                + $" {member.Name.Pod} -n {view.Namespace} --force'"
             : null;
 
-    /// <summary>Whether a claim can be made anew and nothing is lost.</summary>
-    /// <remarks>One without a volume may stand for data all the same:
-    ///   1. Velero makes the claims and pods of a cluster anew that had formed;
-    ///   2. it fills the volumes that these get with what its file-system backup has;
-    ///   3. so until members serve, what belonged to a formed cluster is awaited.</remarks>
+    /// <summary>Returns whether a PVC can be recreated without losing data.</summary>
+    /// <remarks>
+    /// An unbound PVC may be about to receive data. Velero first recreates the PVCs and pods of a bootstrapped cluster,
+    /// and then fills the new volumes from its file system backup. A PVC of a bootstrapped cluster is therefore not
+    /// disposable until the members have a quorum.
+    /// </remarks>
     public static bool IsDisposable(ClusterView view, V1PersistentVolumeClaim? claim) =>
         IsUnbound(claim) && (view.Membership is not null || VolumeIdentity.Of(claim!)?.ClusterId is null);
 }

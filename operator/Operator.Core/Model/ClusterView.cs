@@ -5,8 +5,10 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>All that one reconcile decides from: the cached objects and the members' responses at one point in time.
-/// Facts that concern a single feature are in that feature's observation.</summary>
+/// <summary>
+/// The input of one reconcile: the cached objects and the members' responses at one point in time. State that concerns
+/// a single feature is in that feature's observation.
+/// </summary>
 public sealed record ClusterView
 {
     public required StoreCluster Cluster { get; init; }
@@ -16,42 +18,48 @@ public sealed record ClusterView
 
     ImmutableDictionary<Type, object?> Observations { get; init; } = [];
 
-    /// <summary>Returns a feature's own observation; null if none was recorded.</summary>
+    /// <summary>Returns a feature's observation, or <c>null</c> if none was recorded.</summary>
     public T? Observed<T>()
         where T : class => (T?)Observations.GetValueOrDefault(typeof(T));
 
-    /// <summary>Records a feature's own observation.</summary>
+    /// <summary>Returns a copy of the view that includes a feature's observation.</summary>
     public ClusterView With<T>(T? observation)
         where T : class => this with { Observations = Observations.SetItem(typeof(T), observation) };
 
     /// <summary>The rules of all features, in the order in which they run.</summary>
     public IEnumerable<Rule> Rules => Features.SelectMany(feature => feature.Rules).OrderBy(rule => rule.Priority);
 
-    /// <summary>What is wrong with the spec that was written, while <see cref="Cluster"/> has the last valid one
-    /// (<c>AcceptedSpec</c>); null otherwise.</summary>
+    /// <summary>
+    /// The validation error of the submitted spec, or <c>null</c> if there is no error. When it is set,
+    /// <see cref="Cluster"/> contains the last valid spec (see <c>AcceptedSpec</c>).
+    /// </summary>
     public string? SpecError { get; init; }
 
-    /// <summary>When it was gathered: the only clock that the core has.</summary>
+    /// <summary>The time of the observation. This is the planner's only source of time.</summary>
     public required DateTime ObservedAt { get; init; }
 
-    /// <summary>Image for clusters whose spec names none, such as <c>registry.example/store:1.0</c>.</summary>
+    /// <summary>
+    /// The image for clusters whose spec does not set one, such as <c>registry.example/store:1.0</c>.
+    /// </summary>
     public required string DefaultImage { get; init; }
 
-    /// <summary>This operator's Lease, as namespace and name; null where it has none.</summary>
+    /// <summary>The namespace and name of this operator's Lease, or <c>null</c> if it has none.</summary>
     public string? Operator { get; init; }
 
     public IReadOnlyList<V1StatefulSet> StatefulSets { get; init; } = [];
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];
 
-    /// <summary>Volume claims with names of this cluster's and without its labels. Once the cluster has a token, those
-    /// of its members alone.</summary>
-    public IReadOnlyList<V1PersistentVolumeClaim> UnlabelledClaims { get; init; } = [];
+    /// <summary>
+    /// The PVCs that are named like this cluster's PVCs but lack its labels. Once the cluster has a token, only the
+    /// PVCs of its members are included.
+    /// </summary>
+    public IReadOnlyList<V1PersistentVolumeClaim> UnlabeledClaims { get; init; } = [];
 
-    /// <summary>Pods that the StatefulSets have made, and that have lost the cluster's labels since.</summary>
-    public IReadOnlyList<V1Pod> UnlabelledPods { get; init; } = [];
+    /// <summary>The pods that were created by the cluster's StatefulSets but have lost the cluster's labels.</summary>
+    public IReadOnlyList<V1Pod> UnlabeledPods { get; init; } = [];
 
-    /// <summary>See <see cref="SpecRevisions"/>.</summary>
+    /// <summary>The ControllerRevisions that store earlier specs. See <see cref="SpecRevisions"/>.</summary>
     public IReadOnlyList<V1ControllerRevision> Revisions { get; init; } = [];
 
     public IReadOnlyList<V1Service> Services { get; init; } = [];
@@ -59,108 +67,136 @@ public sealed record ClusterView
 
     public PlatformPolicy Platform { get; init; } = new();
 
-    /// <summary>Objects of the names above that are there and cannot be read, with what is wrong.</summary>
+    /// <summary>One error message for each of the cluster's objects that exists but cannot be read.</summary>
     public IReadOnlyList<string> Unreadable { get; init; } = [];
 
-    /// <summary>Those with the cluster's label.</summary>
+    /// <summary>The Secrets that have the cluster's label.</summary>
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 
-    /// <summary>By <see cref="Step.Identity"/>.</summary>
-    public IReadOnlyDictionary<string, RefusedStep> RefusedSteps { get; init; } = new Dictionary<string, RefusedStep>();
+    /// <summary>The steps that were rejected, keyed by <see cref="Step.Identity"/>.</summary>
+    public IReadOnlyDictionary<string, RejectedStep> RejectedSteps { get; init; } =
+        new Dictionary<string, RejectedStep>();
 
-    /// <summary>Read only while something is on its way for too long.</summary>
+    /// <summary>
+    /// The warning events of the cluster's objects. They are read only while an object has been pending for too long.
+    /// </summary>
     public IReadOnlyList<WarningEvent> WarningEvents { get; init; } = [];
 
-    /// <summary>By volume claim, of pods that no node takes.</summary>
+    /// <summary>
+    /// The state of the nodes that each volume is bound to, keyed by PVC name. It is read only for unschedulable pods.
+    /// </summary>
     public IReadOnlyDictionary<string, VolumeNodeAffinity> VolumeNodes { get; init; } =
         new Dictionary<string, VolumeNodeAffinity>();
 
-    /// <summary>Null when no member could read it linearizably, that is, when there is no quorum or nobody was
-    /// reached.</summary>
+    /// <summary>
+    /// The member list, or <c>null</c> if it could not be read linearizably because there is no quorum or no member is
+    /// reachable.
+    /// </summary>
     public MemberList? Membership { get; init; }
 
-    /// <summary>Whom members without a quorum took for voters when they last heard of a change. Read only where status
-    /// does not know: volumes may be all that is left of a cluster, and do not say how many there were.</summary>
-    public IReadOnlyList<MemberName> Remembered { get; init; } = [];
+    /// <summary>
+    /// The last known voters, as reported by members that have no quorum. They are read only if the status does not
+    /// list the members. In that case, the volumes may be all that remains of the cluster, and they do not record the
+    /// cluster size.
+    /// </summary>
+    public IReadOnlyList<MemberName> LastKnownVoters { get; init; } = [];
 
-    /// <summary>Voters that know a leader, and have another member list than <see cref="Membership"/>, or told none
-    /// when they were asked (null).</summary>
+    /// <summary>
+    /// The voters that know a leader but returned a member list that differs from <see cref="Membership"/>. The value
+    /// is <c>null</c> for a voter that returned no list.
+    /// </summary>
     public IReadOnlyDictionary<MemberName, MemberList?> Dissenting { get; init; } =
         new Dictionary<MemberName, MemberList?>();
 
-    /// <summary>By member; those that did not answer are absent.</summary>
+    /// <summary>The status that each member reported. Members that did not respond are absent.</summary>
     public IReadOnlyDictionary<MemberName, MemberReport> Reports { get; init; } =
         new Dictionary<MemberName, MemberReport>();
 
-    /// <summary>Of members that answer, but not to somebody whom they do not know: what they say.</summary>
-    public IReadOnlyDictionary<MemberName, string> Refusals { get; init; } = new Dictionary<MemberName, string>();
+    /// <summary>The error from each member that is reachable but denied the operator access.</summary>
+    public IReadOnlyDictionary<MemberName, string> Rejections { get; init; } = new Dictionary<MemberName, string>();
 
-    /// <summary>What the spec asks for, by the default that the cluster has taken up.</summary>
-    public string Image => StoreImage.Of(Spec, TakenDefaultImage);
+    /// <summary>The image that the spec resolves to, given the default image that the cluster has adopted.</summary>
+    public string Image => StoreImage.Resolve(Spec, AdoptedDefaultImage);
 
-    /// <summary>The default image that this cluster has adopted; a new one waits for
-    /// <c>RolloutThrottle</c>.</summary>
-    public string TakenDefaultImage => Status.DefaultImage ?? DefaultImage;
+    /// <summary>
+    /// The default image that this cluster has adopted. <c>RolloutThrottle</c> controls when the cluster switches to a
+    /// new default image.
+    /// </summary>
+    public string AdoptedDefaultImage => Status.DefaultImage ?? DefaultImage;
 
     public string Name => Cluster.Metadata.Name;
     public string Namespace => Cluster.Metadata.NamespaceProperty;
     public StoreClusterSpec Spec => Cluster.Spec;
     public StoreClusterStatus Status => Cluster.Status ?? Empty;
-    public bool Formed => Status.FormedAt is not null;
+    public bool IsBootstrapped => Status.BootstrappedAt is not null;
     public int Epoch => Status.Epoch ?? 1;
 
-    /// <summary>What members run, and what they would run if their pods were recreated.</summary>
+    /// <summary>The specs of the members' current pods, and of the pods that their StatefulSets would create.</summary>
     public IEnumerable<V1PodSpec?> MemberPodSpecs =>
         Pods.Select(pod => pod.Spec).Concat(StatefulSets.Select(set => set.Spec?.Template?.Spec));
 
-    /// <summary>Whether it was a member before the last StoreRestore. False for a name that is no member's.</summary>
+    /// <summary>
+    /// Returns whether the name belongs to a member from before the last StoreRestore. Returns <c>false</c> for
+    /// <c>null</c>.
+    /// </summary>
     public bool IsRetired(MemberName? name) =>
         name is { Number: var number } && number <= Status.Restoration?.RetiredThrough;
 
     static readonly StoreClusterStatus Empty = new();
 
-    /// <summary>So far clocks may differ.</summary>
-    static readonly TimeSpan AheadMost = TimeSpan.FromMinutes(5);
+    /// <summary>The maximum tolerated clock skew.</summary>
+    static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
 
-    /// <summary>Whether a time that a member or an agent tells is still to come. Then it is not believed.</summary>
-    internal bool IsAhead(DateTime? told) => told - ObservedAt > AheadMost;
+    /// <summary>
+    /// Returns whether a time reported by a member or an agent is in the future and must not be trusted.
+    /// </summary>
+    internal bool IsInFuture(DateTime? reported) => reported - ObservedAt > MaxClockSkew;
 
-    /// <summary>Null if it does not exist or belongs to another owner.</summary>
+    /// <summary>Returns the named Secret, or <c>null</c> if it does not exist or belongs to another owner.</summary>
     public V1Secret? Secret(string name) =>
         Secrets.FirstOrDefault(secret => secret.Metadata.Name == name && Manages(secret));
 
     public bool Manages(V1Secret secret) => Owns(secret) || SecretRetention.IsReleased(this, secret);
 
-    /// <summary>The first step that was not refused: one object that cannot be written keeps no other waiting. Null
-    /// when there is none at all.</summary>
-    internal Decision.Act? First(IEnumerable<Step> steps)
+    /// <summary>
+    /// Returns the first step that has not been rejected, so that one unwritable object does not block writes to other
+    /// objects. If all steps were rejected, one of them is returned anyway. Returns <c>null</c> if there are no steps.
+    /// </summary>
+    internal Decision.Act? NextStep(IEnumerable<Step> steps)
     {
-        Decision.Act? refused = null;
-        DateTime TriedAt(Step step) => RefusedSteps[step.Identity()].At;
+        Decision.Act? rejected = null;
+        DateTime TriedAt(Step step) => RejectedSteps[step.Identity()].At;
         foreach (var step in steps)
         {
-            if (!IsRefused(step))
+            if (!IsRejected(step))
                 return new Decision.Act(step);
-            if (refused is null || TriedAt(step) < TriedAt(refused.Next!))
-                refused = new Decision.Act(refused?.Step ?? step) { Next = step };
+            if (rejected is null || TriedAt(step) < TriedAt(rejected.Next!))
+                rejected = new Decision.Act(rejected?.Step ?? step) { Next = step };
         }
 
-        return refused;
+        return rejected;
     }
 
-    /// <summary>Kubernetes did not take it when it was last tried, or somebody undid it.</summary>
-    internal bool IsRefused(Step step) => RefusedSteps.ContainsKey(step.Identity());
+    /// <summary>
+    /// Returns whether Kubernetes rejected the last attempt at the step, or another actor reverted the change.
+    /// </summary>
+    internal bool IsRejected(Step step) => RejectedSteps.ContainsKey(step.Identity());
 
-    /// <summary>An object of this name that some other owner made is never touched.</summary>
+    /// <summary>
+    /// Returns whether this StoreCluster owns the object. The operator never modifies an object with another owner,
+    /// even if the name matches.
+    /// </summary>
     public bool Owns(IKubernetesObject<V1ObjectMeta> child) =>
         child.Metadata.OwnerReferences?.Any(owner => owner.Uid == Cluster.Metadata.Uid) == true;
 
-    /// <summary>Its owner reference is intact.</summary>
+    /// <summary>Returns whether the object has an intact controller reference to this StoreCluster.</summary>
     public bool Controls(IKubernetesObject<V1ObjectMeta> child) =>
         child.GetController() is { BlockOwnerDeletion: true } owner && owner.Uid == Cluster.Metadata.Uid;
 
-    /// <summary>Somebody else is its owner: an earlier StoreCluster of this name whose things are being collected, or
-    /// anybody.</summary>
-    public bool IsOthers(IKubernetesObject<V1ObjectMeta> child) =>
+    /// <summary>
+    /// Returns whether the object has another owner, such as a previous StoreCluster with this name whose objects are
+    /// being garbage collected.
+    /// </summary>
+    public bool HasOtherOwner(IKubernetesObject<V1ObjectMeta> child) =>
         child.Metadata.OwnerReferences is { Count: > 0 } && !Owns(child);
 }

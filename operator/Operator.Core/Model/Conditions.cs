@@ -17,10 +17,11 @@ public static class ConditionTypes
     public const string BackupReady = "BackupReady";
 }
 
+/// <summary>The status, reason and message of a condition.</summary>
 /// <param name="Status">True, False or Unknown.</param>
 public readonly record struct ConditionValue(string Status, Reason Reason, string Message)
 {
-    public string Message { get; init; } = BoundedText.Of(Message);
+    public string Message { get; init; } = BoundedText.Truncate(Message);
 
     public static ConditionValue True(Reason reason, string message) => new("True", reason, message);
 
@@ -37,8 +38,10 @@ public static class Conditions
     public static V1PodCondition? Find(V1Pod pod, string type) =>
         pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);
 
-    /// <summary>lastTransitionTime moves only when the status does: otherwise each pass would write, and each write
-    /// would cause a pass.</summary>
+    /// <summary>
+    /// Builds a condition whose lastTransitionTime changes only when its status changes. Otherwise every reconcile
+    /// would update the object, and every update would trigger another reconcile.
+    /// </summary>
     public static V1Condition Set(
         IReadOnlyList<V1Condition>? before,
         string type,

@@ -1,6 +1,6 @@
 namespace Operator.Core.Model;
 
-/// <summary>The containers that the operator puts into a member's pod.</summary>
+/// <summary>The names of the containers that the operator adds to a member's pod.</summary>
 public static class ContainerNames
 {
     public const string Store = "store";

@@ -3,13 +3,20 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The data-safety rule, which the planner applies to every step. A PVC is deleted only if a majority confirms
-/// that other members serve its data, if a user requested it in a field that names this data, or if it was never bound.
-/// All other PVCs are retained and listed in status.keptVolumes.</summary>
+/// <summary>
+/// Implements the data safety check that the planner applies to every step. A PVC may be deleted only in these cases:
+/// - A majority of members confirm that other members serve the PVC's data.
+/// - A user requested the deletion, in a field that identifies this specific data.
+/// - The PVC was never bound.
+/// All other PVCs are retained and listed in status.retainedVolumes.
+/// </summary>
 static class DataSafety
 {
-    /// <summary>Null when the step deletes no data, or may.</summary>
-    public static string? Objection(Diagnosis diagnosis, Step step) =>
+    /// <summary>
+    /// Returns the reason why the step is unsafe, or <c>null</c> if the step deletes no data or the deletion is
+    /// allowed.
+    /// </summary>
+    public static string? Check(Diagnosis diagnosis, Step step) =>
         step switch
         {
             Step.DeleteClaim { UnboundVersion: { } version } unbound
@@ -21,29 +28,37 @@ static class DataSafety
             Step.DeleteClaim delete
                 when !IsServedByOthers(diagnosis, delete.Member)
                     && !diagnosis.View.Claims.Any(claim =>
-                        claim.Metadata.Uid == delete.Uid && IsGivenUp(diagnosis.View, claim)
-                    ) => $"volume claim {delete.Claim} is kept: no majority of other members serves what it holds",
-            Step.OwnClaim { Owned: true } own when !diagnosis.View.Spec.DeletesData =>
-                $"volume claim {own.Claim} outlives the StoreCluster, for nobody asked for its deletion",
+                        claim.Metadata.Uid == delete.Uid && IsDiscarded(diagnosis.View, claim)
+                    ) =>
+                $"PVC {delete.Claim} is retained because its data is not served by a majority of the other members",
+            Step.SetClaimOwner { Owned: true } own when !diagnosis.View.Spec.DeletesData =>
+                $"PVC {own.Claim} will be retained after the StoreCluster is deleted, because the retention policy does"
+                    + $" not request its deletion",
             _ => null,
         };
 
-    /// <summary>In this very pass most members have one list without this member, and a majority of those in it
-    /// serve.</summary>
+    /// <summary>
+    /// Returns whether other members serve this member's data. This requires that a majority of members report the same
+    /// member list in this reconcile, and that the list excludes this member. A quorum of the listed voters must also
+    /// be healthy.
+    /// </summary>
     static bool IsServedByOthers(Diagnosis diagnosis, MemberName member) =>
-        diagnosis.View is { Membership: { } membership, Status.ClusterId: { } latched }
-        && membership.ClusterId == latched
+        diagnosis.View is { Membership: { } membership, Status.ClusterId: { } expected }
+        && membership.ClusterId == expected
         && membership.Find(member) is null
         && !diagnosis.View.IsRetired(member)
-        && MemberListAgreement.Lacks(diagnosis) is null
+        && MemberListAgreement.Disagreement(diagnosis) is null
         && diagnosis.HealthyVoters.Count() >= MemberList.Quorum(membership.Members.Count(one => !one.Learner));
 
-    /// <summary>StoreRestore.spec.confirm named the epoch that was to be given up, and the next one serves. What is
-    /// marked as the present epoch's was never given up, whatever status says. Nor was what is marked to stay, or what
-    /// somebody has brought back since, from a snapshot for example, to look into it.</summary>
-    public static bool IsGivenUp(ClusterView view, V1PersistentVolumeClaim claim) =>
-        view is { Formed: true, Status.Restoration: { Retired: { } retired } restoration }
-        && MemberName.OfClaim(view.Name, claim.Metadata.Name) is { } member
+    /// <summary>
+    /// Returns whether the PVC contains data that the user agreed to discard through StoreRestore.spec.confirm. The
+    /// restored cluster must already be bootstrapped. Regardless of the status, a PVC is never considered discarded if
+    /// it carries the current cluster token or is marked for retention. PVCs that were created after the restore
+    /// started are also kept, because a user may have created them from a snapshot to inspect the old data.
+    /// </summary>
+    public static bool IsDiscarded(ClusterView view, V1PersistentVolumeClaim claim) =>
+        view is { IsBootstrapped: true, Status.Restoration: { Retired: { } retired } restoration }
+        && MemberName.FromClaimName(view.Name, claim.Metadata.Name) is { } member
         && retired.Contains(member.ToString())
         && VolumeIdentity.Of(claim) is var mark
         && mark?.Token != view.Status.ClusterToken

@@ -9,14 +9,16 @@ public abstract record Decision
 
     public sealed record Act(Step Step) : Decision
     {
-        /// <summary>Of several that were refused, the one that was not tried for longest; null where there is one
-        /// alone.</summary>
+        /// <summary>
+        /// The rejected step to retry next, which is the step with the oldest last attempt. The value is <c>null</c> if
+        /// the rule has only one step.
+        /// </summary>
         internal Step? Next { get; init; }
     }
 
-    /// <summary>The rule would act but may not; later rules may still.</summary>
+    /// <summary>The rule has work to do but cannot proceed. Later rules may still act.</summary>
     public sealed record Decline(Reason Reason, string Message) : Decision;
 
-    /// <summary>Neither this rule nor any later one may act.</summary>
+    /// <summary>Stops planning. Neither this rule nor any later rule may act.</summary>
     public sealed record Halt(Reason Reason, string Message) : Decision;
 }

@@ -3,7 +3,10 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The view, judged: what the rules and the report read.</summary>
+/// <summary>
+/// A cluster view together with the evaluated health of each member. This is the input of the rules and the status
+/// report.
+/// </summary>
 public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Members, string? InvalidSpec)
 {
     public OperationStatus? Operation => View.Status.Operation;
@@ -14,8 +17,10 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
 
     public bool AllVotersHealthy => Voters.All(member => member.Ready);
 
-    /// <summary>The member that most others follow; where as many follow another, the one of the later term. A single
-    /// member may say anything.</summary>
+    /// <summary>
+    /// The member that the largest number of members report as their leader. The higher term breaks ties. A single
+    /// member's report is not trusted.
+    /// </summary>
     public MemberHealth? Leader
     {
         get
@@ -34,16 +39,26 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
 
     public MemberHealth? Find(string? name) => Members.FirstOrDefault(member => member.Name.ToString() == name);
 
-    /// <param name="template">The fingerprint of the desired pod template; null if the spec has none.</param>
-    public static Diagnosis Of(ClusterView view, string? invalidSpec, string? template) =>
-        new(view, [.. Names(view).Select(name => Judge(view, name) with { Wanted = template })], invalidSpec);
+    /// <summary>Evaluates the health of all members in a view.</summary>
+    /// <param name="template">
+    /// The fingerprint of the desired pod template, or <c>null</c> if the spec cannot be rendered.
+    /// </param>
+    public static Diagnosis Create(ClusterView view, string? invalidSpec, string? template) =>
+        new(
+            view,
+            [.. Names(view).Select(name => Evaluate(view, name) with { DesiredTemplate = template })],
+            invalidSpec
+        );
 
-    /// <summary>Whoever has a StatefulSet or a place in the member list is a member, and so is the one that an
-    /// operation is about; nobody of a former epoch is. While nobody can read the list, those are who were known last.
-    /// Status may have been written before the last of them was removed; its volume tells that.</summary>
+    /// <summary>
+    /// Returns the members of the current epoch. A member is included if it has a StatefulSet, is in the member list,
+    /// or is the subject of the current operation. While the member list is unreadable, the last known members are also
+    /// included. A last known member is skipped if its PVC is marked as removed, because the status may predate the
+    /// removal.
+    /// </summary>
     static IEnumerable<MemberName> Names(ClusterView view)
     {
-        // A finalizer may hold back the StatefulSet of a member that has gone.
+        // A finalizer may delay the deletion of a removed member's StatefulSet.
         var sets = view
             .StatefulSets.Where(set => view.Owns(set) && set.Metadata.DeletionTimestamp is null)
             .Select(set => MemberName.Parse(view.Name, set.Metadata.Name));
@@ -55,7 +70,7 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
         var known = view.Membership is null
             ? (view.Status.Members ?? [])
                 .Select(member => MemberName.Parse(view.Name, member.Name))
-                .Concat(view.Remembered.Cast<MemberName?>())
+                .Concat(view.LastKnownVoters.Cast<MemberName?>())
                 .Where(name => name is { Claim: var claim } && !removed.Contains(claim))
             : [];
         return sets.Concat(listed)
@@ -67,15 +82,15 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
             .Order();
     }
 
-    static MemberHealth Judge(ClusterView view, MemberName name)
+    static MemberHealth Evaluate(ClusterView view, MemberName name)
     {
         var set = view.StatefulSets.FirstOrDefault(set => set.Metadata.Name == name.ToString() && view.Owns(set));
         var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == name.Pod);
         var report = view.Reports.GetValueOrDefault(name);
         var listed = view.Membership?.Find(name);
         var claim = view.Claims.FirstOrDefault(claim => claim.Metadata.Name == name.Claim);
-        var health = PodHealth.KeepCause(
-            Sum(view, name, set, pod, listed, report),
+        var health = PodHealth.PreserveCause(
+            ComputeHealth(view, name, set, pod, listed, report),
             pod,
             name,
             view.Status.Members?.FirstOrDefault(member => member.Name == name.ToString()),
@@ -87,37 +102,39 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
                 set,
                 claim
             );
-        var refusal = view.Refusals.GetValueOrDefault(name);
-        var loss = MemberLoss.Of(
+        var rejection = view.Rejections.GetValueOrDefault(name);
+        var loss = MemberLoss.Detect(
             pod,
             claim,
             view.VolumeNodes.GetValueOrDefault(name.Claim),
-            answers: report is not null || refusal is not null,
+            responds: report is not null || rejection is not null,
             health,
             view.ObservedAt
         );
-        return new MemberHealth(name, Worse(view, health, loss))
+        return new MemberHealth(name, ApplyLoss(view, health, loss))
         {
-            Set = set,
+            StatefulSet = set,
             Pod = pod,
             Claim = claim,
             Loss = loss,
             Listed = listed,
             Report = report,
-            Refusal = refusal,
+            AccessError = rejection,
             RestartedAt = view.Cluster.GetAnnotation(Annotations.RestartedAt),
         };
     }
 
-    /// <summary>A loss counts as one when healing would act on it; until then it may be a restart.</summary>
-    static Health Worse(ClusterView view, Health health, MemberLoss? loss) =>
+    /// <summary>
+    /// Marks a lost member as failed once its healing delay has expired. Until then, the member may only be restarting.
+    /// </summary>
+    static Health ApplyLoss(ClusterView view, Health health, MemberLoss? loss) =>
         loss is not null
         && health.State is not (MemberState.Leaving or MemberState.Missing)
         && view.ObservedAt >= loss.DueAt(view.Spec.Healing)
             ? new Health(MemberState.Failed, loss.Reason, loss.Message)
             : health;
 
-    static Health Sum(
+    static Health ComputeHealth(
         ClusterView view,
         MemberName name,
         V1StatefulSet? set,
@@ -132,30 +149,35 @@ public sealed record Diagnosis(ClusterView View, IReadOnlyList<MemberHealth> Mem
             return new Health(MemberState.Missing, Reason.StatefulSetMissing, $"StatefulSet {name} does not exist");
         if (set.Spec.Replicas == 0)
             return new Health(MemberState.NotReady, Reason.Suspended, $"member {name} is suspended");
-        var health = PodHealth.Of(pod, name);
+        var health = PodHealth.Evaluate(pod, name);
         if (
             health.Reason == Reason.Unschedulable
             && view.VolumeNodes.GetValueOrDefault(name.Claim) is VolumeNodeAffinity.Unknown unknown
         )
             return health with
             {
-                Message = $"{health.Message}; whether the node of its volume is lost is not known, as {unknown.Why}",
+                Message = $"{health.Message}; cannot determine whether the node of its volume is lost: {unknown.Error}",
             };
         if (health.State != MemberState.Ready)
             return health;
-        var isManaged = view.Spec.WantsAuth || view.Status.Auth is not null;
-        // The kubelet's word is up to half a minute old when a node dies. The member's own is not.
-        if (view.Refusals.TryGetValue(name, out var refusal))
+        var isManaged = view.Spec.IsAuthRequested || view.Status.Auth is not null;
+        // Prefer the member's own response, because the pod status can be stale for up to half a minute after a node
+        // failure.
+        if (view.Rejections.TryGetValue(name, out var rejection))
             return new Health(
                 MemberState.NotReady,
                 Reason.AccessDenied,
-                $"member {name} does not let the operator in:"
-                    + $" {refusal}{(isManaged ? "" : "; set spec.auth to what was turned on there")}"
+                $"member {name} denies the operator access: {rejection}"
+                    + (isManaged ? "" : "; set spec.auth to match the authentication that was enabled in the store")
             );
         if (report is null)
-            return new Health(MemberState.NotReady, Reason.Unreachable, $"member {name} does not answer the operator");
+            return new Health(
+                MemberState.NotReady,
+                Reason.Unreachable,
+                $"member {name} does not respond to the operator"
+            );
         if (report.Leader == 0)
-            return new Health(MemberState.NotReady, Reason.NoLeader, $"member {name} knows of no leader");
+            return new Health(MemberState.NotReady, Reason.NoLeader, $"member {name} has no leader");
         if (view.Membership is not null && listed is null)
             return new Health(MemberState.NotReady, Reason.NotAMember, $"{name} is not in the store's member list");
         return health;

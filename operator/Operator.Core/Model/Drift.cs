@@ -6,18 +6,21 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>Detects and reverts changes to the managed content of a child object: its whole spec, its owner, and the
-/// labels and annotations that the operator sets.</summary>
+/// <summary>
+/// Detects and reverts changes to the managed content of a child object. The managed content is the entire spec, the
+/// owner reference, and the labels and annotations that the operator sets.
+/// </summary>
 /// <remarks>
-/// A live object never equals the rendered one, because of API defaulting and mutating webhooks. So each write replaces
-/// all managed content, and the checksum of the API server's response is recorded on the object. Any later difference
-/// is drift, whether a field was changed, removed or added, and detecting it takes no request. Server-side apply would
-/// not do: it keeps fields that others add, such as a second selector key.
+/// A live object never equals the rendered object, because of API defaulting and mutating webhooks. Each write
+/// therefore replaces all managed content. A checksum of the API server's response is then recorded on the object. Any
+/// later difference is drift, whether a field was changed, removed or added. Detecting drift requires no API request.
+/// Server-side apply is not sufficient, because it preserves fields that other clients add, such as a second selector
+/// key.
 /// </remarks>
 public static class Drift
 {
-    /// <summary>Fields of a Service that Kubernetes or a load balancer controller assigns.</summary>
-    static readonly string[] Assigned =
+    /// <summary>The fields of a Service that Kubernetes or a load balancer controller assigns.</summary>
+    static readonly string[] ServerAssignedFields =
     [
         "clusterIP",
         "clusterIPs",
@@ -27,7 +30,7 @@ public static class Drift
         "loadBalancerIP",
     ];
 
-    public static bool IsOn(IKubernetesObject<V1ObjectMeta> live) =>
+    public static bool HasDrifted(IKubernetesObject<V1ObjectMeta> live) =>
         live.GetAnnotation(Annotations.Checksum) != Checksum(live);
 
     public static string Checksum(IKubernetesObject<V1ObjectMeta> item)
@@ -39,17 +42,19 @@ public static class Drift
         return Fingerprint.Of(content.ToJsonString());
     }
 
-    /// <summary>The JSON merge patch that gives the live object the managed content of the other.</summary>
-    public static JsonObject Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> wanted)
+    /// <summary>
+    /// Returns the JSON merge patch that makes the managed content of the live object match the desired object.
+    /// </summary>
+    public static JsonObject Patch(IKubernetesObject<V1ObjectMeta> live, IKubernetesObject<V1ObjectMeta> desired)
     {
-        HashSet<string> keys = [.. KeysOf(live), .. KeysOf(wanted)];
-        var (from, to) = (Content(live, keys), Content(wanted, keys));
-        foreach (var field in Assigned.Where(field => to["spec"]?[field] is null))
+        HashSet<string> keys = [.. KeysOf(live), .. KeysOf(desired)];
+        var (from, to) = (Content(live, keys), Content(desired, keys));
+        foreach (var field in ServerAssignedFields.Where(field => to["spec"]?[field] is null))
             from["spec"]?.AsObject().Remove(field);
         return Difference(from, to);
     }
 
-    /// <summary>The paths of the managed fields in which two versions of an object differ.</summary>
+    /// <summary>Returns the paths of the managed fields that differ between two versions of an object.</summary>
     public static IReadOnlyList<string> Fields(
         IKubernetesObject<V1ObjectMeta> before,
         IKubernetesObject<V1ObjectMeta> after
@@ -80,7 +85,7 @@ public static class Drift
         [
             .. item.GetAnnotation(Annotations.ManagedKeys)?.Split(' ') ?? [],
             Annotations.ManagedKeys,
-            Annotations.Applied,
+            Annotations.AppliedHash,
         ];
 
     static JsonObject Content(IKubernetesObject<V1ObjectMeta> item, HashSet<string> keys)
@@ -112,9 +117,11 @@ public static class Drift
     }
 }
 
-/// <summary>Part of a third party's spec. It keeps the fields that the operator does not set, so that
-/// <see cref="Drift"/> sees them.</summary>
-public abstract record OpenSpec
+/// <summary>
+/// The base type for parts of a third-party spec. It preserves fields that the operator does not set, so that
+/// <see cref="Drift"/> can detect them.
+/// </summary>
+public abstract record ExtensibleSpec
 {
     [System.Text.Json.Serialization.JsonExtensionData]
     public Dictionary<string, JsonElement>? OtherFields { get; init; }

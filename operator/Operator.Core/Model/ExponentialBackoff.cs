@@ -1,19 +1,26 @@
 namespace Operator.Core.Model;
 
-/// <summary>Each retry waits as long as all earlier attempts have taken together, up to 30 seconds.</summary>
+/// <summary>Computes retry delays that double with each attempt, up to 30 seconds.</summary>
 public static class ExponentialBackoff
 {
-    /// <summary>It is short, because no watch reports a raised quota or a granted permission.</summary>
+    /// <summary>
+    /// The maximum delay. It is short because the operator receives no watch event when a quota is raised or a
+    /// permission is granted.
+    /// </summary>
     static readonly TimeSpan Max = TimeSpan.FromSeconds(30);
 
-    /// <param name="failures">Consecutive failures, from 1.</param>
+    /// <summary>Returns the delay before the next attempt.</summary>
+    /// <param name="failures">The number of consecutive failures, starting at 1.</param>
     public static TimeSpan Delay(int failures, int firstMilliseconds = 5) =>
         Capped(TimeSpan.FromMilliseconds(firstMilliseconds * Math.Pow(2, Math.Min(failures, 30) - 1)));
 
-    /// <summary>The same without a counter: a retry is due when the time since the first attempt has doubled.</summary>
-    /// <param name="since">The first attempt.</param>
-    /// <param name="last">The latest attempt.</param>
-    public static bool IsOver(DateTime since, DateTime last, DateTime now) => now - last >= Capped(last - since);
+    /// <summary>
+    /// Returns whether a retry is due, based on timestamps instead of an attempt count. The delay after the latest
+    /// attempt equals the time between the first and the latest attempt, up to the maximum delay.
+    /// </summary>
+    /// <param name="since">The time of the first attempt.</param>
+    /// <param name="last">The time of the latest attempt.</param>
+    public static bool HasElapsed(DateTime since, DateTime last, DateTime now) => now - last >= Capped(last - since);
 
     static TimeSpan Capped(TimeSpan delay) => delay < Max ? delay : Max;
 }

@@ -4,26 +4,32 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>Everything that one feature contributes to a StoreCluster. All members are pure and optional.</summary>
-/// <remarks>A feature that needs facts of its own declares an observation type: see
-/// <see cref="ClusterView.Observed{T}"/>.</remarks>
+/// <summary>
+/// Defines everything that one feature contributes to a StoreCluster. All overrides are optional and must be pure
+/// functions.
+/// </summary>
+/// <remarks>
+/// A feature that needs additional state declares an observation type. See <see cref="ClusterView.Observed{T}"/>.
+/// </remarks>
 public abstract class Feature
 {
     public virtual IEnumerable<Rule> Rules => [];
 
-    /// <summary>Checks that CEL cannot express. Each result is an error message, or null.</summary>
+    /// <summary>Runs the checks that CEL cannot express. Each result is an error message or <c>null</c>.</summary>
     public virtual IEnumerable<string?> Validate(StoreCluster cluster) => [];
 
-    /// <summary>The observed objects of this feature, which are checked for ownership and adopted.</summary>
+    /// <summary>Returns the observed objects of this feature, which are checked for ownership and adopted.</summary>
     public virtual IEnumerable<IKubernetesObject<V1ObjectMeta>> Children(ClusterView view) => [];
 
-    /// <summary>Adds what all members' pods share. A change here causes a rolling update.</summary>
+    /// <summary>Adds the pod settings that all members share. Changing them causes a rolling update.</summary>
     public virtual void ConfigureTemplate(PodBuilder pod) { }
 
-    /// <summary>Adds what is specific to one member. A change here restarts nothing.</summary>
+    /// <summary>Adds the pod settings that are specific to one member. Changing them causes no restart.</summary>
     public virtual void ConfigureMember(PodBuilder pod, MemberIdentity member) { }
 
-    /// <summary>A condition whose value is null is left out of status.</summary>
+    /// <summary>
+    /// Returns the feature's conditions. A condition whose value is <c>null</c> is omitted from status.
+    /// </summary>
     public virtual IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(Diagnosis diagnosis, Plan plan) =>
         [];
 

@@ -3,8 +3,10 @@ using k8s;
 
 namespace Operator.Core.Model;
 
-/// <summary>A short name for a text's content: FNV-1a, 64 bits. It tells versions of our own texts apart; it guards
-/// against nobody.</summary>
+/// <summary>
+/// Computes 64-bit FNV-1a hashes to detect changes in content that the operator generates. The hash is not
+/// cryptographically secure.
+/// </summary>
 public static class Fingerprint
 {
     public static string Of(string text)
@@ -15,7 +17,10 @@ public static class Fingerprint
         return hash.ToString("x16");
     }
 
-    /// <summary>Of an object as it would be sent. Maps count in the order in which the builders write them.</summary>
+    /// <summary>
+    /// Returns the fingerprint of an object's JSON serialization. The result depends on the insertion order of map
+    /// entries.
+    /// </summary>
     public static string Of<T>(T value)
         where T : notnull => Of(KubernetesJson.Serialize(value));
 }

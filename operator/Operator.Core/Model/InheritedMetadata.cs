@@ -3,43 +3,46 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>spec.inheritedMetadata on what the operator makes.</summary>
+/// <summary>Applies spec.inheritedMetadata to the objects that the operator creates.</summary>
 /// <remarks>
-/// What is applied has it from the beginning (<see cref="ChildObject"/>). Volume claims are made by Kubernetes from a
-/// template that cannot change, and Secrets are written when their contents change: both are patched. An annotation
-/// says what they have inherited, so that it can be taken away again.
+/// Rendered objects include the metadata from the start (see <see cref="ChildObject"/>). PVCs and Secrets are patched
+/// instead, because Kubernetes creates PVCs from an immutable template and Secrets are written only when their contents
+/// change. An annotation lists the inherited keys so that they can be removed later.
 /// </remarks>
 static class InheritedMetadata
 {
-    public static void Give(StoreClusterSpec spec, V1ObjectMeta metadata)
+    public static void Apply(StoreClusterSpec spec, V1ObjectMeta metadata)
     {
         if (spec.InheritedMetadata is not { } inherited)
             return;
-        metadata.Labels = UserLabels.Under(metadata.Labels, inherited.Labels);
+        metadata.Labels = UserLabels.Merge(metadata.Labels, inherited.Labels);
         if (inherited.Annotations is { Count: > 0 })
-            metadata.Annotations = UserLabels.Under(metadata.Annotations, inherited.Annotations);
+            metadata.Annotations = UserLabels.Merge(metadata.Annotations, inherited.Annotations);
     }
 
-    /// <summary>As <see cref="Give"/>, to what is patched later on.</summary>
-    public static void GiveAndNote(StoreClusterSpec spec, V1ObjectMeta metadata)
+    /// <summary>
+    /// Applies the metadata in the same way as <see cref="Apply"/>, and also records the inherited keys. This method is
+    /// for objects that are patched later.
+    /// </summary>
+    public static void ApplyAndRecord(StoreClusterSpec spec, V1ObjectMeta metadata)
     {
-        Give(spec, metadata);
+        Apply(spec, metadata);
         if (Names(spec.InheritedMetadata) is not { Length: > 0 } names)
             return;
         metadata.Annotations ??= new Dictionary<string, string>();
         metadata.Annotations[Annotations.Inherited] = names;
     }
 
-    /// <summary>What is added to pods: those of podTemplate decide.</summary>
-    public static PodMetadataSpec? OfPods(StoreClusterSpec spec)
+    /// <summary>Returns the metadata to add to pods. Entries in spec.podTemplate take precedence.</summary>
+    public static PodMetadataSpec? ForPods(StoreClusterSpec spec)
     {
         var own = spec.PodTemplate?.Metadata;
         if (spec.InheritedMetadata is not { } inherited)
             return own;
         return new PodMetadataSpec
         {
-            Labels = UserLabels.Under(own?.Labels, inherited.Labels),
-            Annotations = UserLabels.Under(own?.Annotations, inherited.Annotations),
+            Labels = UserLabels.Merge(own?.Labels, inherited.Labels),
+            Annotations = UserLabels.Merge(own?.Annotations, inherited.Annotations),
         };
     }
 

@@ -4,8 +4,10 @@ namespace Operator.Core.Model;
 /// result.</summary>
 static class Median
 {
-    /// <summary>One that at least half of them have reached. The highest would be whatever a single one says that
-    /// somebody has taken over. Zero when nobody tells any.</summary>
+    /// <summary>
+    /// Returns the lower median, or zero if there are no values. The maximum is not used, because a single compromised
+    /// member could control it.
+    /// </summary>
     public static long Of(IEnumerable<long> numbers)
     {
         var sorted = numbers.Order().ToList();

@@ -2,61 +2,81 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>One member from every side: its objects, its place in the member list, its own words, and the sum of
-/// it.</summary>
+/// <summary>
+/// Everything known about one member: its Kubernetes objects, its entry in the member list, its own status report, and
+/// the resulting health.
+/// </summary>
 public sealed record MemberHealth(MemberName Name, Health Health)
 {
-    public V1StatefulSet? Set { get; init; }
+    public V1StatefulSet? StatefulSet { get; init; }
     public V1Pod? Pod { get; init; }
     public V1PersistentVolumeClaim? Claim { get; init; }
     public ListedMember? Listed { get; init; }
     public MemberReport? Report { get; init; }
 
-    /// <summary>What it says when it answers but does not let the operator in.</summary>
-    public string? Refusal { get; init; }
+    /// <summary>The error that the member returned if it is reachable but denied the operator access.</summary>
+    public string? AccessError { get; init; }
 
-    /// <summary>Set when it will not come back by itself.</summary>
+    /// <summary>
+    /// The loss of the member's disk or node, or <c>null</c> if the member can recover without being replaced.
+    /// </summary>
     public MemberLoss? Loss { get; init; }
 
     public bool Ready => Health.State == MemberState.Ready;
     public bool Voter => Listed is { Learner: false, Started: true };
     public bool Learner => Listed is { Learner: true };
 
-    /// <summary>Names the template that is wanted, as <see cref="Annotations.Render"/> does. Null while the spec is
-    /// invalid: then nothing else is wanted than what is there.</summary>
-    public string? Wanted { get; init; }
+    /// <summary>
+    /// The fingerprint of the desired template, as in <see cref="Annotations.TemplateHash"/>. It is <c>null</c> while
+    /// the spec is invalid, in which case the existing template is treated as the desired template.
+    /// </summary>
+    public string? DesiredTemplate { get; init; }
 
-    /// <summary>Names the template that its StatefulSet has, which is older than the wanted one until its turn has come
-    /// (<c>StagedTemplate</c>).</summary>
-    public string? Held => Annotation(Set?.Spec.Template.Metadata, Annotations.Render);
+    /// <summary>
+    /// The fingerprint of the StatefulSet's template, which lags behind the desired template until it is this member's
+    /// turn to restart (see <c>StagedTemplate</c>).
+    /// </summary>
+    public string? CurrentTemplate => Annotation(StatefulSet?.Spec.Template.Metadata, Annotations.TemplateHash);
 
-    /// <summary>Names the template that its pod was made from.</summary>
-    public string? Running => Annotation(Pod?.Metadata, Annotations.Render);
+    /// <summary>The fingerprint of the template that the member's pod was created from.</summary>
+    public string? RunningTemplate => Annotation(Pod?.Metadata, Annotations.TemplateHash);
 
-    /// <summary>A pod that is made now is made from what is wanted.</summary>
-    public bool HasWantedTemplate => Set is not null && (Wanted is null || Held == Wanted);
+    /// <summary>Whether a new pod would be created from the desired template.</summary>
+    public bool HasDesiredTemplate =>
+        StatefulSet is not null && (DesiredTemplate is null || CurrentTemplate == DesiredTemplate);
 
-    /// <summary>The StoreCluster's <see cref="Annotations.RestartedAt"/>.</summary>
+    /// <summary>The value of the StoreCluster's <see cref="Annotations.RestartedAt"/> annotation.</summary>
     public string? RestartedAt { get; init; }
 
-    /// <summary>Its pod has to be replaced. A different <see cref="BootstrapMode"/> does not count.</summary>
+    /// <summary>
+    /// Whether the member's pod must be recreated. A change of <see cref="BootstrapMode"/> alone does not make a pod
+    /// outdated.
+    /// </summary>
     public bool Outdated =>
-        Set is not null
+        StatefulSet is not null
         && Pod is not null
-        && (Running != (Wanted ?? Held) || HasFormerAddress || IsRestartRequested || HasForeignPod);
+        && (
+            RunningTemplate != (DesiredTemplate ?? CurrentTemplate)
+            || HasStalePeerUrl
+            || IsRestartRequested
+            || HasForeignPod
+        );
 
     public bool IsRestartRequested =>
         Predates(Annotations.ClusterRestartedAt, RestartedAt)
-        || Predates(Annotations.RestartedAt, Annotation(Set?.Spec.Template.Metadata, Annotations.RestartedAt));
+        || Predates(Annotations.RestartedAt, Annotation(StatefulSet?.Spec.Template.Metadata, Annotations.RestartedAt));
 
-    public bool HasForeignPod => Set is not null && Pod is not null && PodRevision.IsForeign(Set, Pod);
+    public bool HasForeignPod => StatefulSet is not null && Pod is not null && PodRevision.IsForeign(StatefulSet, Pod);
 
     bool Predates(string annotation, string? request) =>
         request is not null && Pod is not null && Pod.GetAnnotation(annotation) != request;
 
-    /// <summary>Its pod was made from what Velero brought from another namespace, with addresses of that
-    /// one.</summary>
-    bool HasFormerAddress => PeerUrlOf(Pod?.Spec) is { } address && address != PeerUrlOf(Set?.Spec.Template.Spec);
+    /// <summary>
+    /// Whether the pod's peer URL refers to another namespace. This happens when Velero restores the pod into a
+    /// different namespace.
+    /// </summary>
+    bool HasStalePeerUrl =>
+        PeerUrlOf(Pod?.Spec) is { } address && address != PeerUrlOf(StatefulSet?.Spec.Template.Spec);
 
     static string? PeerUrlOf(V1PodSpec? pod) =>
         pod

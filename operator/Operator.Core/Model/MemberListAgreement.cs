@@ -2,82 +2,103 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>Requires a majority of members to report the same member list before anything is removed or
-/// deleted.</summary>
+/// <summary>
+/// Requires a majority of members to report the same member list before anything is removed or deleted.
+/// </summary>
 /// <remarks>
-/// One member is not enough, whatever it says of itself:
-///   1. somebody has taken over orders-1, which leads, and has it say that it is alone in the list;
-///   2. orders-2 and -3 have a StatefulSet and no place in the list, as if somebody had removed them by hand;
-///   3. their StatefulSets and volumes would be deleted, and with them all that orders-1 has not destroyed yet.
-/// Who has to agree is counted by what the operator made and by the list together, so that a shorter list makes no
-/// majority smaller.
+/// A single member is not trusted, even if it is the leader, because that would allow the following attack:
+/// 1. An attacker compromises the leader orders-1 and makes it report a member list that contains only itself.
+/// 2. orders-2 and orders-3 have StatefulSets but are not in the list, as if they had been removed manually.
+/// 3. The operator deletes their StatefulSets and volumes, which hold the only data that the attacker has not yet
+///    destroyed.
+/// The majority is computed over both the operator's StatefulSets and the member list, so a shorter list does not
+/// reduce the number of members that must agree.
 /// </remarks>
 static class MemberListAgreement
 {
-    /// <summary>The rule, which does nothing unless most members have the list that this pass goes by. Who only ends an
-    /// operation needs none of them: that adds and removes nobody.</summary>
-    public static Func<Diagnosis, Decision?> Needed(Func<Diagnosis, Decision?> rule) =>
+    /// <summary>
+    /// Wraps a rule so that it acts only if a majority of members agree on the member list of this reconcile. Finishing
+    /// an operation is exempt, because that step does not add or remove a member.
+    /// </summary>
+    public static Func<Diagnosis, Decision?> Require(Func<Diagnosis, Decision?> rule) =>
         diagnosis =>
         {
             var decision = rule(diagnosis);
-            return decision is Decision.Act { Step: not Step.FinishOperation } && Lacks(diagnosis) is { } lack
-                ? new Decision.Halt(Reason.MembersDisagree, lack)
+            return
+                decision is Decision.Act { Step: not Step.FinishOperation }
+                && Disagreement(diagnosis) is { } disagreement
+                ? new Decision.Halt(Reason.MembersDisagree, disagreement)
                 : decision;
         };
 
-    /// <summary>Null when enough have it; else how many do.</summary>
-    public static string? Lacks(Diagnosis diagnosis)
+    /// <summary>
+    /// Returns a message that describes the disagreement, or <c>null</c> if a majority of members agree.
+    /// </summary>
+    public static string? Disagreement(Diagnosis diagnosis)
     {
-        var (view, asked) = (diagnosis.View, Asked(diagnosis));
-        // Who knows no leader was asked for no list.
-        var agreeing = asked.Count(member =>
+        var (view, participants) = (diagnosis.View, Participants(diagnosis));
+        // Members without a leader were not queried for their member list.
+        var agreeing = participants.Count(member =>
             member.Report is { Leader: not 0 } && !view.Dissenting.ContainsKey(member.Name)
         );
-        return 2 * agreeing > asked.Count
+        return 2 * agreeing > participants.Count
             ? null
-            : $"only {agreeing} of {asked.Count} members have the same member list; nobody is added or removed"
-                + $" until most have. {Advice(view, asked)}";
+            : $"only {agreeing} of {participants.Count} members report the same member list; no member is added or"
+                + $" removed until a majority agrees. {Advice(view, participants)}";
     }
 
-    /// <summary>Who is in the list and does not answer the operator may serve clients, and a quorum may need it: its
-    /// StatefulSet stays.</summary>
-    static string Advice(ClusterView view, IReadOnlyList<MemberHealth> asked)
+    /// <summary>
+    /// Returns advice for resolving the disagreement. The advice never suggests deleting a listed member, because a
+    /// member that the operator cannot reach may still serve clients and be needed for a quorum.
+    /// </summary>
+    static string Advice(ClusterView view, IReadOnlyList<MemberHealth> participants)
     {
-        var gone = asked.Where(member => member is { Listed: null, Report: null, Refusal: null }).ToList();
-        if (gone.Count > 0)
-            return $"Not in the list, and silent: {string.Join(", ", gone.Select(member => member.Name))}. If they are"
-                + " gone for good, run kubectl delete statefulset"
-                + $" {string.Join(' ', gone.Select(member => member.Name))} -n {view.Namespace}; their volumes stay";
-        var silent = asked.Where(member => member.Report is not { Leader: not 0 }).ToList();
-        return silent.Count > 0
-            ? $"The operator has no answer from {string.Join(", ", silent.Select(member => member.Name))}, or they know"
-                + " no leader. They may serve clients all the same: delete nothing, and see what keeps them away"
-            : "Should it stay so, somebody may have taken a member over";
+        var removed = participants
+            .Where(member => member is { Listed: null, Report: null, AccessError: null })
+            .ToList();
+        if (removed.Count > 0)
+            return $"These members are not in the member list and do not respond:"
+                + $" {string.Join(", ", removed.Select(member => member.Name))}. If they are permanently lost, run"
+                + $" 'kubectl delete statefulset {string.Join(' ', removed.Select(member => member.Name))} -n"
+                + $" {view.Namespace}'; their volumes are retained";
+        var unresponsive = participants.Where(member => member.Report is not { Leader: not 0 }).ToList();
+        return unresponsive.Count > 0
+            ? $"These members do not respond to the operator or have no leader:"
+                + $" {string.Join(", ", unresponsive.Select(member => member.Name))}. They may still be serving"
+                + $" clients, so do not delete anything; check their connectivity"
+            : "If this persists, a member may be compromised";
     }
 
-    /// <summary>Whether a quorum tells this very member that it belongs to it: a linearizable list with its own name is
-    /// proof, whatever others say.</summary>
-    public static bool StillServes(Diagnosis diagnosis, MemberName member) =>
+    /// <summary>
+    /// Returns whether the member appears in the linearizable member list that it returned itself. This proves that a
+    /// quorum still considers it a member, regardless of what other members report.
+    /// </summary>
+    public static bool IsStillActive(Diagnosis diagnosis, MemberName member) =>
         diagnosis.View.Dissenting.GetValueOrDefault(member)?.Find(member) is not null;
 
-    /// <summary>Those of whom most have to say the same.</summary>
-    public static IReadOnlyList<MemberHealth> Asked(Diagnosis diagnosis) =>
-        [.. diagnosis.Members.Where(member => IsAsked(diagnosis, member))];
+    /// <summary>Returns the members that count toward the required majority.</summary>
+    public static IReadOnlyList<MemberHealth> Participants(Diagnosis diagnosis) =>
+        [.. diagnosis.Members.Where(member => IsParticipant(diagnosis, member))];
 
-    /// <summary>Voters, and whoever has a StatefulSet and is on no way in or out.</summary>
-    static bool IsAsked(Diagnosis diagnosis, MemberHealth member) =>
+    /// <summary>
+    /// Returns whether the member counts toward the majority: it is a voter or has a StatefulSet, and is neither
+    /// joining nor leaving.
+    /// </summary>
+    static bool IsParticipant(Diagnosis diagnosis, MemberHealth member) =>
         diagnosis.Operation?.Member != member.Name.ToString()
         && !WasRemoved(member)
         && member.Report?.Learner != true
         && !IsKnownLearner(diagnosis.View, member)
-        && (member.Set is not null || member.Voter);
+        && (member.StatefulSet is not null || member.Voter);
 
-    /// <summary>By the operator, whose status has forgotten it since, or was behind when the StatefulSet was made
-    /// again.</summary>
+    /// <summary>
+    /// Returns whether the operator removed the member earlier, according to the member's PVC. The status is not used,
+    /// because it may no longer record the removal or may have been stale when the StatefulSet was recreated.
+    /// </summary>
     static bool WasRemoved(MemberHealth member) =>
         member is { Listed: null, Claim: { } claim } && VolumeIdentity.Of(claim) is { Removed: not null };
 
-    /// <summary>By what the operator itself wrote down when it last looked.</summary>
+    /// <summary>Returns whether the operator recorded the member as a learner in an earlier reconcile.</summary>
     static bool IsKnownLearner(ClusterView view, MemberHealth member) =>
         view.Status.Members?.Any(known => known.Name == member.Name.ToString() && known.Role == "Learner") == true;
 }

@@ -3,22 +3,25 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>A member whose disk or node is gone, so that it does not recover without being replaced.</summary>
-/// <param name="Since">When that began; what healing waits is counted from here.</param>
+/// <summary>The loss of a member's disk or node, from which the member cannot recover without being replaced.</summary>
+/// <param name="Since">The time of the loss, from which the healing delay is measured.</param>
 public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
 {
-    /// <param name="now">By the operator's clock. Only the end of a pod's grace period is yet to come: whatever else
-    /// Kubernetes tells has happened, also where that clock is behind.</param>
-    public static MemberLoss? Of(
+    /// <summary>Returns the member's loss, or <c>null</c> if the member is not lost.</summary>
+    /// <param name="now">
+    /// The time on the operator's clock. It is compared only with the end of a pod's grace period. All other Kubernetes
+    /// timestamps describe events that have already happened, even if the operator's clock is behind.
+    /// </param>
+    public static MemberLoss? Detect(
         V1Pod? pod,
         V1PersistentVolumeClaim? claim,
-        VolumeNodeAffinity? home,
-        bool answers,
+        VolumeNodeAffinity? affinity,
+        bool responds,
         Health health,
         DateTime now
     )
     {
-        if (answers || pod is null)
+        if (responds || pod is null)
             return null;
         var unready = Transition(pod, "Ready") ?? pod.Metadata.CreationTimestamp;
         if (health.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged))
@@ -27,77 +30,92 @@ public sealed record MemberLoss(Reason Reason, DateTime Since, string Message)
             return new MemberLoss(
                 Reason.DiskLost,
                 unready ?? DateTime.MinValue,
-                $"volume claim {claim.Metadata.Name} has lost its volume"
+                $"PVC {claim.Metadata.Name} has lost its PersistentVolume"
             );
-        // deletionTimestamp is when the grace period ends, and a kubelet that lives is done by then. A grace of 0 is
-        // its last word, just before the pod goes.
+        // deletionTimestamp marks the end of the grace period, and a healthy kubelet stops the pod before then. The
+        // kubelet sets the grace period to 0 just before the pod is removed.
         if (pod.Metadata is { DeletionTimestamp: not null, DeletionGracePeriodSeconds: 0 })
             return null;
         if (pod.Metadata.DeletionTimestamp is not { } due)
-            return Homeless(pod, home) ?? Silent(pod, unready);
-        // Kubernetes deletes the pods of a silent node after five minutes. It has been silent for longer.
-        if (Silent(pod, unready) is { } silent && silent.Since < due)
-            return silent;
+            return DetectLostVolumeNode(pod, affinity) ?? DetectUnreachableNode(pod, unready);
+        // Kubernetes evicts the pods of an unreachable node after five minutes, so the node was lost before the pod was
+        // deleted.
+        if (DetectUnreachableNode(pod, unready) is { } unreachable && unreachable.Since < due)
+            return unreachable;
         return due < now
             ? new MemberLoss(
                 Reason.NodeLost,
                 due,
-                $"pod {pod.Metadata.Name} should have ended on node {pod.Spec?.NodeName}, whose kubelet does not say so"
+                $"pod {pod.Metadata.Name} has exceeded its termination grace period, and the kubelet on node"
+                    + $" {pod.Spec?.NodeName} has not confirmed that it stopped"
             )
             : null;
     }
 
-    /// <summary>Whether it matters where the volume of a claim is: its pod finds no node.</summary>
+    /// <summary>
+    /// Returns whether the operator must read the node affinity of the PVC's volume. This is necessary only if the pod
+    /// that uses the PVC is unschedulable.
+    /// </summary>
     public static bool NeedsNodeAffinity(ClusterView view, V1PersistentVolumeClaim claim) =>
         claim is { Status.Phase: "Bound", Spec.VolumeName: { Length: > 0 } }
         && view.Pods.FirstOrDefault(pod => $"data-{pod.Metadata.Name}" == claim.Metadata.Name) is { } pod
         && Conditions.Find(pod, "PodScheduled")?.Status == "False";
 
-    /// <summary>Its data is on a node that is gone. One that is full, tainted or cordoned is not.</summary>
-    static MemberLoss? Homeless(V1Pod pod, VolumeNodeAffinity? home) =>
+    /// <summary>
+    /// Detects a pod that is unschedulable because the node with its volume is lost. A node that is full, tainted or
+    /// cordoned does not count as lost.
+    /// </summary>
+    static MemberLoss? DetectLostVolumeNode(V1Pod pod, VolumeNodeAffinity? affinity) =>
         Conditions.Find(pod, "PodScheduled") is not { Status: "False" } scheduled
             ? null
-            : home switch
+            : affinity switch
             {
-                VolumeNodeAffinity.Gone when scheduled.LastTransitionTime is { } since => new MemberLoss(
+                VolumeNodeAffinity.NodeDeleted when scheduled.LastTransitionTime is { } since => new MemberLoss(
                     Reason.NodeLost,
                     since,
-                    $"the node that holds the volume of pod {pod.Metadata.Name} is gone"
+                    $"the node that hosted the volume of pod {pod.Metadata.Name} no longer exists"
                 ),
-                VolumeNodeAffinity.Silent silent => new MemberLoss(
+                VolumeNodeAffinity.Unreachable unreachable => new MemberLoss(
                     Reason.NodeLost,
-                    silent.Since,
-                    $"node {silent.Node}, which holds the volume of pod {pod.Metadata.Name}, is silent"
+                    unreachable.Since,
+                    $"node {unreachable.Node}, which hosts the volume of pod {pod.Metadata.Name}, is unreachable"
                 ),
                 _ => null,
             };
 
     /// <summary>
-    /// The kubelet's last word was that everything in the pod is ready; that the pod is unready can then only come from
-    /// the node controller, which no longer hears the kubelet. A kubelet that lives says it of the container first:
-    /// such a member starts late, reads a long log or hangs, and comes back or is restarted.
+    /// Detects an unreachable node. The indicator is a pod that is unready although the kubelet last reported all of
+    /// its containers as ready. Only the node controller sets that combination, after it loses contact with the
+    /// kubelet. A healthy kubelet marks the container as unready first, for example while a member starts, replays a
+    /// long log or hangs. A member in that state either recovers or is restarted.
     /// </summary>
-    static MemberLoss? Silent(V1Pod pod, DateTime? since)
+    static MemberLoss? DetectUnreachableNode(V1Pod pod, DateTime? since)
     {
         var container = PodHealth.StoreStatus(pod);
         return
             container is { Ready: true }
-            && !KubeletWaits(pod)
+            && !IsUnreadyByKubelet(pod)
             && Conditions.Find(pod, "Ready")?.Status == "False"
             && since is { } began
-            ? new MemberLoss(Reason.NodeLost, began, $"node {pod.Spec?.NodeName} of pod {pod.Metadata.Name} is silent")
+            ? new MemberLoss(
+                Reason.NodeLost,
+                began,
+                $"node {pod.Spec?.NodeName} of pod {pod.Metadata.Name} is unreachable"
+            )
             : null;
     }
 
-    /// <summary>For another container beside the store, or for a readiness gate, such as a load balancer's. Then it is
-    /// the kubelet that calls the pod unready.</summary>
-    static bool KubeletWaits(V1Pod pod) =>
+    /// <summary>
+    /// Returns whether the kubelet itself has marked the pod as unready, because of another container or a readiness
+    /// gate (such as a load balancer's).
+    /// </summary>
+    static bool IsUnreadyByKubelet(V1Pod pod) =>
         Conditions.Find(pod, "ContainersReady")?.Status == "False"
         || pod.Spec?.ReadinessGates?.Any(gate => Conditions.Find(pod, gate.ConditionType)?.Status != "True") == true;
 
     static DateTime? Transition(V1Pod pod, string type) => Conditions.Find(pod, type)?.LastTransitionTime;
 
-    /// <summary>When healing replaces the member.</summary>
+    /// <summary>Returns the time at which healing replaces the member.</summary>
     public DateTime DueAt(HealingSpec healing)
     {
         var seconds = Reason == Reason.NodeLost ? healing.NodeLostAfterSeconds : healing.DiskLostAfterSeconds;

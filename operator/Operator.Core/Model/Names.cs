@@ -7,16 +7,16 @@ public static class Names
 {
     public const string FieldManager = "store-operator";
 
-    /// <summary>The one headless Service that all members' StatefulSets share.</summary>
+    /// <summary>Returns the name of the headless Service that all members' StatefulSets share.</summary>
     public static string PeerService(string cluster) => $"{cluster}-peers";
 
     public static string ClientService(string cluster) => cluster;
 
-    public static string Budget(string cluster) => cluster;
+    public static string DisruptionBudget(string cluster) => cluster;
 
-    public static string Network(string cluster) => cluster;
+    public static string NetworkPolicy(string cluster) => cluster;
 
-    public static string Monitor(string cluster) => cluster;
+    public static string PodMonitor(string cluster) => cluster;
 
     internal static bool IsAddress(string name) =>
         Uri.CheckHostName(name) is UriHostNameType.IPv4 or UriHostNameType.IPv6;
@@ -28,14 +28,19 @@ public static class Ports
     public const int Peer = 2380;
     public const int Metrics = 2381;
 
-    /// <summary>Of the backup agent: metrics, status and health. Before the store starts: of what copies an
-    /// etcd.</summary>
+    /// <summary>
+    /// The backup agent's port for metrics, status and health checks. The migration container uses it before the store
+    /// starts.
+    /// </summary>
     public const int Agent = 2385;
 
-    /// <summary>Of the backup agent: what it may be asked to do, over mutual TLS.</summary>
+    /// <summary>
+    /// The backup agent's port for metrics, status and health checks. The migration container uses the same port before
+    /// the store starts.
+    /// </summary>
     public const int AgentControl = 2386;
 
-    public static V1ContainerPort OfContainer(string name, int port) =>
+    public static V1ContainerPort ContainerPort(string name, int port) =>
         new()
         {
             Name = name,
@@ -43,8 +48,8 @@ public static class Ports
             Protocol = "TCP",
         };
 
-    /// <summary>Forwards to the container port of the same name.</summary>
-    public static V1ServicePort OfService(string name, int port) =>
+    /// <summary>Creates a Service port that forwards to the container port of the same name.</summary>
+    public static V1ServicePort ServicePort(string name, int port) =>
         new()
         {
             Name = name,
@@ -56,28 +61,45 @@ public static class Ports
 
 public static class Annotations
 {
-    /// <summary>On a StoreCluster: the name of a member to replace.</summary>
+    /// <summary>The StoreCluster annotation that names a member to replace.</summary>
     public const string ReplaceMember = "storecluster.io/replace-member";
 
-    /// <summary>On a StoreCluster: MEMBER@TERM. See <c>LeaderTransfer</c>.</summary>
+    /// <summary>
+    /// The StoreCluster annotation that requests a leadership transfer, in the form MEMBER@TERM. See
+    /// <c>LeaderTransfer</c>.
+    /// </summary>
     public const string TransferLeader = "storecluster.io/transfer-leader";
 
-    /// <summary>Fingerprint of the object as it was last rendered.</summary>
-    public const string Applied = "storecluster.io/applied";
+    /// <summary>The annotation that contains the fingerprint of the object as it was last rendered.</summary>
+    public const string AppliedHash = "storecluster.io/applied-hash";
 
-    /// <summary>Fingerprint of the object as the API server stored it. See <see cref="Drift"/>.</summary>
+    /// <summary>
+    /// The annotation that contains the fingerprint of the object as the API server stored it. See <see cref="Drift"/>.
+    /// </summary>
     public const string Checksum = "storecluster.io/checksum";
 
-    /// <summary>The labels and annotations that the operator sets, on the object or in its pod template.</summary>
+    /// <summary>
+    /// The annotation that lists the keys of the labels and annotations that the operator manages, on either the object
+    /// or its pod template.
+    /// </summary>
     public const string ManagedKeys = "storecluster.io/managed-keys";
 
-    /// <summary>On a StatefulSet: earlier revisions that need no restart. See <see cref="PodRevision"/>.</summary>
+    /// <summary>
+    /// The StatefulSet annotation that lists earlier template revisions that are still acceptable. Pods created from
+    /// those revisions are not restarted. See <see cref="PodRevision"/>.
+    /// </summary>
     public const string AcceptedRevisions = "storecluster.io/accepted-revisions";
 
-    /// <summary>Requests a restart: on a StoreCluster, or in a pod template by kubectl rollout restart.</summary>
+    /// <summary>
+    /// The annotation that requests a restart. It is set on a StoreCluster, or in a pod template by kubectl rollout
+    /// restart.
+    /// </summary>
     public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
 
-    /// <summary>On a pod: the StoreCluster's <see cref="RestartedAt"/> when the pod was created.</summary>
+    /// <summary>
+    /// The pod annotation that records the StoreCluster's <see cref="RestartedAt"/> value at the time the pod was
+    /// created.
+    /// </summary>
     public const string ClusterRestartedAt = "storecluster.io/restarted-at";
 
     /// <summary>The annotations of a StoreCluster that the operator reads.</summary>
@@ -89,57 +111,79 @@ public static class Annotations
         TransferLeader,
     ];
 
-    /// <summary>On a StatefulSet: its <see cref="BootstrapKind"/>, in lower case.</summary>
+    /// <summary>The StatefulSet annotation that contains its <see cref="BootstrapKind"/> in lowercase.</summary>
     public const string BootstrapMode = "storecluster.io/bootstrap-mode";
 
-    /// <summary>On a StatefulSet: the --initial-cluster of its mode.</summary>
+    /// <summary>The StatefulSet annotation that contains the --initial-cluster value of its bootstrap mode.</summary>
     public const string InitialCluster = "storecluster.io/initial-cluster";
 
-    /// <summary>On every object of a cluster: its token, from which a lost status is found again.</summary>
+    /// <summary>
+    /// The annotation that contains the cluster token. Every object of a cluster has it, so that a lost status can be
+    /// recovered.
+    /// </summary>
     public const string ClusterToken = "storecluster.io/cluster-token";
 
-    /// <summary>On a StatefulSet and a volume claim, from the second epoch on: which one the token is of.</summary>
+    /// <summary>
+    /// The StatefulSet and PVC annotation that contains the epoch of the cluster token. It is absent in the first
+    /// epoch.
+    /// </summary>
     public const string Epoch = "storecluster.io/epoch";
 
-    /// <summary>On a volume claim or Secret: the labels (l:) and annotations (a:) that it has of
-    /// spec.inheritedMetadata.</summary>
+    /// <summary>
+    /// The PVC and Secret annotation that lists the keys inherited from spec.inheritedMetadata. Label keys have the
+    /// prefix "l:", and annotation keys have the prefix "a:".
+    /// </summary>
     public const string Inherited = "storecluster.io/inherited";
 
-    /// <summary>On a volume claim: the store's id of the cluster, once it has formed.</summary>
+    /// <summary>The PVC annotation that contains the store's cluster ID once the cluster is bootstrapped.</summary>
     public const string ClusterId = "storecluster.io/cluster-id";
 
-    /// <summary>On a StoreCluster: confirms that no client still depends on the client CA with this key ID.</summary>
+    /// <summary>
+    /// The StoreCluster annotation with which a user confirms that clients no longer depend on a client CA. Its value
+    /// is the key ID of that CA.
+    /// </summary>
     public const string ConfirmCARotation = "storecluster.io/confirm-ca-rotation";
 
-    /// <summary>On a volume claim: names what the cluster began with; absent when it began empty.</summary>
+    /// <summary>
+    /// The PVC annotation that identifies the bootstrap source. It is absent if the cluster started empty.
+    /// </summary>
     public const string Bootstrap = "storecluster.io/bootstrap";
 
-    /// <summary>On a volume claim whose member was removed: Delete or Retain, or Repaired. Leaving while that is under
-    /// way.</summary>
+    /// <summary>
+    /// The annotation on the PVC of a removed member. Its value is Leaving while the removal is in progress, and
+    /// Delete, Retain or Repaired afterward.
+    /// </summary>
     public const string Removed = "storecluster.io/removed";
 
-    /// <summary>On a Secret of certificates: when the operator wrote it last.</summary>
-    public const string Changed = "storecluster.io/changed";
+    /// <summary>The annotation that records when the operator last wrote a certificate Secret.</summary>
+    public const string UpdatedAt = "storecluster.io/updated-at";
 
-    /// <summary>On a pod: fingerprint of the certificates that its kubelet was last asked to bring.</summary>
-    public const string Certificates = "storecluster.io/certificates";
+    /// <summary>
+    /// The pod annotation that contains the fingerprint of the certificates for which a kubelet sync was last
+    /// triggered.
+    /// </summary>
+    public const string CertificatesHash = "storecluster.io/certificates-hash";
 
-    /// <summary>On a pod that copies an etcd: true when it is to take etcd's place.</summary>
+    /// <summary>The annotation on a migrating pod that requests the switchover from etcd when set to true.</summary>
     public const string SwitchOver = "storecluster.io/switch-over";
 
-    /// <summary>On a pod: fingerprint of what it runs, the mode left out. A pod that differs from what is wanted has
-    /// to be restarted.</summary>
-    public const string Render = "storecluster.io/render";
+    /// <summary>
+    /// The pod annotation that contains the fingerprint of the pod's template, excluding the bootstrap mode. A pod must
+    /// be restarted if this value differs from the desired fingerprint.
+    /// </summary>
+    public const string TemplateHash = "storecluster.io/template-hash";
 }
 
-/// <summary>The names of all objects that the operator may create for a cluster. Labels prove nothing, because any user
-/// can set them.</summary>
+/// <summary>
+/// The names of all objects that the operator may create for a cluster. Labels alone cannot identify these objects,
+/// because any user can set labels.
+/// </summary>
 public static class ReservedNames
 {
     public static bool Contains(string cluster, string name) =>
         name == Names.ClientService(cluster)
         || name == Names.PeerService(cluster)
-        || name == Names.Budget(cluster)
+        || name == Names.DisruptionBudget(cluster)
         || name == SecretNames.OperatorLogin(cluster)
         || name == SecretNames.AgentLogin(cluster)
         || name == SecretNames.Operator(cluster)
@@ -147,8 +191,8 @@ public static class ReservedNames
         || TlsSides.All.Any(side => name == SecretNames.CA(cluster, side))
         || SecretNames.OwnerOf(cluster, name) is not null
         || MemberName.Parse(cluster, name) is not null
-        || MemberName.OfPod(cluster, name) is not null
-        || MemberName.OfClaim(cluster, name) is not null;
+        || MemberName.FromPodName(cluster, name) is not null
+        || MemberName.FromClaimName(cluster, name) is not null;
 }
 
 public static class Labels
@@ -159,7 +203,7 @@ public static class Labels
     public const string Operator = "store-operator";
     public const string ManagedByOperator = $"{ManagedBy}={Operator}";
 
-    public static Dictionary<string, string> OfCluster(string cluster) =>
+    public static Dictionary<string, string> ForCluster(string cluster) =>
         new()
         {
             ["app.kubernetes.io/name"] = "store",
@@ -168,28 +212,33 @@ public static class Labels
             [Cluster] = cluster,
         };
 
-    public static Dictionary<string, string> OfMember(MemberName member) =>
-        new(OfCluster(member.Cluster)) { [Member] = member.ToString() };
+    public static Dictionary<string, string> ForMember(MemberName member) =>
+        new(ForCluster(member.Cluster)) { [Member] = member.ToString() };
 
     const string VeleroRestore = "velero.io/restore-name";
 
-    /// <summary>Velero made it anew, with its spec and mostly without its status. What it asked for may have been done,
-    /// or given up, long ago.</summary>
+    /// <summary>
+    /// Returns whether Velero recreated the object. Velero restores the spec but usually not the status, so the spec
+    /// may request an operation that was completed or abandoned long ago.
+    /// </summary>
     public static bool IsRestoredByVelero(V1ObjectMeta metadata) => metadata.Labels?.ContainsKey(VeleroRestore) == true;
 
-    /// <summary>What is read of the labels of such an object.</summary>
-    public static readonly Dictionary<string, string> BroughtBack = new() { [VeleroRestore] = "" };
+    /// <summary>The only labels that the operator keeps when it reads an object that Velero restored.</summary>
+    public static readonly Dictionary<string, string> VeleroMarker = new() { [VeleroRestore] = "" };
 
-    /// <summary>Whether the operator finds the object as one of this cluster's.</summary>
-    public static bool AreOn(V1ObjectMeta metadata, string cluster) =>
+    /// <summary>Returns whether the object has the labels by which the operator finds this cluster's objects.</summary>
+    public static bool MatchCluster(V1ObjectMeta metadata, string cluster) =>
         metadata.Labels is { } labels
         && labels.TryGetValue(ManagedBy, out var manager)
         && manager == Operator
         && labels.TryGetValue(Cluster, out var owner)
         && owner == cluster;
 
-    /// <summary>Without app.kubernetes.io/instance: a PVC may have no owner, and Argo CD would prune it.</summary>
-    public static Dictionary<string, string> OfClaim(MemberName member) =>
+    /// <summary>
+    /// Returns the labels of a PVC. They omit app.kubernetes.io/instance, because Argo CD would prune a PVC that has
+    /// this label and no owner.
+    /// </summary>
+    public static Dictionary<string, string> ForClaim(MemberName member) =>
         new()
         {
             [ManagedBy] = Operator,
@@ -197,16 +246,23 @@ public static class Labels
             [Member] = member.ToString(),
         };
 
-    /// <summary>A Secret that can outlive its StoreCluster omits the same labels as a PVC.</summary>
-    public static Dictionary<string, string> OfSecret(string cluster, string secret) =>
+    /// <summary>
+    /// Returns the labels of a Secret. A Secret that can outlive its StoreCluster omits the same labels that are
+    /// omitted from PVCs.
+    /// </summary>
+    public static Dictionary<string, string> ForSecret(string cluster, string secret) =>
         SecretRetention.Covers(cluster, secret)
             ? new() { [ManagedBy] = Operator, [Cluster] = cluster }
-            : OfCluster(cluster);
+            : ForCluster(cluster);
 
-    /// <summary>What selects every member's pod, and what a Service or a budget selects by.</summary>
+    /// <summary>
+    /// Returns the selector that matches all member pods, for use in Services and the PodDisruptionBudget.
+    /// </summary>
     public static Dictionary<string, string> Selector(string cluster) => new() { [Cluster] = cluster };
 
-    /// <summary>What carries it is deleted with the owner.</summary>
+    /// <summary>
+    /// Returns a controller reference, which causes an object to be garbage collected with its owner.
+    /// </summary>
     public static V1OwnerReference Owner(IKubernetesObject<V1ObjectMeta> owner) =>
         new()
         {

@@ -4,11 +4,12 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>A Secret with text entries that the operator creates.</summary>
+/// <summary>Builds and reads the Secrets that the operator creates, whose entries are text.</summary>
 public static class OwnedSecret
 {
-    /// <param name="version">The resource version that it replaces; null when whatever is there gives way.</param>
-    /// <param name="entries">Those that are null are left out.</param>
+    /// <summary>Builds a Secret for a cluster.</summary>
+    /// <param name="version">The resource version to replace, or <c>null</c> to overwrite any existing Secret.</param>
+    /// <param name="entries">The entries of the Secret. Entries whose value is <c>null</c> are omitted.</param>
     public static V1Secret Build(
         StoreCluster cluster,
         string name,
@@ -27,7 +28,7 @@ public static class OwnedSecret
                 Name = name,
                 NamespaceProperty = cluster.Metadata.NamespaceProperty,
                 ResourceVersion = version,
-                Labels = Labels.OfSecret(cluster.Metadata.Name, name),
+                Labels = Labels.ForSecret(cluster.Metadata.Name, name),
                 Annotations = cluster.Status?.ClusterToken is { } token
                     ? new Dictionary<string, string> { [Annotations.ClusterToken] = token }
                     : null,
@@ -40,11 +41,11 @@ public static class OwnedSecret
                 .Where(entry => entry.Value is not null)
                 .ToDictionary(entry => entry.Key, entry => Encoding.UTF8.GetBytes(entry.Value!)),
         };
-        InheritedMetadata.GiveAndNote(cluster.Spec, secret.Metadata);
+        InheritedMetadata.ApplyAndRecord(cluster.Spec, secret.Metadata);
         return secret;
     }
 
-    /// <summary>An entry as text; null when it, or the Secret, is missing or empty.</summary>
+    /// <summary>Returns an entry as text, or <c>null</c> if the Secret or the entry is missing or empty.</summary>
     public static string? Text(V1Secret? secret, string entry) =>
         secret?.Data is { } data && data.TryGetValue(entry, out var bytes) && bytes is { Length: > 0 }
             ? Encoding.UTF8.GetString(bytes)

@@ -3,7 +3,7 @@ using Operator.Api;
 namespace Operator.Core.Model;
 
 /// <summary>The outcome of evaluating the rules once.</summary>
-/// <param name="Step">Null if there is nothing to do, or nothing may be done.</param>
+/// <param name="Step">The step to execute, or <c>null</c> if there is nothing to do or the planner halted.</param>
 /// <param name="Rule">The name of the rule that acted or halted, or <see cref="Steady"/>.</param>
 public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> Blocked)
 {
@@ -12,17 +12,21 @@ public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> 
     /// <summary>Whether later rules wait until the step has succeeded.</summary>
     public bool IsBlocking { get; init; }
 
-    /// <summary>A rejected step whose backoff has expired, to retry while there is nothing else to do.</summary>
-    public Step? Again { get; init; }
+    /// <summary>A rejected step whose backoff has expired. It is retried when there is nothing else to do.</summary>
+    public Step? Retry { get; init; }
 
-    /// <summary>Why planning stopped early; null if it ended with a step or evaluated every rule.</summary>
+    /// <summary>
+    /// The reason why planning stopped early, or <c>null</c> if it produced a step or evaluated every rule.
+    /// </summary>
     public BlockedStatus? Halt => Step is null && Rule != Steady ? Blocked[^1] : null;
 
-    /// <summary>The first rule that acts or halts decides. Rules that decline only record why.</summary>
+    /// <summary>
+    /// Evaluates the rules in order until one acts or halts. Rules that decline only record their reason.
+    /// </summary>
     public static Plan For(Diagnosis diagnosis)
     {
         var (view, blocked) = (diagnosis.View, new List<BlockedStatus>());
-        Step? again = null;
+        Step? retry = null;
         foreach (var rule in view.Rules)
         {
             void Block(Reason reason, string message) =>
@@ -37,26 +41,27 @@ public sealed record Plan(Step? Step, string Rule, IReadOnlyList<BlockedStatus> 
             switch (rule.Decide(diagnosis))
             {
                 case Decision.Act act
-                    when !rule.Blocks(view) && view.RefusedSteps.GetValueOrDefault(act.Step.Identity()) is { } rejected:
-                    Block(rejected.Reason, rejected.Why);
+                    when !rule.Blocks(view)
+                        && view.RejectedSteps.GetValueOrDefault(act.Step.Identity()) is { } rejected:
+                    Block(rejected.Reason, rejected.Message);
                     var next = act.Next ?? act.Step;
-                    if (view.RefusedSteps[next.Identity()].IsDue(view.ObservedAt))
-                        again ??= next;
+                    if (view.RejectedSteps[next.Identity()].IsDue(view.ObservedAt))
+                        retry ??= next;
                     break;
-                case Decision.Act act when DataSafety.Objection(diagnosis, act.Step) is { } objection:
-                    Block(Reason.DataKept, objection);
+                case Decision.Act act when DataSafety.Check(diagnosis, act.Step) is { } violation:
+                    Block(Reason.DataProtected, violation);
                     break;
                 case Decision.Act act:
                     return new Plan(act.Step, rule.Name, blocked) { IsBlocking = rule.Blocks(view) };
                 case Decision.Halt halt:
                     Block(halt.Reason, halt.Message);
-                    return new Plan(null, rule.Name, blocked) { Again = again };
+                    return new Plan(null, rule.Name, blocked) { Retry = retry };
                 case Decision.Decline decline:
                     Block(decline.Reason, decline.Message);
                     break;
             }
         }
 
-        return new Plan(null, Steady, blocked) { Again = again };
+        return new Plan(null, Steady, blocked) { Retry = retry };
     }
 }

@@ -3,8 +3,12 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>A member's pod while features add to it, before spec.podTemplate is merged over it.</summary>
-/// <param name="Cluster">With the spec that the pod is rendered from, which is an older one after a rollback.</param>
+/// <summary>
+/// Holds a member's pod while the features configure it. spec.podTemplate is merged into the pod afterward.
+/// </summary>
+/// <param name="Cluster">
+/// The StoreCluster with the spec that the pod is rendered from. After a rollback, this is an earlier spec.
+/// </param>
 public sealed record PodBuilder(StoreCluster Cluster, string Image, PlatformPolicy Platform, V1PodSpec Spec)
 {
     public Dictionary<string, string> Annotations { get; } = [];
@@ -19,7 +23,7 @@ public sealed record PodBuilder(StoreCluster Cluster, string Image, PlatformPoli
             Image = Image,
             ImagePullPolicy = Cluster.Spec.ImagePullPolicy,
             Command = ["/app/store", .. subcommand],
-            // The termination message reaches status.members without access to the log.
+            // This policy lets the operator report errors in status.members without permission to read pod logs.
             TerminationMessagePolicy = "FallbackToLogsOnError",
             SecurityContext = new V1SecurityContext
             {
@@ -32,5 +36,5 @@ public sealed record PodBuilder(StoreCluster Cluster, string Image, PlatformPoli
     public void AddVolumes(params IEnumerable<V1Volume> volumes) => Spec.Volumes = [.. Spec.Volumes ?? [], .. volumes];
 }
 
-/// <summary>What distinguishes one member's pod from the others.</summary>
+/// <summary>The values that distinguish one member's pod from the others.</summary>
 public sealed record MemberIdentity(MemberName Name, BootstrapMode Mode, string ClusterToken);

@@ -13,16 +13,19 @@ public enum MemberState
     Leaving,
 }
 
-/// <param name="Reason">One word, empty when ready.</param>
-/// <param name="Message">A sentence that names the pod and what is wrong with it.</param>
+/// <summary>The health of a member.</summary>
+/// <param name="Reason">The reason why the member is not ready; empty if it is ready.</param>
+/// <param name="Message">A message that names the pod and describes the problem.</param>
 public readonly record struct Health(MemberState State, Reason Reason = default, string Message = "")
 {
     public bool CannotStart => State == MemberState.Failed || Reason == Reason.Unschedulable;
 
-    public string Message { get; init; } = BoundedText.Of(Message);
+    public string Message { get; init; } = BoundedText.Truncate(Message);
 }
 
-/// <summary>What the kubelet and the scheduler say about a member's pod, in the words that go to status.</summary>
+/// <summary>
+/// Translates the pod status that the kubelet and the scheduler report into a member's <see cref="Health"/>.
+/// </summary>
 public static class PodHealth
 {
     static readonly HashSet<string> ImageReasons =
@@ -35,15 +38,16 @@ public static class PodHealth
         "RegistryUnavailable",
     ];
 
-    static readonly HashSet<string> NormalWaits = ["ContainerCreating", "PodInitializing"];
+    static readonly HashSet<string> NormalWaitingReasons = ["ContainerCreating", "PodInitializing"];
 
-    /// <summary>How long a pod may take to start, or be unready, before that counts as stuck.</summary>
+    /// <summary>How long a pod may be starting or unready before it counts as stuck.</summary>
     public static readonly TimeSpan StuckAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether the kubelet and the scheduler say that the pod gets nowhere: failed, unschedulable, or not
-    /// ready for <see cref="StuckAfter"/>.</summary>
+    /// <summary>
+    /// Returns whether the pod has failed, is unschedulable, or has not been ready for <see cref="StuckAfter"/>.
+    /// </summary>
     public static bool IsStuck(V1Pod pod, MemberName member, DateTime now) =>
-        Of(pod, member) switch
+        Evaluate(pod, member) switch
         {
             { CannotStart: true } => true,
             var health when health.State == MemberState.Starting || health.Reason == Reason.ReadinessFailed =>
@@ -51,12 +55,15 @@ public static class PodHealth
             _ => false,
         };
 
-    public static bool Runs(V1Pod pod) => StoreStatus(pod)?.Started == true;
+    public static bool IsRunning(V1Pod pod) => StoreStatus(pod)?.Started == true;
 
-    /// <summary>Whether it gets nowhere for a reason of its own: its image, its node, its end.</summary>
-    public static bool CannotStart(V1Pod pod, MemberName member) => Of(pod, member).CannotStart;
+    /// <summary>
+    /// Returns whether the pod cannot start for a reason unrelated to other members, such as an image pull error, a
+    /// scheduling failure or a crash.
+    /// </summary>
+    public static bool CannotStart(V1Pod pod, MemberName member) => Evaluate(pod, member).CannotStart;
 
-    public static Health Of(V1Pod? pod, MemberName member)
+    public static Health Evaluate(V1Pod? pod, MemberName member)
     {
         if (pod is null)
             return new Health(
@@ -69,20 +76,23 @@ public static class PodHealth
         var container = StoreStatus(pod);
         if (StoreExit.DataLoss(container, member) is { } lost)
             return lost;
-        if ((OfRestore(pod, member) ?? OfEtcdCopy(pod, member)) is { } beginning)
+        if ((EvaluateRestore(pod, member) ?? EvaluateMigration(pod, member)) is { } beginning)
             return beginning;
-        if (container?.State?.Waiting?.Reason == "PodInitializing" && OfInitContainers(pod, member) is { } initializing)
+        if (
+            container?.State?.Waiting?.Reason == "PodInitializing"
+            && EvaluateInitContainers(pod, member) is { } initializing
+        )
             return initializing;
-        if (container?.State?.Waiting is { Reason: { } waiting } wait && !NormalWaits.Contains(waiting))
-            return OfWaiting(pod, member, container, wait);
+        if (container?.State?.Waiting is { Reason: { } waiting } wait && !NormalWaitingReasons.Contains(waiting))
+            return EvaluateWaiting(pod, member, container, wait);
         if (container?.State?.Terminated is { } ended)
             return new Health(MemberState.Failed, Reason.Exited, StoreExit.Describe(ended, member));
         if (Conditions.Find(pod, "PodScheduled") is { Status: "False" } unscheduled)
             return new Health(
                 MemberState.Starting,
                 Reason.Unschedulable,
-                $"pod {member.Pod} cannot be scheduled. Provide a node and a volume that fit, or revert the last change"
-                    + $" of the spec. The scheduler reports: {unscheduled.Message}"
+                $"pod {member.Pod} cannot be scheduled. Provide a suitable node and volume, or revert the last spec"
+                    + $" change. The scheduler reports: {unscheduled.Message}"
             );
         if (Conditions.Find(pod, "Ready")?.Status == "True")
             return new Health(MemberState.Ready);
@@ -95,26 +105,31 @@ public static class PodHealth
         return new Health(
             MemberState.NotReady,
             Reason.ReadinessFailed,
-            Beside(pod, member) ?? $"pod {member.Pod} runs but does not answer its readiness probe"
+            DescribeUnreadySidecar(pod, member) ?? $"pod {member.Pod} is running but fails its readiness probe"
         );
     }
 
-    /// <summary>What keeps another container from being ready, such as the backup agent. Null when it is the store that
-    /// is not, or nobody.</summary>
-    static string? Beside(V1Pod pod, MemberName member)
+    /// <summary>
+    /// Describes why a sidecar, such as the backup agent, is not ready. Returns <c>null</c> if the store itself is not
+    /// ready or all containers are ready.
+    /// </summary>
+    static string? DescribeUnreadySidecar(V1Pod pod, MemberName member)
     {
         var unready = pod.Status?.ContainerStatuses?.Where(status => status is { Ready: false }).ToList();
         if (unready is not [var other, ..] || unready.Any(status => status.Name == "store"))
             return null;
-        var resources = other.Name == ContainerNames.Agent ? "spec.backup.resources" : "its resources";
-        var why = (other.State?.Terminated ?? other.LastState?.Terminated) is { } ended
-            ? $"it {Ended(ended, resources)}{Tail(ended.Message)}"
-            : other.State?.Waiting?.Message ?? other.State?.Waiting?.Reason ?? "it does not say why";
-        return $"pod {member.Pod}: the store runs, and container {other.Name} beside it is not ready: {why}";
+        var resources = other.Name == ContainerNames.Agent ? "spec.backup.resources" : "resources";
+        var detail = (other.State?.Terminated ?? other.LastState?.Terminated) is { } ended
+            ? $"it {DescribeTermination(ended, resources)}{Tail(ended.Message)}"
+            : other.State?.Waiting?.Message ?? other.State?.Waiting?.Reason ?? "no reason was reported";
+        return $"pod {member.Pod}: the store is running, but container {other.Name} is not ready: {detail}";
     }
 
-    /// <summary>Null when nothing is restored there, or it is done.</summary>
-    static Health? OfRestore(V1Pod pod, MemberName member)
+    /// <summary>
+    /// Returns the health of a pod that is restoring a backup, or <c>null</c> if it has no restore container or the
+    /// restore has completed.
+    /// </summary>
+    static Health? EvaluateRestore(V1Pod pod, MemberName member)
     {
         if (
             pod.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Restore)
@@ -127,55 +142,65 @@ public static class PodHealth
             return new Health(
                 MemberState.Failed,
                 Reason.RestoreFailed,
-                $"pod {member.Pod} cannot restore the backup (exit code {failed.ExitCode}){Tail(Words(failed, pod))}"
+                $"pod {member.Pod} cannot restore the backup (exit code"
+                    + $" {failed.ExitCode}){Tail(TerminationMessage(failed, pod))}"
             );
         return restore.State?.Running is not null
             ? new Health(MemberState.Starting, Reason.Restoring, $"pod {member.Pod} is restoring the backup")
             : null;
     }
 
-    static string? Words(V1ContainerStateTerminated restore, V1Pod pod) =>
+    static string? TerminationMessage(V1ContainerStateTerminated restore, V1Pod pod) =>
         pod.Spec?.InitContainers?.FirstOrDefault(container => container.Name == ContainerNames.Restore)?.VolumeMounts
             is { } mounts
         && restore.Message is { } message
-            ? PodVolumes.NameSecrets(message, mounts, pod.Spec.Volumes ?? [])
+            ? PodVolumes.ReplaceSecretPaths(message, mounts, pod.Spec.Volumes ?? [])
             : restore.Message;
 
-    /// <inheritdoc cref="OfRestore"/>
-    static Health? OfEtcdCopy(V1Pod pod, MemberName member) =>
+    /// <summary>
+    /// Returns the health of a pod that is migrating from etcd, or <c>null</c> if no migration is in progress.
+    /// </summary>
+    static Health? EvaluateMigration(V1Pod pod, MemberName member) =>
         MigrationStatus(pod) switch
         {
             { State.Running: not null } => new Health(
                 MemberState.Starting,
                 Reason.FollowingEtcd,
-                $"pod {member.Pod} follows etcd, and serves nobody until it takes its place"
+                $"pod {member.Pod} is replicating from etcd and serves no clients until the switchover"
             ),
             { State: var now, LastState: var before } when (now?.Terminated ?? before?.Terminated) is { } ended =>
                 new Health(
                     MemberState.Failed,
                     Reason.Exited,
-                    $"pod {member.Pod} cannot copy etcd (exit code {ended.ExitCode}){Tail(ended.Message)}"
+                    $"pod {member.Pod} cannot copy data from etcd (exit code {ended.ExitCode}){Tail(ended.Message)}"
                 ),
             _ => null,
         };
 
-    /// <summary>Null unless an init container or a native sidecar keeps the store from starting. The message omits
-    /// the container's state, which changes with every retry.</summary>
-    static Health? OfInitContainers(V1Pod pod, MemberName member) =>
+    /// <summary>
+    /// Returns a failure if an init container or a native sidecar prevents the store from starting; otherwise
+    /// <c>null</c>. The message omits the container's state, which changes with every retry.
+    /// </summary>
+    static Health? EvaluateInitContainers(V1Pod pod, MemberName member) =>
         pod.Status.InitContainerStatuses?.FirstOrDefault(init =>
             init is { State.Terminated.ExitCode: not 0 } or { State.Running: not null, Ready: false, RestartCount: > 1 }
-            || (init.State?.Waiting?.Reason is { } waiting && !NormalWaits.Contains(waiting))
+            || (init.State?.Waiting?.Reason is { } waiting && !NormalWaitingReasons.Contains(waiting))
         )
             is { } failing
             ? new Health(
                 MemberState.Failed,
                 Reason.ContainerFailed,
-                $"init container {failing.Name} of pod {member.Pod} fails; see kubectl describe pod {member.Pod}"
-                    + $" -n {pod.Namespace()}"
+                $"init container {failing.Name} of pod {member.Pod} is failing; see 'kubectl describe pod {member.Pod}"
+                    + $" -n {pod.Namespace()}'"
             )
             : null;
 
-    static Health OfWaiting(V1Pod pod, MemberName member, V1ContainerStatus container, V1ContainerStateWaiting wait)
+    static Health EvaluateWaiting(
+        V1Pod pod,
+        MemberName member,
+        V1ContainerStatus container,
+        V1ContainerStateWaiting wait
+    )
     {
         if (ImageReasons.Contains(wait.Reason))
         {
@@ -196,10 +221,13 @@ public static class PodHealth
             );
     }
 
-    /// <summary>The kubelet cycles through states while it retries: ErrImagePull names the cause and ImagePullBackOff
-    /// may not, and a crashing container runs, exits and waits. Status stays the same throughout.</summary>
+    /// <summary>
+    /// Keeps the reported cause of a failure stable while the kubelet retries. The ErrImagePull state includes the
+    /// cause, but the ImagePullBackOff state may not. Similarly, a crashing container cycles through the running,
+    /// terminated and waiting states.
+    /// </summary>
     /// <param name="before">The member's previous status.</param>
-    public static Health KeepCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
+    public static Health PreserveCause(Health health, V1Pod? pod, MemberName member, MemberStatus? before, DateTime now)
     {
         var store = StoreStatus(pod);
         if (
@@ -217,38 +245,46 @@ public static class PodHealth
             : health;
     }
 
-    /// <param name="resources">The field that limits its memory.</param>
-    internal static string Ended(V1ContainerStateTerminated ended, string resources) =>
+    /// <summary>Describes how a container terminated.</summary>
+    /// <param name="resources">The path of the spec field that sets the container's memory limit.</param>
+    internal static string DescribeTermination(V1ContainerStateTerminated ended, string resources) =>
         ended.Reason == "OOMKilled"
-            ? $"was ended for lack of memory (OOMKilled); raise {resources}.limits.memory"
+            ? $"ran out of memory (OOMKilled); increase {resources}.limits.memory"
             : $"exited with code {ended.ExitCode}";
 
-    /// <summary>The status's image may be empty until the image is there; the spec's is what was asked for.</summary>
+    /// <summary>
+    /// Describes an image pull failure. The image name is taken from the pod spec, because the name in the pod status
+    /// may be empty until the pull succeeds.
+    /// </summary>
     static string PullFailed(V1Pod pod, MemberName member) =>
         $"pod {member.Pod}: image"
         + $" \"{pod.Spec?.Containers?.FirstOrDefault(spec => spec.Name == "store")?.Image}\" cannot be pulled";
 
-    /// <summary>An empty disk mostly means that somebody deleted the claim: then it is younger than the
-    /// member.</summary>
+    /// <summary>
+    /// Adds the likely cause of an empty disk to the message. If the PVC is newer than the member's StatefulSet, the
+    /// PVC must have been deleted and recreated.
+    /// </summary>
     public static Health WithClaim(Health health, V1StatefulSet set, V1PersistentVolumeClaim? claim) =>
         health.Reason == Reason.DiskLost
-        && claim?.Metadata.CreationTimestamp is { } made
-        && set.Metadata.CreationTimestamp is { } began
-        && made > began + StuckAfter
+        && claim?.Metadata.CreationTimestamp is { } createdAt
+        && set.Metadata.CreationTimestamp is { } memberCreatedAt
+        && createdAt > memberCreatedAt + StuckAfter
             ? health with
             {
                 Message =
-                    $"{health.Message}: its volume claim {claim.Metadata.Name} was deleted, and made anew at"
-                    + $" {made:HH:mm:ss} UTC",
+                    $"{health.Message}: its PVC {claim.Metadata.Name} was deleted and recreated at {createdAt:HH:mm:ss}"
+                    + $" UTC",
             }
             : health;
 
-    /// <summary>Since when the kubelet calls the pod ready; null when it does not.</summary>
+    /// <summary>Returns the time at which the pod became ready, or <c>null</c> if it is not ready.</summary>
     public static DateTime? ReadySince(V1Pod? pod) =>
         pod is not null && Conditions.Find(pod, "Ready") is { Status: "True" } ready ? ready.LastTransitionTime : null;
 
-    /// <summary>Since when the pod does not serve; null while the kubelet calls it ready. One that crashes again and
-    /// again has not served since it was made, whatever it was for a moment in between.</summary>
+    /// <summary>
+    /// Returns the time at which the pod started failing, or <c>null</c> if it is ready. A crash-looping pod is
+    /// considered to have been failing since its creation, even if it was briefly ready in between.
+    /// </summary>
     public static DateTime? FailingSince(V1Pod pod, Health health) =>
         Conditions.Find(pod, "Ready") switch
         {
@@ -257,27 +293,38 @@ public static class PodHealth
             _ => pod.Metadata.CreationTimestamp,
         };
 
-    /// <summary>A termination message may be the end of a log. Only its last line is quoted.</summary>
+    /// <summary>
+    /// Formats the last line of a container's termination message for appending to another message. Only one line is
+    /// used, because the termination message may contain the end of the container's log.
+    /// </summary>
     internal static string Tail(string? text) =>
         string.IsNullOrWhiteSpace(text) ? "" : $": {text.Trim().Split('\n')[^1]}";
 
-    /// <summary>It runs the wanted template, and its kubelet has called it unready for all the time that the spec gives
-    /// it. One late answer to the operator, or a moment without a leader, says nothing of the template.</summary>
+    /// <summary>
+    /// Returns whether the member runs the desired template and its pod has been unready for
+    /// spec.update.memberTimeoutSeconds. One slow response or a brief period without a leader does not indicate a
+    /// faulty template.
+    /// </summary>
     public static bool IsOverdue(Diagnosis diagnosis, MemberHealth member) =>
         member is { Outdated: false, Ready: false, Pod: { Metadata.DeletionTimestamp: null } pod }
         && FailingSince(pod, member.Health) is { } since
         && diagnosis.View.ObservedAt - since >= TimeSpan.FromSeconds(diagnosis.View.Spec.Update.MemberTimeoutSeconds);
 
-    /// <summary>Added to every rejection of a pod, because Kubernetes gives the cause only as text.</summary>
+    /// <summary>
+    /// Returns advice about resource limits. The advice is added to every pod rejection, because Kubernetes reports the
+    /// cause of a rejection only as free text.
+    /// </summary>
     public static string ResourceAdvice(V1PodSpec pod) =>
-        "for a ResourceQuota or LimitRange, set spec.resources"
+        "if the cause is a ResourceQuota or LimitRange, set spec.resources"
         + (
             pod.Containers.Any(container => container.Name == ContainerNames.Agent)
                 ? $", and spec.backup.resources for container {ContainerNames.Agent}"
                 : ""
         );
 
-    /// <summary>The status of the migrate init container; null if the pod has none or it has completed.</summary>
+    /// <summary>
+    /// Returns the status of the migrate init container, or <c>null</c> if the pod has none or it has completed.
+    /// </summary>
     public static V1ContainerStatus? MigrationStatus(V1Pod? pod) =>
         pod?.Status?.InitContainerStatuses?.FirstOrDefault(status => status.Name == ContainerNames.Migrate)
             is { State.Terminated: not { ExitCode: 0 } } status

@@ -2,10 +2,12 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>Finds pods that were created from a template that the operator did not write.</summary>
-/// <remarks>Webhooks change pods, so a pod cannot be compared with its template. The StatefulSet controller's revision
-/// is compared instead. The operator also changes templates without a restart, for example for a new bootstrap mode.
-/// Each write therefore records which earlier revisions remain acceptable.</remarks>
+/// <summary>Detects pods that were created from a template that the operator did not write.</summary>
+/// <remarks>
+/// Webhooks mutate pods, so a pod cannot be compared with its template. Instead, this class compares the revisions that
+/// the StatefulSet controller assigns. Some of the operator's own template changes, such as a new bootstrap mode, do
+/// not require a restart. Each write therefore records which earlier revisions remain acceptable.
+/// </remarks>
 public static class PodRevision
 {
     public const string Label = "controller-revision-hash";
@@ -16,14 +18,17 @@ public static class PodRevision
         && !Accepted(set).Contains(revision)
         && Current(set) is not null;
 
-    /// <summary>The value of <see cref="Annotations.AcceptedRevisions"/> for the next write.</summary>
-    public static string AcceptedNext(V1StatefulSet set, V1Pod? pod) =>
+    /// <summary>Returns the value of <see cref="Annotations.AcceptedRevisions"/> for the next write.</summary>
+    public static string NextAccepted(V1StatefulSet set, V1Pod? pod) =>
         string.Join(' ', Accepted(set).Where(revision => revision == pod?.GetLabel(Label)).Union([Current(set)]))
             .Trim();
 
-    /// <summary>Null while the StatefulSet has drifted, or its controller has not seen the latest template.</summary>
+    /// <summary>
+    /// Returns the StatefulSet's update revision, or <c>null</c> if the StatefulSet has drifted or its controller has
+    /// not observed the latest template.
+    /// </summary>
     static string? Current(V1StatefulSet set) =>
-        set.Status?.ObservedGeneration >= set.Metadata.Generation && !Drift.IsOn(set)
+        set.Status?.ObservedGeneration >= set.Metadata.Generation && !Drift.HasDrifted(set)
             ? set.Status.UpdateRevision
             : null;
 

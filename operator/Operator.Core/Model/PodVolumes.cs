@@ -15,8 +15,11 @@ static class PodVolumes
             ReadOnlyProperty = true,
         };
 
-    /// <summary>Mounts only these entries, with mode 0440: the pod's group is the store's.</summary>
-    /// <param name="optional">Whether the pod starts without the Secret.</param>
+    /// <summary>
+    /// Creates a Secret volume with only the given entries. The file mode is 0440, which the store can read through the
+    /// pod's fsGroup.
+    /// </summary>
+    /// <param name="optional">Whether the pod can start without the Secret.</param>
     public static V1Volume Secret(string volume, string secret, IEnumerable<string>? entries, bool optional = false) =>
         new()
         {
@@ -30,16 +33,23 @@ static class PodVolumes
             },
         };
 
-    /// <summary>A container knows Secrets by their files alone, and people by their names.</summary>
-    internal static string NameSecrets(string message, IEnumerable<V1VolumeMount> mounts, IEnumerable<V1Volume> volumes)
+    /// <summary>
+    /// Replaces mount paths in a container's message with Secret names and keys, which users are more likely to
+    /// recognize.
+    /// </summary>
+    internal static string ReplaceSecretPaths(
+        string message,
+        IEnumerable<V1VolumeMount> mounts,
+        IEnumerable<V1Volume> volumes
+    )
     {
         var secrets =
             from mount in mounts
             join volume in volumes on mount.Name equals volume.Name
             where volume.Secret is not null
-            select (Folder: $"{mount.MountPath}/", Name: volume.Secret.SecretName);
+            select (DirectoryPath: $"{mount.MountPath}/", Name: volume.Secret.SecretName);
         return secrets.Aggregate(message, (text, secret) =>
-            text.Replace(secret.Folder, $"Secret {secret.Name}, key ", StringComparison.Ordinal)
+            text.Replace(secret.DirectoryPath, $"Secret {secret.Name}, key ", StringComparison.Ordinal)
         );
     }
 }

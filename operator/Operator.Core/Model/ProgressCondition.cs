@@ -2,20 +2,28 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>The Reconciling and Stalled conditions of kstatus, which Helm and Flux wait on. At most one is present, and
-/// neither once the spec is reached.</summary>
-/// <remarks>Stalled fails a deployment at once, so a cause must outlast its grace period first. The clock
-/// is the lastTransitionTime of Reconciling, which restarts with each new reason or generation.</remarks>
+/// <summary>
+/// Computes the kstatus conditions Reconciling and Stalled, which Helm and Flux use to wait for an object. At most one
+/// of these conditions is present at a time. Both are removed once the object matches its spec.
+/// </summary>
+/// <remarks>
+/// The Stalled condition makes a deployment fail immediately, so it is set only after a problem has lasted longer than
+/// its grace period. The grace period is measured from the lastTransitionTime of the Reconciling condition. That time
+/// is reset for each new reason or generation.
+/// </remarks>
 static class ProgressCondition
 {
-    public static V1Condition Of(
+    public static V1Condition Build(
         IReadOnlyList<V1Condition>? before,
         ConditionValue cause,
         long? generation,
         DateTime now
     )
     {
-        var same = Current(before, generation) is { } current && Reasons.Of(current) == cause.Reason ? current : null;
+        var same =
+            Current(before, generation) is { } current && Reasons.FromCondition(current) == cause.Reason
+                ? current
+                : null;
         var isStalled =
             same?.Type == ConditionTypes.Stalled || now - (same?.LastTransitionTime ?? now) >= cause.Reason.GracePeriod;
         var type = isStalled ? ConditionTypes.Stalled : ConditionTypes.Reconciling;

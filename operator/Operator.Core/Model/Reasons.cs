@@ -4,11 +4,13 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The catalog of all declared reasons. Status holds only a reason's name, so its properties are looked up
-/// here.</summary>
+/// <summary>
+/// The catalog of all declared reasons. The status stores only the name of a reason, so the reason's other properties
+/// are looked up here.
+/// </summary>
 public static class Reasons
 {
-    /// <summary>A name that is declared twice fails here, on first use.</summary>
+    /// <summary>All declared reasons. A duplicate name causes an exception on first use.</summary>
     public static readonly IReadOnlyDictionary<Reason, ReasonInfoAttribute> All = (
         from type in typeof(Reasons).Assembly.GetExportedTypes().Append(typeof(Reason))
         from member in type.GetFields(BindingFlags.Public | BindingFlags.Static)
@@ -23,23 +25,29 @@ public static class Reasons
     {
         public ReasonClass Class => All.GetValueOrDefault(reason)?.Class ?? ReasonClass.Settled;
 
-        /// <summary>Whether its events are warnings.</summary>
+        /// <summary>Whether events with this reason have the type Warning.</summary>
         public bool IsFault => reason.Class is ReasonClass.Recovering or ReasonClass.NeedsAction;
 
-        /// <summary>Whether it can end at any moment without a watch event, and must be polled.</summary>
+        /// <summary>
+        /// Whether the cause can clear at any time without a watch event, and therefore must be polled.
+        /// </summary>
         public bool IsTransient => reason.Class is ReasonClass.InProgress or ReasonClass.Recovering;
 
-        /// <summary>How long it may last before the object is Stalled; null if it never stalls.</summary>
+        /// <summary>
+        /// How long the cause may persist before the object is Stalled, or <c>null</c> if it never causes a stall.
+        /// </summary>
         public TimeSpan? GracePeriod =>
             All.GetValueOrDefault(reason) is { GraceSeconds: >= 0 and var seconds }
                 ? TimeSpan.FromSeconds(seconds)
                 : null;
 
-        /// <summary>Its section of the troubleshooting guide, if it has one.</summary>
+        /// <summary>The section of the troubleshooting guide that covers this reason, if any.</summary>
         public string? Guide => All.GetValueOrDefault(reason)?.Guide;
     }
 
-    /// <summary>Kubernetes' condition type holds the reason as a string. An unknown name counts as no reason.</summary>
-    public static Reason Of(V1Condition? condition) =>
+    /// <summary>
+    /// Parses the reason string of a Kubernetes condition. An unknown name yields the default, empty reason.
+    /// </summary>
+    public static Reason FromCondition(V1Condition? condition) =>
         Reason.Named(condition?.Reason) is var reason && All.ContainsKey(reason) ? reason : default;
 }

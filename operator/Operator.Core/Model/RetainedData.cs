@@ -3,36 +3,45 @@ using k8s.Models;
 
 namespace Operator.Core.Model;
 
-/// <summary>The data of one cluster on PVCs that no member uses, as their annotations describe it.</summary>
+/// <summary>
+/// Describes a cluster's data on PVCs that no member currently uses. The description is read from the PVC annotations.
+/// </summary>
 /// <remarks>
-/// 1. orders is deleted; its volumes stay, as they do unless somebody wants otherwise;
-/// 2. it is applied again. An empty cluster beside the volumes would hide the data;
-/// 3. so the claims give back what status knew: token, id and members. From here on it is a cluster whose StatefulSets
-///    somebody deleted.
+/// By default, PVCs are retained when a StoreCluster is deleted. If the StoreCluster is applied again, bootstrapping an
+/// empty cluster would hide the retained data. The operator therefore recovers the token, cluster ID and members from
+/// the PVCs. It then proceeds as if only the cluster's StatefulSets had been deleted.
 /// </remarks>
-/// <param name="Mark">The one that says most.</param>
-/// <param name="Members">Those that had not been removed, in order.</param>
+/// <param name="Mark">The most complete volume identity found on the PVCs.</param>
+/// <param name="Members">The members that had not been removed, in order.</param>
 public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName> Members)
 {
-    /// <summary>Somebody has made the claims anew for volumes that hold data, and named it as he was told to
-    /// (<c>BootstrapRules</c>).</summary>
-    public bool IsNamedByHand { get; init; }
+    /// <summary>
+    /// Whether a user recreated the PVCs for existing volumes and annotated them manually, as <c>BootstrapRules</c>
+    /// instructs.
+    /// </summary>
+    public bool IsManuallyAnnotated { get; init; }
 
-    /// <summary>A second member is only added when the first one's claim names the cluster's id.</summary>
-    public bool Formed => Mark.ClusterId is not null || Members.Count > 1 || IsNamedByHand;
+    /// <summary>
+    /// Whether the cluster was bootstrapped. A second member is added only after the first member's PVC records the
+    /// cluster ID.
+    /// </summary>
+    public bool IsBootstrapped => Mark.ClusterId is not null || Members.Count > 1 || IsManuallyAnnotated;
 
-    /// <summary>The cluster that served last comes first. One that never formed has no data that another could
-    /// hide.</summary>
-    /// <param name="repaired">Asks for the volumes alone that a repair went on without
-    /// (<c>RepairRules</c>).</param>
-    public static IReadOnlyList<RetainedData> Of(ClusterView view, bool repaired = false) =>
+    /// <summary>
+    /// Returns the retained data of each cluster, with the most recently active cluster first. Clusters that never
+    /// bootstrapped are listed last, because their volumes contain no data.
+    /// </summary>
+    /// <param name="repaired">
+    /// Whether to return only the volumes that a quorum repair excluded (see <c>RepairRules</c>).
+    /// </param>
+    public static IReadOnlyList<RetainedData> FindAll(ClusterView view, bool repaired = false) =>
         [
             .. view
-                .Claims.Where(claim => claim.Metadata.DeletionTimestamp is null && !view.IsOthers(claim))
+                .Claims.Where(claim => claim.Metadata.DeletionTimestamp is null && !view.HasOtherOwner(claim))
                 .Select(claim =>
                     (
                         claim.Metadata.Uid,
-                        Name: MemberName.OfClaim(view.Name, claim.Metadata.Name),
+                        Name: MemberName.FromClaimName(view.Name, claim.Metadata.Name),
                         Mark: VolumeIdentity.Of(claim)
                     )
                 )
@@ -46,21 +55,24 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
                     [.. same.Select(claim => claim.Name!.Value).Order()]
                 )
                 {
-                    IsNamedByHand = same.Any(claim => claim.Uid == same.Key),
+                    IsManuallyAnnotated = same.Any(claim => claim.Uid == same.Key),
                 })
-                .OrderByDescending(left => left.Formed)
+                .OrderByDescending(left => left.IsBootstrapped)
                 .ThenByDescending(left => left.Mark.Epoch)
                 .ThenBy(left => left.Mark.Token, StringComparer.Ordinal),
         ];
 
-    /// <summary>The token that a cluster without status has had: of its StatefulSets, else of its volumes.</summary>
+    /// <summary>
+    /// Recovers the token of a cluster that has no status. The token is read from the cluster's StatefulSets if
+    /// possible, and otherwise from its PVCs.
+    /// </summary>
     public static string? TokenOf(ClusterView view) =>
-        OfStatefulSets(view)?.Token ?? (Of(view) is [var last, ..] ? last.Mark.Token : null);
+        IdentityFromStatefulSets(view)?.Token ?? (FindAll(view) is [var last, ..] ? last.Mark.Token : null);
 
-    public static (string Token, int? Epoch)? OfStatefulSets(ClusterView view) =>
+    public static (string Token, int? Epoch)? IdentityFromStatefulSets(ClusterView view) =>
         view
             .StatefulSets.Where(set =>
-                !view.IsOthers(set) && MemberName.Parse(view.Name, set.Metadata.Name) is not null
+                !view.HasOtherOwner(set) && MemberName.Parse(view.Name, set.Metadata.Name) is not null
             )
             .Where(set => set.GetAnnotation(Annotations.ClusterToken) is not null)
             .MaxBy(set => VolumeIdentity.EpochOf(set) ?? 1)
@@ -68,24 +80,27 @@ public sealed record RetainedData(VolumeIdentity Mark, IReadOnlyList<MemberName>
             ? (latest.GetAnnotation(Annotations.ClusterToken), VolumeIdentity.EpochOf(latest))
             : null;
 
-    /// <summary>Whether it is this cluster's and only lost its owner, as after kubectl delete --cascade=orphan or a
-    /// restore by Velero. Labels alone prove nothing: anybody can write them. The token is random, and only what this
-    /// operator makes has it.</summary>
+    /// <summary>
+    /// Returns whether the object belongs to this cluster but has lost its owner reference, for example after kubectl
+    /// delete --cascade=orphan or a Velero restore. Labels do not prove ownership, because any user can set them. The
+    /// cluster token is random, and only objects that this operator created have it.
+    /// </summary>
     /// <remarks>
-    /// After a StoreRestore most objects have the former token until they are written anew. Volumes still tell it. A
-    /// StatefulSet with that token is a member of the former epoch. A cluster that lost its status before it had a
-    /// volume knows no token. Its Services are taken back all the same: whoever may make one may also change those
-    /// that the operator makes. Of a Secret he would know the key.
+    /// After a StoreRestore, most objects keep the previous token until they are rewritten, and the PVCs still record
+    /// that token. A StatefulSet with the previous token belongs to a member of the previous epoch.
+    /// If a cluster lost its status before it had a volume, its token is unknown. Objects other than StatefulSets
+    /// and Secrets are therefore adopted with any token: a user who can create a Service can also modify the operator's
+    /// Services. A Secret requires a matching token, because a user who forged one would know the key that it contains.
     /// </remarks>
     public static bool IsOrphan(ClusterView view, IKubernetesObject<V1ObjectMeta> child) =>
         child.Metadata is { DeletionTimestamp: null, OwnerReferences: null or { Count: 0 } }
         && child.GetLabel(Labels.Cluster) == view.Name
-        && child.GetAnnotation(Annotations.ClusterToken) is { } held
+        && child.GetAnnotation(Annotations.ClusterToken) is { } token
         && child switch
         {
-            V1StatefulSet => held == (view.Status.ClusterToken ?? TokenOf(view)),
-            V1Secret => held == (view.Status.ClusterToken ?? TokenOf(view))
-                || view.Claims.Any(claim => VolumeIdentity.Of(claim)?.Token == held),
+            V1StatefulSet => token == (view.Status.ClusterToken ?? TokenOf(view)),
+            V1Secret => token == (view.Status.ClusterToken ?? TokenOf(view))
+                || view.Claims.Any(claim => VolumeIdentity.Of(claim)?.Token == token),
             _ => true,
         };
 }

@@ -3,20 +3,29 @@ namespace Operator.Core.Model;
 /// <summary>The names of the Secrets that the operator creates.</summary>
 public static class SecretNames
 {
-    /// <summary>The authority and its key. Nobody mounts it.</summary>
-    public static string CA(string cluster, TlsSide side) => $"{cluster}-{side.Word()}-ca";
+    /// <summary>
+    /// Returns the name of the Secret with the CA certificate and key. This Secret is not mounted in any pod.
+    /// </summary>
+    public static string CA(string cluster, TlsSide side) => $"{cluster}-{side.ToName()}-ca";
 
-    /// <summary>What a member shows to clients, or to the other members.</summary>
+    /// <summary>
+    /// Returns the name of the Secret with the certificate that a member presents to clients or peers.
+    /// </summary>
     public static string Member(MemberName member, TlsSide side) =>
         side == TlsSide.Client ? $"{member}-server-tls" : $"{member}-peer-tls";
 
-    /// <summary>What this operator shows to members.</summary>
+    /// <summary>
+    /// Returns the name of the Secret with the client certificate that the operator presents to members.
+    /// </summary>
     public static string Operator(string cluster) => $"{cluster}-operator-tls";
 
-    /// <summary>For applications to mount: what to trust, and a certificate to show.</summary>
+    /// <summary>
+    /// Returns the name of the Secret that applications mount. The Secret contains the CA bundle and a client
+    /// certificate.
+    /// </summary>
     public static string Applications(string cluster) => $"{cluster}-client-tls";
 
-    /// <summary>The member that a Secret of this cluster belongs to; null for those of nobody.</summary>
+    /// <summary>Returns the member that a Secret belongs to, or <c>null</c> if it is not a member's Secret.</summary>
     public static MemberName? OwnerOf(string cluster, string secret)
     {
         foreach (var suffix in new[] { "-server-tls", "-peer-tls" })

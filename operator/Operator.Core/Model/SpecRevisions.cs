@@ -5,17 +5,25 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>Earlier specs that the operator may have to return to, stored as ControllerRevisions and named by their
-/// hash. Status names at most two: the last valid spec (<c>AcceptedSpec</c>) and the last one with which all
-/// members were ready (<c>Rollback</c>). At rest both are the current spec.</summary>
+/// <summary>
+/// Stores earlier specs as ControllerRevisions, so that the operator can fall back to them. Each revision is named
+/// after the hash of its spec. The status references at most two revisions: the last valid spec (<c>AcceptedSpec</c>)
+/// and the last spec with which all members were ready (<c>Rollback</c>). In the steady state, both refer to the
+/// current spec.
+/// </summary>
 public static class SpecRevisions
 {
-    /// <summary>Distinguishes them from the StatefulSets' revisions, which inherit the pods' labels.</summary>
+    /// <summary>
+    /// The label that distinguishes spec revisions from StatefulSet revisions, which inherit the pods' labels.
+    /// </summary>
     public const string Label = "storecluster.io/spec-revision";
 
     public static string NameOf(StoreCluster cluster) => $"{cluster.Metadata.Name}-spec-{Fingerprint.Of(cluster.Spec)}";
 
-    /// <summary>Null when the revision is missing or unreadable; the operator then works without that spec.</summary>
+    /// <summary>
+    /// Returns the spec stored in a revision, or <c>null</c> if the revision is missing or unreadable. The operator
+    /// then continues without that spec.
+    /// </summary>
     internal static StoreClusterSpec? Read(ClusterView view, string? name)
     {
         if (Find(view, name)?.Data is not JsonElement data)
@@ -26,20 +34,23 @@ public static class SpecRevisions
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // Converters throw more than JsonException.
+            // JSON converters can throw exceptions other than JsonException.
             return null;
         }
     }
 
-    /// <summary>What to apply before this status is written: the current spec's revision if it is missing, and named
-    /// revisions that have lost their owner, as after a Velero restore.</summary>
-    public static IEnumerable<V1ControllerRevision> Wanted(ClusterView view, StoreClusterStatus status)
+    /// <summary>
+    /// Returns the revisions to apply before the status is written. The current spec's revision is included if it does
+    /// not exist yet. Referenced revisions are included if they have lost their owner reference, for example after a
+    /// Velero restore.
+    /// </summary>
+    public static IEnumerable<V1ControllerRevision> Required(ClusterView view, StoreClusterStatus status)
     {
         foreach (var name in IsFrozen(view) ? [] : Named(status))
         {
             if (Find(view, name) is { } found)
             {
-                if (!view.Owns(found) && !view.IsOthers(found))
+                if (!view.Owns(found) && !view.HasOtherOwner(found))
                     yield return Build(view.Cluster, name, found.Data);
             }
             else if (name == NameOf(view.Cluster))
@@ -49,16 +60,19 @@ public static class SpecRevisions
         }
     }
 
-    /// <summary>What to delete after this status has been written.</summary>
+    /// <summary>Returns the revisions to delete after the status has been written.</summary>
     public static IEnumerable<V1ControllerRevision> Obsolete(ClusterView view, StoreClusterStatus status) =>
         view.Revisions.Where(revision =>
             !IsFrozen(view)
             && revision.Metadata.DeletionTimestamp is null
-            && !view.IsOthers(revision)
+            && !view.HasOtherOwner(revision)
             && !Named(status).Contains(revision.Metadata.Name)
         );
 
-    /// <summary>Whether the operator may not change any objects now, so that status must not name a new one.</summary>
+    /// <summary>
+    /// Returns whether the operator is prevented from changing any objects. In that case, the status must not reference
+    /// a new revision.
+    /// </summary>
     internal static bool IsFrozen(ClusterView view) =>
         view.Spec.Paused || view.Cluster.Metadata.DeletionTimestamp is not null;
 
@@ -71,10 +85,10 @@ public static class SpecRevisions
         {
             Name = name,
             NamespaceProperty = cluster.Metadata.NamespaceProperty,
-            Labels = new Dictionary<string, string>(Labels.OfCluster(cluster.Metadata.Name)) { [Label] = "true" },
+            Labels = new Dictionary<string, string>(Labels.ForCluster(cluster.Metadata.Name)) { [Label] = "true" },
             OwnerReferences = [Labels.Owner(cluster)],
         };
-        InheritedMetadata.Give(cluster.Spec, metadata);
+        InheritedMetadata.Apply(cluster.Spec, metadata);
         return new V1ControllerRevision
         {
             ApiVersion = "apps/v1",
@@ -85,7 +99,10 @@ public static class SpecRevisions
         };
     }
 
-    /// <summary>Also one of an earlier StoreCluster with this name: the hash guarantees the content.</summary>
+    /// <summary>
+    /// Finds a revision by name. The revision may belong to a previous StoreCluster with the same name. Using it is
+    /// safe, because the revision's name contains a hash of its content.
+    /// </summary>
     static V1ControllerRevision? Find(ClusterView view, string? name) =>
         view.Revisions.FirstOrDefault(revision => revision.Metadata.Name == name);
 

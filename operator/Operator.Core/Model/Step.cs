@@ -5,23 +5,30 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The single change that a reconcile makes, as data. Executing a step twice is harmless.</summary>
-/// <remarks>The nested steps act on Kubernetes objects and on status.operation, and serve all features. A feature
-/// declares any other step in its own folder; a <see cref="Journal"/> step needs no executor.</remarks>
+/// <summary>Describes the single change that a reconcile makes. Every step is idempotent.</summary>
+/// <remarks>
+/// The step types nested in this record act on Kubernetes objects and on status.operation, and are shared by all
+/// features. Feature-specific steps are declared in the feature's own directory. A <see cref="Journal"/> step needs no
+/// executor.
+/// </remarks>
 public abstract record Step(string Description)
 {
-    /// <summary>For status messages. Not public, so that <c>ToString</c> leaves it out.</summary>
+    /// <summary>The text for status messages. It is not public, so that <c>ToString</c> omits it.</summary>
     protected internal string Description { get; } = Description;
 
     [return: NotNullIfNotNull(nameof(step))]
     public static implicit operator Decision.Act?(Step? step) => step is null ? null : new(step);
 
-    /// <summary>Tells it from all other steps of its cluster, and from one that writes something else to the same
-    /// object.</summary>
+    /// <summary>
+    /// Returns a key that distinguishes this step from all other steps of its cluster, including steps that write
+    /// different content to the same object.
+    /// </summary>
     public virtual string Identity() => ToString();
 
-    /// <summary>Writes to status, compared-and-swapped on the resource version: what has to be known before the first
-    /// effect.</summary>
+    /// <summary>
+    /// A step that records an intended operation in the status, before the operation has any side effects. The write is
+    /// a compare-and-swap on the resource version.
+    /// </summary>
     public abstract record Journal(string Description) : Step(Description)
     {
         public abstract StoreClusterStatus Record(StoreClusterStatus status, DateTime now);
@@ -37,8 +44,8 @@ public abstract record Step(string Description)
             };
     }
 
-    /// <summary>Gives up a member. Why it goes is kept for people who ask later.</summary>
-    /// <param name="Reason">One word.</param>
+    /// <summary>Starts the removal of a member, and records the cause for later troubleshooting.</summary>
+    /// <param name="Reason">The machine-readable cause of the removal.</param>
     public sealed record StartRemoval(MemberName Member, Reason Reason, string Message)
         : Journal($"{Operations.Remove} of {Member}: {Message}")
     {
@@ -53,7 +60,7 @@ public abstract record Step(string Description)
             };
     }
 
-    public sealed record FinishOperation() : Journal("the operation is done")
+    public sealed record FinishOperation() : Journal("the operation is complete")
     {
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
             status with
@@ -62,8 +69,8 @@ public abstract record Step(string Description)
             };
     }
 
-    /// <summary>The member is gone, and status says why.</summary>
-    public sealed record FinishRemoval() : Journal("the operation is done")
+    /// <summary>Completes the removal of a member and records its cause in status.</summary>
+    public sealed record FinishRemoval() : Journal("the operation is complete")
     {
         public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
             status with
@@ -76,31 +83,38 @@ public abstract record Step(string Description)
     public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object)
         : Step($"applying {Object.Kind} {Object.Metadata.Name}")
     {
-        /// <summary>A Secret's annotations say when it was made, and that is another time in each pass.</summary>
+        /// <summary>
+        /// Identifies a Secret by its data only, because its annotations contain a timestamp that differs in every
+        /// reconcile.
+        /// </summary>
         public override string Identity() =>
             $"Apply {Object.Kind} {Object.Metadata.Name}"
             + $" {Fingerprint.Of(Object is V1Secret secret ? secret.Data : (object)Object)}";
     }
 
-    /// <summary>The uid is a precondition: a pod that came back under the same name in the meantime is left
-    /// alone.</summary>
-    public sealed record DeletePod(string Pod, string Uid, string Why) : Step($"restarting pod {Pod}: {Why}")
+    /// <summary>
+    /// Deletes a pod. The UID is a precondition, so a pod that has since been recreated with the same name is not
+    /// deleted.
+    /// </summary>
+    public sealed record DeletePod(string Pod, string Uid, string Cause) : Step($"restarting pod {Pod}: {Cause}")
     {
-        public DeletePod(V1Pod pod, string why)
-            : this(pod.Metadata.Name, pod.Metadata.Uid, why) { }
+        public DeletePod(V1Pod pod, string cause)
+            : this(pod.Metadata.Name, pod.Metadata.Uid, cause) { }
 
-        /// <summary>Forget the pod without its kubelet's word. Only ever for a member that is out of the
-        /// list.</summary>
+        /// <summary>
+        /// Whether to delete the pod without waiting for the kubelet's confirmation. This is allowed only for a member
+        /// that is no longer in the member list.
+        /// </summary>
         public bool Force { get; init; }
     }
 
-    /// <summary>Stops a member (0) or starts it again (1).</summary>
+    /// <summary>Stops a member by scaling its StatefulSet to 0, or starts the member by scaling to 1.</summary>
     public sealed record ScaleStatefulSet(MemberName Member, string Uid, int Replicas)
         : Step($"{(Replicas == 0 ? "stopping" : "starting")} {Member}");
 
     public sealed record DeleteStatefulSet(MemberName Member, string Uid) : Step($"deleting StatefulSet {Member}");
 
-    /// <summary>Deletes a child object that holds no data.</summary>
+    /// <summary>Deletes a child object that contains no data.</summary>
     public sealed record Delete(IKubernetesObject<V1ObjectMeta> Child)
         : Step($"deleting {Child.Kind} {Child.Metadata.Name}")
     {
@@ -109,15 +123,17 @@ public abstract record Step(string Description)
         public override string ToString() => $"Delete {Child.Kind} {Child.Name()}";
     }
 
-    /// <summary>Labels and annotations of a Secret, volume claim or pod that come from the StoreCluster, or are the
-    /// operator's own and were lost; null takes one away.</summary>
-    public sealed record Inherit(
+    /// <summary>
+    /// Patches the labels and annotations of a Secret, PVC or pod. This step either propagates metadata from the
+    /// StoreCluster or restores the operator's own metadata. A <c>null</c> value removes an entry.
+    /// </summary>
+    public sealed record PatchMetadata(
         string Kind,
         string Name,
         string Uid,
         IReadOnlyDictionary<string, string?> Labels,
         IReadOnlyDictionary<string, string?> Annotations
-    ) : Step($"labelling {Kind} {Name}")
+    ) : Step($"labeling {Kind} {Name}")
     {
         public bool IsDrift { get; init; }
 
@@ -126,44 +142,49 @@ public abstract record Step(string Description)
         public override string ToString() => $"Inherit {Kind} {Name}";
     }
 
-    /// <summary>Takes back an object of this cluster that has lost its owner.</summary>
+    /// <summary>Adopts an object of this cluster that has lost its owner reference.</summary>
     public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Child)
-        : Step($"taking back {Child.Metadata.Name}, which lost its owner")
+        : Step($"adopting orphaned object {Child.Metadata.Name}")
     {
         public override string Identity() => $"Adopt {Child.Metadata.Uid}";
     }
 
-    /// <summary>A change of a member's volume claim, and so perhaps of its data.</summary>
+    /// <summary>A change to a member's PVC, which may affect its data.</summary>
     public abstract record ClaimChange(string Description) : Step(Description);
 
-    public sealed record DeleteClaim(MemberName Member, string Claim, string Uid)
-        : ClaimChange($"deleting volume claim {Claim}")
+    public sealed record DeleteClaim(MemberName Member, string Claim, string Uid) : ClaimChange($"deleting PVC {Claim}")
     {
-        /// <summary>Of a claim that never had a volume: in a later version it may have one.</summary>
+        /// <summary>
+        /// The resource version at which the PVC was observed to be unbound. It is a precondition for the deletion,
+        /// because the PVC may have been bound since then.
+        /// </summary>
         public string? UnboundVersion { get; init; }
     }
 
-    /// <summary>Asks for a larger volume, in place.</summary>
+    /// <summary>Requests the expansion of a volume in place.</summary>
     public sealed record ResizeClaim(string Claim, string Uid, Quantity Size)
-        : ClaimChange($"asking for {Size} for volume claim {Claim}");
+        : ClaimChange($"resizing PVC {Claim} to {Size}");
 
-    /// <summary>Sets the VolumeAttributesClass, in place.</summary>
+    /// <summary>Sets the VolumeAttributesClass of a PVC in place.</summary>
     public sealed record ModifyClaim(string Claim, string Uid, string AttributesClass)
         : ClaimChange($"setting VolumeAttributesClass {AttributesClass} on PVC {Claim}");
 
-    /// <summary>Has a volume claim say whose data it holds.</summary>
+    /// <summary>Annotates a PVC with the identity of its data.</summary>
     public sealed record MarkClaim(string Claim, VolumeIdentity Mark)
-        : ClaimChange($"noting on volume claim {Claim} whose data it holds");
+        : ClaimChange($"annotating PVC {Claim} with its cluster identity");
 
-    /// <summary>Makes the volume claim go when the StoreCluster goes, or stay.</summary>
-    /// <param name="Uid">Another claim of that name may hold data that nobody wants to lose.</param>
-    public sealed record OwnClaim(string Claim, string Uid, bool Owned)
-        : ClaimChange($"volume claim {Claim} will {(Owned ? "be deleted" : "stay")} when the StoreCluster is deleted");
+    /// <summary>Adds or removes the owner reference that causes a PVC to be deleted with the StoreCluster.</summary>
+    /// <param name="Uid">
+    /// The expected UID of the PVC. It is a precondition, because another PVC with the same name may contain data that
+    /// must be retained.
+    /// </param>
+    public sealed record SetClaimOwner(string Claim, string Uid, bool Owned)
+        : ClaimChange($"PVC {Claim} will be {(Owned ? "deleted" : "retained")} when the StoreCluster is deleted");
 
-    /// <summary>A change of certificates, or of who has them.</summary>
+    /// <summary>A change to certificates or their distribution.</summary>
     public abstract record CertificateChange(string Description) : Step(Description);
 
-    /// <summary>See <see cref="SecretRetention"/>.</summary>
-    public sealed record OwnSecret(string Secret, string Uid, bool Owned)
+    /// <summary>Adds or removes the owner reference of a Secret. See <see cref="SecretRetention"/>.</summary>
+    public sealed record SetSecretOwner(string Secret, string Uid, bool Owned)
         : CertificateChange($"changing the owner of Secret {Secret}");
 }

@@ -2,12 +2,14 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The image that a cluster runs, put together from its spec and the operator's default.</summary>
+/// <summary>Resolves the image that a cluster runs from its spec and the operator's default.</summary>
 public static class StoreImage
 {
-    /// <summary>The spec's image as it is written, else the operator's default; where the tag is left open, it is the
-    /// spec's version.</summary>
-    public static string Of(StoreClusterSpec spec, string defaultImage)
+    /// <summary>
+    /// Returns the image from spec.image, or the operator's default image if spec.image is not set. If spec.image has
+    /// no tag or digest, spec.version is used as the tag. If spec.version is not set either, the default tag is used.
+    /// </summary>
+    public static string Resolve(StoreClusterSpec spec, string defaultImage)
     {
         var (repository, defaultTag) = Split(defaultImage);
         if (spec.Image is { } image)
@@ -21,10 +23,13 @@ public static class StoreImage
         return tag.Length == 0 ? repository : $"{repository}:{tag}";
     }
 
-    /// <summary>Without tag and digest.</summary>
+    /// <summary>Returns the image name without its tag and digest.</summary>
     public static string Repository(string image) => Split(image.Split('@')[0]).Repository;
 
-    /// <summary>In <c>host:5000/store:1.0</c> only the colon after the last slash begins a tag.</summary>
+    /// <summary>
+    /// Splits an image into repository and tag. In <c>host:5000/store:1.0</c>, only the colon after the last slash
+    /// starts the tag.
+    /// </summary>
     static (string Repository, string Tag) Split(string image)
     {
         var colon = image.LastIndexOf(':');

@@ -1,15 +1,23 @@
 namespace Operator.Core.Model;
 
-/// <summary>Labels and annotations that users add, in one order, whatever the order in which they were written: a
-/// fingerprint must not change with it.</summary>
+/// <summary>
+/// Merges user-provided labels and annotations in sorted order, so that fingerprints do not depend on their order in
+/// the spec.
+/// </summary>
 static class UserLabels
 {
-    /// <summary>Null when there are none, so that an empty map does not show in the object.</summary>
-    public static Dictionary<string, string>? Of(IReadOnlyDictionary<string, string>? added) =>
-        added is { Count: > 0 } ? Under([], added) : null;
+    /// <summary>
+    /// Returns the entries in sorted order. Returns <c>null</c> for an empty map, so that the field is omitted from the
+    /// Kubernetes object.
+    /// </summary>
+    public static Dictionary<string, string>? Normalize(IReadOnlyDictionary<string, string>? added) =>
+        added is { Count: > 0 } ? Merge([], added) : null;
 
-    /// <summary>What the operator says itself comes first and decides.</summary>
-    public static Dictionary<string, string> Under(
+    /// <summary>
+    /// Merges the user's entries into the operator's entries. The operator's entries are listed first and take
+    /// precedence.
+    /// </summary>
+    public static Dictionary<string, string> Merge(
         IEnumerable<KeyValuePair<string, string>>? own,
         IReadOnlyDictionary<string, string>? added
     )

@@ -5,37 +5,53 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>The annotations that tie a PVC to its cluster, so that the data is found after the StoreCluster is
-/// deleted.</summary>
-/// <param name="Token">Of the cluster that the data belongs to.</param>
-/// <param name="Epoch">Each cluster that begins beside older data has a higher one: the highest is the last that
-/// served.</param>
-/// <param name="ClusterId">Null until the cluster has formed.</param>
-/// <param name="Bootstrap">Names what the cluster began with; null when it began empty.</param>
-/// <param name="Removed">Null while its member is one. Others have its data then, and this is what is to become of the
-/// volume: Delete or Retain; or <see cref="Leaving"/>, or <see cref="Repaired"/>.</param>
+/// <summary>
+/// The annotations that tie a PVC to its cluster, so that the data can be found after the StoreCluster is deleted.
+/// </summary>
+/// <param name="Token">The token of the cluster that the data belongs to.</param>
+/// <param name="Epoch">
+/// The cluster's epoch. A cluster that is bootstrapped while older data exists gets a higher epoch than that data. The
+/// highest epoch therefore identifies the most recently active cluster.
+/// </param>
+/// <param name="ClusterId">The cluster ID, or <c>null</c> until the cluster is bootstrapped.</param>
+/// <param name="Bootstrap">Identifies the bootstrap source, or <c>null</c> if the cluster started empty.</param>
+/// <param name="Removed">
+/// The removal state, which is <c>null</c> while the member belongs to the cluster. After the member is removed, the
+/// other members still have its data, and this value determines what happens to the volume: Delete, Retain,
+/// <see cref="Leaving"/> or <see cref="Repaired"/>.
+/// </param>
 public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, string? Bootstrap, string? Removed)
 {
-    /// <summary>Written before the member is taken out of the list, and until nothing of it runs. Status says the same,
-    /// but goes with the StoreCluster:
-    ///   1. of two members orders-2 is removed, and the StoreCluster is deleted a moment later;
-    ///   2. it is applied again, and both volumes are a member's, as far as anybody knows;
-    ///   3. orders-1 says that it is alone. One of two is no majority, and without this mark orders-2 would be kept for
-    ///      ever as a member that cannot start.</summary>
+    /// <summary>
+    /// Marks the PVC of a member that is being removed. The mark is set just before the member is removed from the
+    /// member list, and stays until the member's pod has stopped. The status also records the removal, but the status
+    /// is lost when the StoreCluster is deleted:
+    /// 1. orders-2 is removed from a two-member cluster, and the StoreCluster is deleted shortly afterward.
+    /// 2. The StoreCluster is applied again, and both volumes appear to belong to current members.
+    /// 3. orders-1 reports that it is the only member, but a report from one of two members is not a majority. Without
+    ///    this mark, the operator would keep orders-2 forever as a member that cannot start.
+    /// </summary>
     public const string Leaving = "Leaving";
 
-    /// <summary>A repair has the cluster go on without its member (<c>RepairRules</c>). Others may lack what it
-    /// holds, so it stays, whatever is wanted of removed members' volumes.</summary>
+    /// <summary>
+    /// Marks the PVC of a member that a quorum repair excluded (see <c>RepairRules</c>). The volume may contain writes
+    /// that the other members lack, so it is retained regardless of the retention policy.
+    /// </summary>
     public const string Repaired = "Repaired";
 
-    /// <summary>Others serve without it: nobody goes on with this volume.</summary>
+    /// <summary>
+    /// Whether the member's removal is complete. The cluster never resumes from the volume of a removed member.
+    /// </summary>
     public bool IsRemoved => Removed is not (null or Leaving);
 
-    /// <summary>Of the data that this cluster's members write.</summary>
+    /// <summary>Returns the identity of the data that this cluster's members write.</summary>
     public static VolumeIdentity Of(StoreCluster cluster, string token) =>
         new(token, cluster.Status?.Epoch ?? 1, cluster.Status?.ClusterId, cluster.Status?.Bootstrap, Removed: null);
 
-    /// <summary>Null for a PVC without the annotations, such as one that a user created.</summary>
+    /// <summary>
+    /// Reads the identity of a PVC. Returns <c>null</c> if the PVC lacks the annotations, for example because a user
+    /// created it.
+    /// </summary>
     public static VolumeIdentity? Of(V1PersistentVolumeClaim claim) =>
         claim.GetAnnotation(Annotations.ClusterToken) is { } token
             ? new VolumeIdentity(
@@ -57,9 +73,9 @@ public sealed record VolumeIdentity(string Token, int Epoch, string? ClusterId, 
             ? epoch
             : null;
 
-    public bool IsOn(V1PersistentVolumeClaim claim) => Of(claim) == this;
+    public bool Matches(V1PersistentVolumeClaim claim) => Of(claim) == this;
 
-    /// <summary>Null takes an annotation away.</summary>
+    /// <summary>Returns the annotations as a merge patch, in which <c>null</c> removes an annotation.</summary>
     public IReadOnlyDictionary<string, string?> ToAnnotations() =>
         new Dictionary<string, string?>
         {

@@ -3,21 +3,25 @@ using Operator.Api;
 
 namespace Operator.Core.Model;
 
-/// <summary>A warning that Kubernetes gave about one of the cluster's objects, as an event: the only place where it
-/// says why a pod is not made, a volume not provided or a Secret not mounted.</summary>
-/// <param name="Uid">Of the object.</param>
+/// <summary>
+/// A Kubernetes warning event about one of the cluster's objects. Kubernetes uses only events to report why it cannot
+/// create a pod, provision a volume or mount a Secret.
+/// </summary>
+/// <param name="Uid">The UID of the involved object.</param>
 public sealed record WarningEvent(string Uid, string EventReason, string Message)
 {
-    /// <summary>How long an object may be on its way before anybody is asked what keeps it.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    /// <summary>How long an object may be pending before its events are read.</summary>
+    static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>The uid of the object that keeps a member waiting; null when its pod runs, or says by itself what is
-    /// wrong.</summary>
+    /// <summary>
+    /// Returns the UID of the object that a member is waiting for. Returns <c>null</c> if the member's pod is running
+    /// or the pod status already explains the problem.
+    /// </summary>
     public static string? Subject(MemberName member, V1StatefulSet set, V1Pod? pod, V1PersistentVolumeClaim? claim) =>
-        PodHealth.Of(pod, member).Reason switch
+        PodHealth.Evaluate(pod, member).Reason switch
         {
             var reason when reason == Reason.PodMissing => set.Spec.Replicas == 0 ? null : set.Metadata.Uid,
-            // Its pod waits for the volume, also where no scheduler has said so.
+            // The pod is waiting for its volume, even if the scheduler has not reported that.
             var reason
                 when reason.IsAnyOf(Reason.Unschedulable, Reason.Starting) && claim is { Status.Phase: "Pending" } =>
                 claim.Metadata.Uid,
@@ -25,14 +29,20 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
             _ => null,
         };
 
-    /// <summary>Whether Kubernetes is to be asked about an object: after 5 seconds of waiting, after 10, 20 and 40, and
-    /// then every half a minute.</summary>
-    /// <param name="asked">When it was asked last.</param>
-    public static bool IsDue(DateTime waitsSince, DateTime? asked, DateTime now) =>
-        asked is { } last ? ExponentialBackoff.IsOver(waitsSince, last, now) : now - waitsSince >= Patience;
+    /// <summary>
+    /// Returns whether an object's events should be read now: after 5, 10, 20 and 40 seconds of waiting, and then every
+    /// 30 seconds.
+    /// </summary>
+    /// <param name="lastRead">The time at which the events were last read.</param>
+    public static bool IsDue(DateTime waitingSince, DateTime? lastRead, DateTime now) =>
+        lastRead is { } last
+            ? ExponentialBackoff.HasElapsed(waitingSince, last, now)
+            : now - waitingSince >= InitialDelay;
 
-    /// <summary>What is known of a member that is not ready, with the reason that Kubernetes gave. A warning that does
-    /// not fit its state is past.</summary>
+    /// <summary>
+    /// Adds the cause from a warning event to the health of an unready member. Events that do not match the member's
+    /// current state are stale and are ignored.
+    /// </summary>
     public static Health Explain(
         Health health,
         MemberName member,
@@ -43,32 +53,41 @@ public sealed record WarningEvent(string Uid, string EventReason, string Message
     ) =>
         health.Reason switch
         {
-            var reason when reason == Reason.PodMissing && Of(all, set, "FailedCreate") is { } said => new Health(
-                MemberState.Failed,
-                Reason.PodRejected,
-                $"pod {member.Pod} is rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}): {said}"
-            ),
+            var reason when reason == Reason.PodMissing && FindMessage(all, set, "FailedCreate") is { } message =>
+                new Health(
+                    MemberState.Failed,
+                    Reason.PodRejected,
+                    $"pod {member.Pod} was rejected ({PodHealth.ResourceAdvice(set.Spec.Template.Spec)}): {message}"
+                ),
             var reason
                 when reason.IsAnyOf(Reason.Unschedulable, Reason.Starting)
                     && claim is { Status.Phase: "Pending" }
-                    && Of(all, claim, "ProvisioningFailed") is { } said => new Health(
+                    && FindMessage(all, claim, "ProvisioningFailed") is { } message => new Health(
                 MemberState.Failed,
                 Reason.ProvisioningFailed,
-                $"volume claim {member.Claim} gets no volume: {said}"
+                $"cannot provision a volume for PVC {member.Claim}: {message}"
             ),
             var reason
                 when reason == Reason.Starting
                     && pod is not null
-                    && (Of(all, pod, "FailedMount") ?? Of(all, pod, "FailedAttachVolume")) is { } said => new Health(
+                    && (FindMessage(all, pod, "FailedMount") ?? FindMessage(all, pod, "FailedAttachVolume"))
+                        is { } message => new Health(
                 MemberState.Failed,
                 Reason.MountFailed,
-                $"pod {member.Pod} cannot mount a volume: {said}"
+                $"pod {member.Pod} cannot mount a volume: {message}"
             ),
             _ => health,
         };
 
-    /// <summary>Sorted, so that status does not alternate between several warnings.</summary>
-    static string? Of(IReadOnlyList<WarningEvent> all, k8s.IKubernetesObject<V1ObjectMeta> item, string reason) =>
+    /// <summary>
+    /// Returns the message of a matching event. Messages are sorted, so that status does not alternate between several
+    /// warnings.
+    /// </summary>
+    static string? FindMessage(
+        IReadOnlyList<WarningEvent> all,
+        k8s.IKubernetesObject<V1ObjectMeta> item,
+        string reason
+    ) =>
         all.Where(warning => warning.Uid == item.Metadata.Uid && warning.EventReason == reason)
             .OrderBy(warning => warning.Message, StringComparer.Ordinal)
             .FirstOrDefault()

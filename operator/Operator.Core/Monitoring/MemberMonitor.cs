@@ -7,8 +7,8 @@ using Operator.Core.Model;
 namespace Operator.Core.Monitoring;
 
 /// <summary>
-/// Has the Prometheus operator scrape one cluster's members, and its backup agents where it has any, under the jobs
-/// that the chart's own PodMonitor gives.
+/// Builds the PodMonitor that configures Prometheus to scrape one cluster's members and backup agents. It uses the same
+/// job names as the PodMonitor in the Helm chart.
 /// </summary>
 public static class MemberMonitor
 {
@@ -41,8 +41,8 @@ public static class MemberMonitor
             {
                 Metadata = new V1ObjectMeta
                 {
-                    Name = Names.Monitor(cluster.Metadata.Name),
-                    Labels = UserLabels.Under(Labels.OfCluster(cluster.Metadata.Name), monitoring.Labels),
+                    Name = Names.PodMonitor(cluster.Metadata.Name),
+                    Labels = UserLabels.Merge(Labels.ForCluster(cluster.Metadata.Name), monitoring.Labels),
                 },
                 Spec = new PodMonitorSpec
                 {
@@ -60,28 +60,29 @@ public static class MemberMonitor
     }
 
     /// <summary>
-    /// Makes it, or takes it away when it is wanted no more. That there may be one is journalled before it is made.
+    /// Creates, updates or deletes the PodMonitor. Before creating the PodMonitor, the operator records in the status
+    /// journal that a PodMonitor may exist.
     /// </summary>
-    public static Decision? Keep(Diagnosis diagnosis)
+    public static Decision? Reconcile(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        var wanted = view.Spec.Monitoring.Mode == MonitoringSpec.PodMonitor;
+        var isEnabled = view.Spec.Monitoring.Mode == MonitoringSpec.PodMonitor;
         var known = view.Status.Journal?.Monitored == true;
-        if (!wanted && !known)
+        if (!isEnabled && !known)
             return null;
-        if (view.Monitoring.ReadError is { } refused)
-            return new Decision.Decline(MonitoringReasons.PodMonitorUnreadable, refused);
+        if (view.Monitoring.ReadError is { } rejected)
+            return new Decision.Decline(MonitoringReasons.PodMonitorUnreadable, rejected);
         if (!known)
-            return new NoteMonitor(Monitored: true);
-        if (!wanted)
-            return view.Monitoring.PodMonitor is { } unwanted
-                ? new Step.Delete(unwanted)
-                : new NoteMonitor(Monitored: null);
-        return ChildObject.Keep(Build(view.Cluster), view.Monitoring.PodMonitor is { } there ? [there] : []);
+            return new RecordMonitoring(Monitored: true);
+        if (!isEnabled)
+            return view.Monitoring.PodMonitor is { } obsolete
+                ? new Step.Delete(obsolete)
+                : new RecordMonitoring(Monitored: null);
+        return ChildObject.Ensure(Build(view.Cluster), view.Monitoring.PodMonitor is { } existing ? [existing] : []);
     }
 }
 
-/// <summary>The Prometheus operator's, as far as this one writes it.</summary>
+/// <summary>The subset of the Prometheus Operator's PodMonitor resource that this operator writes.</summary>
 [Resource("monitoring.coreos.com", "v1", "PodMonitor", "podmonitors")]
 public sealed record PodMonitor : IKubernetesObject<V1ObjectMeta>
 {
@@ -94,14 +95,14 @@ public sealed record PodMonitor : IKubernetesObject<V1ObjectMeta>
     public required PodMonitorSpec Spec { get; init; }
 }
 
-public sealed record PodMonitorSpec : OpenSpec
+public sealed record PodMonitorSpec : ExtensibleSpec
 {
     public V1LabelSelector? Selector { get; init; }
 
     public IReadOnlyList<PodMetricsEndpoint>? PodMetricsEndpoints { get; init; }
 }
 
-public sealed record PodMetricsEndpoint : OpenSpec
+public sealed record PodMetricsEndpoint : ExtensibleSpec
 {
     public string? Port { get; init; }
 
@@ -112,7 +113,7 @@ public sealed record PodMetricsEndpoint : OpenSpec
     public IReadOnlyList<MetricRelabeling>? Relabelings { get; init; }
 }
 
-public sealed record MetricRelabeling : OpenSpec
+public sealed record MetricRelabeling : ExtensibleSpec
 {
     public IReadOnlyList<string>? SourceLabels { get; init; }
 

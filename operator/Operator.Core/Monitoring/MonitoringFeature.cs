@@ -3,11 +3,11 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Monitoring;
 
-/// <summary>Has Prometheus scrape the members, through annotations or a PodMonitor.</summary>
+/// <summary>Configures Prometheus to scrape the members, through annotations or a PodMonitor.</summary>
 sealed class MonitoringFeature : Feature
 {
     public override IEnumerable<Rule> Rules { get; } =
-    [new("Monitoring", Stage.Prerequisites + 100, MemberMonitor.Keep)];
+    [new("Monitoring", Stage.Prerequisites + 100, MemberMonitor.Reconcile)];
 
     public override void ConfigureTemplate(PodBuilder pod)
     {

@@ -2,13 +2,19 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Monitoring;
 
-/// <summary>The cluster's PodMonitor.</summary>
+/// <summary>The observed state of the cluster's PodMonitor.</summary>
 public sealed record MonitoringObservation
 {
-    /// <summary>This cluster's PodMonitor, where it has one, or may have.</summary>
+    /// <summary>
+    /// The cluster's PodMonitor. The operator reads it only if the cluster is expected to have a PodMonitor or may
+    /// still have one.
+    /// </summary>
     public PodMonitor? PodMonitor { get; init; }
 
-    /// <summary>Why it could not be read, and what to do; null when it could, or nobody asked.</summary>
+    /// <summary>
+    /// A message that explains why the PodMonitor could not be read and how to fix the problem. The value is
+    /// <c>null</c> if the read succeeded or was not attempted.
+    /// </summary>
     public string? ReadError { get; init; }
 }
 

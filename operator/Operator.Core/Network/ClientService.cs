@@ -4,8 +4,10 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Network;
 
-/// <summary>Where clients go: members that are ready. A learner is ready too, and answers what it may, passing on what
-/// it may not.</summary>
+/// <summary>
+/// Builds the Service that routes clients to ready members, including learners. A learner serves some requests locally
+/// and forwards the rest.
+/// </summary>
 public static class ClientService
 {
     public static V1Service Build(StoreCluster cluster) => Build(cluster, cluster.Spec.Services.Client);
@@ -18,8 +20,8 @@ public static class ClientService
                 Metadata = new V1ObjectMeta
                 {
                     Name = Names.ClientService(cluster.Metadata.Name),
-                    Labels = UserLabels.Under(Labels.OfCluster(cluster.Metadata.Name), spec.Labels),
-                    Annotations = UserLabels.Of(spec.Annotations),
+                    Labels = UserLabels.Merge(Labels.ForCluster(cluster.Metadata.Name), spec.Labels),
+                    Annotations = UserLabels.Normalize(spec.Annotations),
                 },
                 Spec = new V1ServiceSpec
                 {
@@ -29,12 +31,15 @@ public static class ClientService
                     LoadBalancerClass = spec.LoadBalancerClass,
                     ExternalTrafficPolicy = spec.ExternalTrafficPolicy,
                     Selector = Labels.Selector(cluster.Metadata.Name),
-                    Ports = [Ports.OfService("client", Ports.Client)],
+                    Ports = [Ports.ServicePort("client", Ports.Client)],
                 },
             }
         );
 
-    /// <summary>Why the Service, as it is now, leads clients to no member; null if it does.</summary>
+    /// <summary>
+    /// Returns a message that explains why the existing Service has no ready endpoints, or <c>null</c> if it routes to
+    /// at least one member.
+    /// </summary>
     public static string? Outage(ClusterView view)
     {
         var name = Names.ClientService(view.Name);

@@ -3,23 +3,23 @@ using Operator.Core.Tls;
 
 namespace Operator.Core.Network;
 
-/// <summary>The endpoints and the Secret that clients use to connect.</summary>
+/// <summary>Reports the endpoints and the Secret that clients use to connect.</summary>
 static class ConnectionInfo
 {
     public static IReadOnlyList<string>? Endpoints(ClusterView view)
     {
-        if (!view.Formed)
+        if (!view.IsBootstrapped)
             return null;
         var service = view.Services.FirstOrDefault(service =>
             view.Owns(service) && service.Metadata.Name == Names.ClientService(view.Name)
         );
-        var outside = service
+        var external = service
             ?.Status?.LoadBalancer?.Ingress?.Select(ingress => ingress.Hostname ?? ingress.Ip)
             .OfType<string>()
             ?? [];
         return
         [
-            .. outside
+            .. external
                 .Prepend($"{Names.ClientService(view.Name)}.{view.Namespace}.svc")
                 .Select(host => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)
                 .Select(host => $"{ClientModes.ClientScheme(view)}://{host}:{Ports.Client}"),

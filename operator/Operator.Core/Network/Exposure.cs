@@ -6,14 +6,19 @@ using Operator.Core.Tls;
 
 namespace Operator.Core.Network;
 
-/// <summary>Keeps members that serve anonymous clients inside Kubernetes, unless the spec allows otherwise. CEL
-/// enforces this for the spec, but pods run the previous spec until a rolling update has restarted them.</summary>
+/// <summary>
+/// Prevents members that accept anonymous clients from being exposed outside Kubernetes, unless the spec allows it. A
+/// CEL rule validates the spec, but that is not sufficient, because pods keep running with the previous spec until a
+/// rolling update restarts them.
+/// </summary>
 static class Exposure
 {
     public static bool IsAllowed(ClusterView view) =>
         view.Spec.Services.AllowUnauthenticated || view.MemberPodSpecs.All(Authenticates);
 
-    /// <summary>The spec of the client Service as it may be applied now.</summary>
+    /// <summary>
+    /// Returns the spec of the client Service. The type is forced to ClusterIP while external access is not allowed.
+    /// </summary>
     public static ClientServiceSpec ClientService(ClusterView view) =>
         IsAllowed(view)
             ? view.Spec.Services.Client
@@ -26,5 +31,5 @@ static class Exposure
             };
 
     static bool Authenticates(V1PodSpec? pod) =>
-        ClientModes.Of(pod) is null or ClientTlsSpec.Mutual || MemberAuth.IsRequired(pod);
+        ClientModes.FromPod(pod) is null or ClientTlsSpec.Mutual || MemberAuth.IsRequired(pod);
 }

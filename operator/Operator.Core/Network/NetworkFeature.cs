@@ -5,13 +5,16 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Network;
 
-/// <summary>The Services and the NetworkPolicy.</summary>
+/// <summary>Manages the Services and the NetworkPolicy.</summary>
 sealed class NetworkFeature : Feature
 {
     public override IEnumerable<Rule> Rules { get; } =
     [
         new("Services", Stage.Prerequisites, NetworkRules.Services) { Blocking = Blocking.UntilBootstrapped },
-        new("MemberServices", Stage.Prerequisites + 10, MemberService.Keep) { Blocking = Blocking.UntilBootstrapped },
+        new("MemberServices", Stage.Prerequisites + 10, MemberService.Reconcile)
+        {
+            Blocking = Blocking.UntilBootstrapped,
+        },
         new("Network", Stage.Prerequisites + 20, NetworkRules.Policy) { Blocking = Blocking.UntilBootstrapped },
     ];
 

@@ -3,12 +3,14 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Network;
 
-/// <summary>The cluster's NetworkPolicies, and the peers that they admit.</summary>
+/// <summary>The cluster's NetworkPolicies, and the peers that they allow.</summary>
 public sealed record NetworkObservation
 {
     public IReadOnlyList<V1NetworkPolicy> Policies { get; init; } = [];
 
-    /// <summary>Whom a NetworkPolicy lets in; null where the operator keeps none.</summary>
+    /// <summary>
+    /// The peers that a NetworkPolicy allows, or <c>null</c> if the operator does not manage NetworkPolicies.
+    /// </summary>
     public NetworkPolicyPeers? Peers { get; init; }
 }
 

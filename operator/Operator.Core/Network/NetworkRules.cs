@@ -15,17 +15,22 @@ static class NetworkRules
             PeerService.Build(view.Cluster),
             ClientService.Build(view.Cluster, Exposure.ClientService(view)),
         ];
-        return view.First(rendered.Select(service => ChildObject.Keep(service, view.Services)?.Step).OfType<Step>());
+        return view.NextStep(
+            rendered.Select(service => ChildObject.Ensure(service, view.Services)?.Step).OfType<Step>()
+        );
     }
 
-    /// <summary>Before the first member is made: it would be open to everybody until then.</summary>
+    /// <summary>
+    /// Applies the NetworkPolicy. This rule runs before the first member is created, because that member would
+    /// otherwise be reachable from every pod.
+    /// </summary>
     public static Decision? Policy(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Network.Peers is not { } peers)
             return null;
         return view.Spec.Network.Policy == NetworkSpec.None
-            ? ChildObject.Remove(view.Network.Policies, Names.Network(view.Name))
-            : ChildObject.Keep(MemberNetwork.Build(view, peers), view.Network.Policies);
+            ? ChildObject.Remove(view.Network.Policies, Names.NetworkPolicy(view.Name))
+            : ChildObject.Ensure(MemberNetworkPolicy.Build(view, peers), view.Network.Policies);
     }
 }

@@ -4,8 +4,10 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Network;
 
-/// <summary>Gives every member its name, ready or not: members have to find one another before any of them can be
-/// ready.</summary>
+/// <summary>
+/// Builds the headless Service that gives every member a DNS name. It includes unready members, because members must
+/// reach each other before any of them can become ready.
+/// </summary>
 public static class PeerService
 {
     public static V1Service Build(StoreCluster cluster) =>
@@ -21,9 +23,9 @@ public static class PeerService
                     Selector = Labels.Selector(cluster.Metadata.Name),
                     Ports =
                     [
-                        Ports.OfService("client", Ports.Client),
-                        Ports.OfService("peer", Ports.Peer),
-                        Ports.OfService("metrics", Ports.Metrics),
+                        Ports.ServicePort("client", Ports.Client),
+                        Ports.ServicePort("peer", Ports.Peer),
+                        Ports.ServicePort("metrics", Ports.Metrics),
                     ],
                 },
             }

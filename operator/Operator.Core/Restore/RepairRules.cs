@@ -5,20 +5,24 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Forming a cluster that has lost its quorum for good anew, from one member's disk.</summary>
+/// <summary>Recovers from permanent quorum loss by rebuilding the cluster from one member's disk.</summary>
 /// <remarks>
-/// 1. a StoreRestore names the member and was confirmed. Its uid and the others' names go to status;
-/// 2. the others' StatefulSets go, and the end of their pods is awaited. Nobody makes them again, for the rules below
-///    wait;
-/// 3. the member is started with --force-new-cluster: in its log everybody else is removed. The cluster keeps its id;
-/// 4. as soon as its store has run, the others' volumes are marked as no member's: two of three that came back together
-///    would be a quorum of the former cluster. With a long log the member serves minutes later;
-/// 5. it serves alone, and the others are given up;
-/// 6. it is restarted without the flag, which would remove those who join from now on;
-/// 7. Scale adds the others, with new numbers and empty volumes.
-/// Should the member be lost before 4, another StoreRestore names another one, whose volume is as it was. Or the
-/// StoreCluster is deleted and applied again, and goes on with all volumes that are left. Later it does so only when
-/// somebody takes the marks away (<see cref="BootstrapRules"/>).
+/// 1. A confirmed StoreRestore names the surviving member. The UID of the StoreRestore and the names of the other
+///    members are recorded in the status.
+/// 2. The other members' StatefulSets are deleted, and the operator waits for their pods to terminate. The StatefulSets
+///    are not recreated, because the repair blocks all later rules.
+/// 3. The survivor is started with --force-new-cluster, which records the removal of all other members in the
+///    survivor's Raft log. The cluster keeps its ID.
+/// 4. As soon as the survivor's store has started, the other members' volumes are marked as removed. Otherwise, two old
+///    members of a three-member cluster could come back and form a separate quorum. If the Raft log is long, the
+///    survivor may need several more minutes before it serves requests.
+/// 5. The survivor serves requests as a single-member cluster, and the other members are recorded as removed.
+/// 6. The survivor is restarted without --force-new-cluster, because that flag would remove any members that join.
+/// 7. The Scale rule adds new members, with new member numbers and empty volumes.
+/// If the survivor is lost before step 4, the other volumes are still unchanged, and a new StoreRestore can name
+/// another member. Alternatively, a user can delete and recreate the StoreCluster, which then reuses all remaining
+/// volumes. After step 4, those volumes are reused only if a user deletes the annotations that mark them as removed
+/// (see <see cref="BootstrapRules"/>).
 /// </remarks>
 static class RepairRules
 {
@@ -29,21 +33,22 @@ static class RepairRules
             view.Restore.Approved is not { Status: { Member: { } name, EpochAfter: { } next } approved } restore
             || next != view.Epoch + 1
             || approved.ClusterUid != view.Cluster.Metadata.Uid
-            || !view.Formed
-            // The lost ones are back. The StoreRestore says that nothing was needed.
+            || !view.IsBootstrapped
+            // If the lost members have returned, the StoreRestore reports that no repair was needed.
             || view.Membership is not null
             || diagnosis.Find(name) is not { Claim: not null } chosen
         )
             return null;
-        if (Endangered(diagnosis, chosen) is { } endangered)
-            return new Decision.Decline(Reason.VolumeDeleting, endangered);
-        // Who was asked for answered when that was confirmed. By now its volume may be a new one, and empty. Those that
-        // an earlier repair has stopped have no StatefulSet that would make one.
-        if (chosen is { Report: null, Set.Metadata.DeletionTimestamp: null })
+        if (FindDataAtRisk(diagnosis, chosen) is { } risk)
+            return new Decision.Decline(Reason.VolumeDeleting, risk);
+        // The chosen member responded when the repair was confirmed, but its volume may since have been replaced with
+        // an empty volume. Members that an earlier repair stopped are not at risk, because they have no StatefulSet
+        // that could recreate a volume.
+        if (chosen is { Report: null, StatefulSet.Metadata.DeletionTimestamp: null })
             return new Decision.Decline(
                 Reason.MemberNotReady,
-                $"{chosen.Health.Message}. {name} has to answer first. If it does not come back, delete the"
-                    + " StoreRestore, and make another with another member"
+                $"{chosen.Health.Message}. The repair cannot start until {name} responds. If it does not recover,"
+                    + $" delete the StoreRestore and create a new one for another member"
             );
         return new BeginRepair(
             new RepairStatus
@@ -57,35 +62,41 @@ static class RepairRules
         );
     }
 
-    /// <summary>How to keep the data of the last that has it. The claims of lost members say whose data they hold. If
-    /// this one did not say it as well, the cluster would go on without it.</summary>
-    const string MakeAnew =
-        $"save the YAML of that claim, {ClaimState.RetainAdvice}, delete the StoreCluster,"
-        + $" {ClaimState.ReleaseAdvice}, make the claim"
-        + " anew for that volume with the same labels and annotations, and apply the StoreCluster again";
+    /// <summary>
+    /// The instructions for preserving the only remaining copy of the data. The recreated PVC needs the same cluster
+    /// identity annotations as the PVCs of the lost members. Otherwise, the cluster would resume without the recreated
+    /// PVC.
+    /// </summary>
+    const string RecreateClaimAdvice =
+        $"save the YAML of that PVC, {ClaimState.RetainAdvice}, delete the StoreCluster, {ClaimState.ReleaseAdvice},"
+        + $" recreate the PVC for that volume with the same labels and annotations, and apply the StoreCluster"
+        + $" again";
 
-    /// <summary>Which data would go with the pods that a repair ends, and how to go on; null when none would. Somebody
-    /// has deleted a volume claim, and Kubernetes waits with that until its pod is gone. For a pod on a lost node that
-    /// is when the repair forgets it.</summary>
-    static string? Endangered(Diagnosis diagnosis, MemberHealth chosen)
+    /// <summary>
+    /// Returns a message with a remedy if stopping pods for the repair would destroy data, or <c>null</c> otherwise.
+    /// Kubernetes removes a deleted PVC as soon as its pod is gone. A pod on a lost node is gone as soon as the repair
+    /// force-deletes it.
+    /// </summary>
+    static string? FindDataAtRisk(Diagnosis diagnosis, MemberHealth chosen)
     {
-        // Also when its pod is ending already: who forced that would have the repair go on with an empty volume.
-        if (ClaimState.LostForGood(diagnosis.View, chosen, "a repair") is not null)
-            return $"somebody deleted volume claim {chosen.Name.Claim}, which goes with its data as soon as pod"
-                + $" {chosen.Name.Pod} stops, and {chosen.Name} has to restart to go on alone. Delete the StoreRestore,"
-                + $" and make another with another member. If there is none, {MakeAnew}";
+        // This check also applies if the pod is already terminating. Force-deleting the pod would cause the repair to
+        // continue with an empty volume.
+        if (ClaimState.ForceDeleteBlocker(diagnosis.View, chosen, "a repair") is not null)
+            return $"PVC {chosen.Name.Claim} was deleted, and its data will be lost as soon as pod {chosen.Name.Pod}"
+                + $" stops, but the repair has to restart {chosen.Name}. Delete the StoreRestore and create a new one"
+                + $" for another member. If no other member is available, {RecreateClaimAdvice}";
         return diagnosis
-            .Members.Select(member => ClaimState.LostForGood(diagnosis.View, member, "a repair"))
+            .Members.Select(member => ClaimState.ForceDeleteBlocker(diagnosis.View, member, "a repair"))
             .FirstOrDefault(lost => lost is not null);
     }
 
-    public static Decision? Go(Diagnosis diagnosis)
+    public static Decision? Continue(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Status.Repair is not { } repair || diagnosis.Find(repair.Member) is not { } member)
             return null;
         if (repair.CompletedAt is not null)
-            return Release(diagnosis, member);
+            return RemoveForceFlag(diagnosis, member);
         if (Retire(diagnosis, repair) is { } retire)
             return retire;
         var servesAlone = view.Membership is { Members: [var only] } && only.Name == member.Name;
@@ -93,10 +104,10 @@ static class RepairRules
             return mark;
         if (servesAlone)
             return new FinishRepair();
-        return Give(diagnosis, member, BootstrapMode.Forced(member.Name, view.Namespace))
+        return ApplyMode(diagnosis, member, BootstrapMode.Forced(member.Name, view.Namespace))
             ?? (
                 member.Pod is { Metadata.DeletionTimestamp: null } pod && !IsForced(pod)
-                    ? Restart(member, pod, "it is to go on without the lost members")
+                    ? Restart(member, pod, "the member must restart without the lost members")
                     : Wait(member)
             );
     }
@@ -105,49 +116,72 @@ static class RepairRules
         member.Health.Reason == Reason.DiskLost
             ? new Decision.Halt(
                 Reason.DiskLost,
-                $"{member.Health.Message}. The others' volumes are kept: delete the StoreRestore, and make another with"
-                    + " another member"
+                $"{member.Health.Message}. The volumes of the other members are retained; delete the StoreRestore and"
+                    + $" create a new one for another member"
             )
-            : new Decision.Halt(RestoreReasons.Repairing, $"waiting for {member.Name} to serve alone");
+            : new Decision.Halt(
+                RestoreReasons.Repairing,
+                $"waiting for {member.Name} to serve as a single-member cluster"
+            );
 
-    /// <summary>Takes the flag away before anybody joins: a container that is started again with it would remove
-    /// them.</summary>
-    static Decision? Release(Diagnosis diagnosis, MemberHealth member)
+    /// <summary>
+    /// Removes --force-new-cluster before other members join, because a container restart with that flag would remove
+    /// the new members.
+    /// </summary>
+    static Decision? RemoveForceFlag(Diagnosis diagnosis, MemberHealth member)
     {
         if (member.Pod is not { } pod || !IsForced(pod))
             return null;
-        return Give(diagnosis, member, BootstrapMode.Existing(member.Name, diagnosis.View.Namespace))
+        return ApplyMode(diagnosis, member, BootstrapMode.Existing(member.Name, diagnosis.View.Namespace))
             ?? (
                 pod.Metadata.DeletionTimestamp is null
-                    ? Restart(member, pod, "it serves alone, and others may join")
-                    : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to end")
+                    ? Restart(
+                        member,
+                        pod,
+                        "the member must restart without --force-new-cluster before other members join"
+                    )
+                    : new Decision.Halt(Reason.PodTerminating, $"waiting for pod {pod.Metadata.Name} to terminate")
             );
     }
 
-    static Decision.Act? Give(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        member.Set is null || BootstrapMode.Of(member.Set) != mode || Drift.IsOn(member.Set)
-            ? new Step.Apply(DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set))
+    static Decision.Act? ApplyMode(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        member.StatefulSet is null
+        || BootstrapMode.FromAnnotations(member.StatefulSet) != mode
+        || Drift.HasDrifted(member.StatefulSet)
+            ? new Step.Apply(DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet))
             : null;
 
-    /// <summary>It is the last that has the data.</summary>
-    static Decision Restart(MemberHealth member, V1Pod pod, string why) =>
-        ClaimState.LostWithPod(member) is { } lost
-            ? new Decision.Halt(Reason.VolumeDeleting, $"{lost}, so it is not restarted. To go on, {MakeAnew}")
-            : new Step.DeletePod(pod, why);
+    /// <summary>
+    /// Restarts the survivor, unless the restart would destroy its volume. That volume contains the only remaining copy
+    /// of the data.
+    /// </summary>
+    static Decision Restart(MemberHealth member, V1Pod pod, string cause) =>
+        ClaimState.StopBlocker(member) is { } lost
+            ? new Decision.Halt(
+                Reason.VolumeDeleting,
+                $"{lost}, so the pod is not restarted. To continue, {RecreateClaimAdvice}"
+            )
+            : new Step.DeletePod(pod, cause);
 
-    /// <summary>Null when nothing of the lost members runs.</summary>
+    /// <summary>Stops the lost members. Returns <c>null</c> once none of them is running.</summary>
     static Decision? Retire(Diagnosis diagnosis, RepairStatus repair)
     {
         var lost = (repair.Lost ?? []).Select(diagnosis.Find).OfType<MemberHealth>().ToList();
-        // All of them first: their pods' time to end runs at once.
-        if (lost.FirstOrDefault(member => member.Set is { Metadata.DeletionTimestamp: null }) is { Set: { } set } kept)
+        // All StatefulSets are deleted first, so that the grace periods of their pods run in parallel.
+        if (
+            lost.FirstOrDefault(member => member.StatefulSet is { Metadata.DeletionTimestamp: null }) is
+            { StatefulSet: { } set } kept
+        )
             return new Step.DeleteStatefulSet(kept.Name, set.Metadata.Uid);
         return lost.FirstOrDefault(member => member.Pod is not null) is { Pod: { } pod } running
             ? PodRemoval.Await(diagnosis.View, pod, isNodeLost: running.Loss?.Reason == Reason.NodeLost)
             : null;
     }
 
-    /// <summary>Null when nobody can take the lost members' volumes for members' any more.</summary>
+    /// <summary>
+    /// Marks the volumes of the lost members as removed, so that they cannot be reused as member volumes. Returns
+    /// <c>null</c> once all are marked.
+    /// </summary>
     static Decision.Act? MarkLost(ClusterView view, RepairStatus repair)
     {
         var mark = VolumeIdentity.Of(view.Cluster, view.Status.ClusterToken!) with
@@ -162,11 +196,16 @@ static class RepairRules
         return claim is null ? null : new Step.MarkClaim(claim.Metadata.Name, mark);
     }
 
-    /// <summary>Whether its log may be without the others. That the kubelet calls it started may come minutes
-    /// later.</summary>
-    /// <remarks>An empty disk has no log, and then the others have the only data that is left:
-    ///   1. the repair has begun, and somebody deletes the member's volume claim and its pod;
-    ///   2. its StatefulSet makes both anew, and the store ends at once, for it finds nothing.</remarks>
+    /// <summary>
+    /// Returns whether the survivor may already have recorded the removal of the other members in its Raft log. The
+    /// kubelet may not report the container as started until minutes later.
+    /// </summary>
+    /// <remarks>
+    /// A start with an empty disk does not count, because such a disk has no Raft log. The other members then have the
+    /// only remaining data. For example:
+    /// 1. The repair starts, and a user deletes the survivor's PVC and pod.
+    /// 2. The StatefulSet recreates the PVC and the pod, and the store exits immediately because it finds no data.
+    /// </remarks>
     static bool HasRunForced(MemberHealth member, RepairStatus repair) =>
         member.Pod is { } pod
         && IsForced(pod)

@@ -3,54 +3,57 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
-/// <summary>What comes next for a StoreRestore that forms a cluster anew from a surviving member. The effects are the
-/// StoreCluster's (<see cref="RepairRules"/>).</summary>
+/// <summary>
+/// Decides the next step for a StoreRestore that rebuilds a cluster from a surviving member. The changes themselves are
+/// made when the StoreCluster is reconciled (see <see cref="RepairRules"/>).
+/// </summary>
 static class RepairRun
 {
     public static StoreRestoreStatus Plan(
         StoreRestore restore,
         StoreRestoreStatus status,
-        RestoreContext around,
+        RestoreContext context,
         DateTime now
     )
     {
-        if (around.Cluster?.Status is { Survivors: null or [] } seen && Says(seen, ConditionTypes.Available))
+        if (context.Cluster?.Status is { Survivors: null or [] } seen && IsTrue(seen, ConditionTypes.Available))
             return RestoreRun.Fail(
                 status,
-                $"StoreCluster {restore.Spec.Cluster} has a quorum: no repair is needed, and nothing was changed",
+                $"StoreCluster {restore.Spec.Cluster} has a quorum, so no repair is needed and nothing was changed",
                 now
             );
-        return Refusal(restore.Spec, around) is { } refused
+        return FindBlocker(restore.Spec, context) is { } blocker
             ? new StoreRestoreStatus
             {
                 Phase = StoreRestoreStatus.Pending,
-                Message = refused,
-                // The one that was confirmed may only be late with its answer.
+                Message = blocker,
+                // Keep the member that the user confirmed, because it may just be slow to respond.
                 Member = status.Member,
-                ClusterUid = around.Cluster?.Metadata.Uid ?? status.ClusterUid,
+                ClusterUid = context.Cluster?.Metadata.Uid ?? status.ClusterUid,
                 Conditions = status.Conditions,
             }
-            : Plan(restore, status, around.Cluster!, now);
+            : Plan(restore, status, context.Cluster!, now);
     }
 
     static StoreRestoreStatus Plan(StoreRestore restore, StoreRestoreStatus status, StoreCluster cluster, DateTime now)
     {
-        var member = Chosen(restore.Spec, cluster)!;
-        var isConfirmed = restore.Spec.Confirm == RestoreRun.Words(cluster);
-        // The words name no member. Who confirmed them goes by the one that status had.
+        var member = SelectSurvivor(restore.Spec, cluster)!;
+        var isConfirmed = restore.Spec.Confirm == RestoreRun.ConfirmationFor(cluster);
+        // The confirmation does not name a member, so it applies to the member that was shown in the status when the
+        // user confirmed the repair.
         if (isConfirmed && status.Member is { } shown && shown != member)
             return status with
             {
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
                 Message =
-                    $"{shown} was confirmed, and the best that answers now is another: {Has(cluster, member)}."
-                    + $" Nothing is done meanwhile. To go on with {member}, take spec.confirm away, and set it"
-                    + $" again when status.member is {member}",
+                    $"the repair was confirmed for {shown}, but a different member is now the most up to date:"
+                    + $" {DescribeMember(cluster, member)}. The repair is on hold. To continue with {member},"
+                    + $" remove spec.confirm, and set it again once status.member is {member}",
             };
         var planned = status with
         {
             Member = member,
-            Confirmation = RestoreRun.Words(cluster),
+            Confirmation = RestoreRun.ConfirmationFor(cluster),
             ClusterUid = cluster.Metadata.Uid,
             ClusterId = cluster.Status!.ClusterId,
             EpochAfter = (cluster.Status.Epoch ?? 1) + 1,
@@ -60,35 +63,39 @@ static class RepairRun
             ? planned with
             {
                 Phase = StoreRestoreStatus.Restoring,
-                Message = $"the StoreCluster is about to go on with {member} alone",
+                Message = $"waiting for the operator to rebuild the StoreCluster from {member}",
                 StartedAt = now,
             }
             : planned with
             {
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
                 Message =
-                    $"set spec.confirm to {RestoreRun.Words(cluster)} to form StoreCluster"
-                    + $" {restore.Spec.Cluster} anew from {member} alone. {Has(cluster, member)}. What only the"
-                    + " lost members had is lost to it; their volumes are kept"
+                    $"set spec.confirm to {RestoreRun.ConfirmationFor(cluster)} to rebuild StoreCluster"
+                    + $" {restore.Spec.Cluster} from {member} alone. {DescribeMember(cluster, member)}. Writes that"
+                    + $" exist only on the lost members will be missing from the cluster, but their volumes are"
+                    + $" retained"
                     + (
                         planned.CurrentRevision is null
                             ? ""
-                            : $". If they come back before, nothing of this is needed{MayReturn(cluster)}"
+                            : $". If the lost members recover first, no repair is needed{RecoveryHint(cluster)}"
                     ),
             };
     }
 
-    /// <summary>Members may only be unable to start, for want of an image or a Secret. Whoever mends that loses
-    /// nothing. What keeps them is not repeated here: the plugin makes a command from this message, and people paste
-    /// it.</summary>
-    static string MayReturn(StoreCluster cluster) =>
-        Reasons.Of(Conditions.Find(cluster.Status?.Conditions, ConditionTypes.Available)) == Reason.QuorumLost
+    /// <summary>
+    /// Returns a hint if the members may be intact but unable to start, for example because an image or Secret is
+    /// missing. Such a problem can be fixed without data loss. The hint does not quote the cause, because the kubectl
+    /// plugin derives commands from this message and users copy those commands.
+    /// </summary>
+    static string RecoveryHint(StoreCluster cluster) =>
+        Reasons.FromCondition(Conditions.Find(cluster.Status?.Conditions, ConditionTypes.Available))
+            == Reason.QuorumLost
         || cluster.Status?.Repair is { CompletedAt: null }
             ? ""
-            : ". As far as the operator knows, enough of them are not lost: condition Ready of the StoreCluster says"
-                + " what keeps them away";
+            : ". Enough members appear to be recoverable; see the Ready condition of the StoreCluster to find out why"
+                + " they are unavailable";
 
-    public static StoreRestoreStatus Follow(
+    public static StoreRestoreStatus TrackProgress(
         StoreRestore restore,
         StoreRestoreStatus status,
         StoreCluster cluster,
@@ -99,23 +106,19 @@ static class RepairRun
         if (seen.Repair?.Uid != restore.Metadata.Uid)
         {
             if ((seen.Epoch ?? 1) >= status.EpochAfter)
-                return RestoreRun.Fail(
-                    status,
-                    "another StoreRestore came first, and nothing was done for this one",
-                    now
-                );
-            return Says(seen, ConditionTypes.Available)
+                return RestoreRun.Fail(status, "another StoreRestore ran first, so this one made no changes", now);
+            return IsTrue(seen, ConditionTypes.Available)
                 ? RestoreRun.Fail(
                     status,
-                    "the lost members came back: no repair was needed, and nothing was changed",
+                    "the lost members have recovered, so no repair was needed and nothing was changed",
                     now
                 )
                 : status with
                 {
                     Message = seen.Blocked?.FirstOrDefault(blocked => blocked.IsFrom(RestoreFeature.Repair))
                         is { Message: { } awaited }
-                        ? $"nothing was changed yet: {awaited}"
-                        : $"the StoreCluster is about to go on with {status.Member} alone",
+                        ? $"nothing has been changed yet: {awaited}"
+                        : $"waiting for the operator to rebuild the StoreCluster from {status.Member}",
                 };
         }
 
@@ -126,67 +129,72 @@ static class RepairRun
                     blocked.IsFrom(RestoreFeature.Force)
                     && blocked.Reason.IsAnyOf(Reason.DiskLost, Reason.VolumeDeleting)
                 )
-                    is { Message: { } hindrance }
-                    ? hindrance
-                    : $"{status.Member} is being started without the others, whose volumes are kept. If it is"
-                        + " lost before its pod has started, delete this StoreRestore and make another, which names"
-                        + " another member",
+                    is { Message: { } blockedMessage }
+                    ? blockedMessage
+                    : $"starting {status.Member} without the other members, whose volumes are retained. If that member"
+                        + $" is lost before its pod starts, delete this StoreRestore and create a new one for another"
+                        + $" member",
             };
         var kept = seen.Repair.Lost is { Count: > 0 } lost
-            ? $"; what only {string.Join(" and ", lost)} had is missing. Their volumes are kept: it is there,"
-                + " unless they were lost, too"
+            ? $"; writes that existed only on {string.Join(" and ", lost)} are missing. They remain on the retained"
+                + $" volumes of those members, unless the volumes were also lost"
             : "";
-        return Says(seen, ConditionTypes.Ready) && !cluster.Spec.Paused
+        return IsTrue(seen, ConditionTypes.Ready) && !cluster.Spec.Paused
             ? status with
             {
                 Phase = StoreRestoreStatus.Succeeded,
-                Message = $"StoreCluster {restore.Spec.Cluster} goes on with the data of {status.Member}{kept}",
+                Message = $"StoreCluster {restore.Spec.Cluster} was rebuilt from the data of {status.Member}{kept}",
                 CompletedAt = now,
             }
             : status with
             {
                 Phase = StoreRestoreStatus.Joining,
-                Message = $"{status.Member} serves, and the others are being added",
+                Message = $"{status.Member} is serving, and new members are being added",
             };
     }
 
-    static string? Refusal(StoreRestoreSpec spec, RestoreContext around)
+    static string? FindBlocker(StoreRestoreSpec spec, RestoreContext context)
     {
-        if (around.Cluster is not { Metadata.DeletionTimestamp: null } cluster)
-            return $"there is no StoreCluster {spec.Cluster} in this namespace";
-        if (around.Other is { } other)
-            return RestorePlan.UnderWay(spec, other);
-        if (RestorePlan.Stopped(cluster) is { } stopped)
+        if (context.Cluster is not { Metadata.DeletionTimestamp: null } cluster)
+            return $"StoreCluster {spec.Cluster} does not exist in this namespace";
+        if (context.OtherRestore is { } other)
+            return RestorePlan.OtherRestoreMessage(spec, other);
+        if (RestorePlan.CheckNotStopped(cluster) is { } stopped)
             return stopped;
         if (HasQuorum(cluster))
-            return $"{cluster.Status!.Survivors!.Count} members of StoreCluster {spec.Cluster} answer, which is a"
-                + " quorum: nobody is lost for good, and a repair would give the others up. See its condition"
-                + " CertificatesReady, and whether the members reach one another";
-        if (Chosen(spec, cluster) is not null)
+            return $"{cluster.Status!.Survivors!.Count} members of StoreCluster {spec.Cluster} are responding, which is"
+                + $" enough for a quorum, so a repair would discard members unnecessarily. Check the CertificatesReady"
+                + $" condition and the network connectivity between the members";
+        if (SelectSurvivor(spec, cluster) is not null)
             return null;
-        var silent = spec.Member is StoreRestoreSpec.Best ? "every member" : spec.Member;
+        var unavailable = spec.Member is StoreRestoreSpec.Best ? "every member" : spec.Member;
         return Candidates(cluster) is { Count: > 0 } others
-            ? $"{silent} is silent or has lost data; make another StoreRestore whose member is"
+            ? $"{unavailable} is unreachable or has lost data; create a new StoreRestore with spec.member set to"
                 + $" {string.Join(" or ", others)}"
-            : $"no member of StoreCluster {spec.Cluster} responds with intact data; bring one back, or restore"
-                + " a backup";
+            : $"no member of StoreCluster {spec.Cluster} is responding with intact data; recover a member, or restore a"
+                + $" backup";
     }
 
-    /// <summary>Those who answer are enough to elect a leader, and have none: their certificates have expired, for
-    /// example. Who joined last may not be counted as a voter yet.</summary>
+    /// <summary>
+    /// Returns whether enough members respond to form a quorum. Such members may still have no leader, for example
+    /// because their certificates have expired. The quorum is based on the larger of the voter count and the member
+    /// count, because the newest member may not be counted as a voter yet.
+    /// </summary>
     static bool HasQuorum(StoreCluster cluster) =>
         cluster.Status is { Voters: { } voters, Survivors: { } survivors } status
         && survivors.Count >= MemberList.Quorum(Math.Max(voters, status.Members?.Count ?? 0));
 
-    static string? Chosen(StoreRestoreSpec spec, StoreCluster cluster) =>
+    static string? SelectSurvivor(StoreRestoreSpec spec, StoreCluster cluster) =>
         spec.Member is StoreRestoreSpec.Best
             ? cluster.Status?.Survivors is [var best, ..]
                 ? best.Name
                 : null
             : Candidates(cluster).Find(member => member == spec.Member);
 
-    /// <summary>Members that answer, and those that an unfinished repair has stopped. What these have is not known, so
-    /// none of them is ever the best.</summary>
+    /// <summary>
+    /// Returns the members that respond and the members that an unfinished repair has stopped. The state of a stopped
+    /// member is unknown, so it is never selected when spec.member is Best.
+    /// </summary>
     static List<string> Candidates(StoreCluster cluster)
     {
         var stopped = cluster.Status is { Repair: { CompletedAt: null, Lost: { } lost }, Members: { } members }
@@ -203,20 +211,20 @@ static class RepairRun
     static SurvivorStatus? Survivor(StoreCluster cluster, string member) =>
         cluster.Status?.Survivors?.FirstOrDefault(survivor => survivor.Name == member);
 
-    static string Has(StoreCluster cluster, string member)
+    static string DescribeMember(StoreCluster cluster, string member)
     {
         if (Survivor(cluster, member) is not { } survivor)
-            return $"{member} does not run, so it is not known what it has";
+            return $"{member} is not running, so its state is unknown";
         var written = survivor.LastWrite is { } time ? $", last written at {time:yyyy-MM-ddTHH:mm:ssZ}" : "";
-        return $"{member} has term {survivor.Term}, index {survivor.Index} and revision"
-            + $" {survivor.Revision}{written}{Newer(cluster, survivor)}";
+        return $"{member} is at term {survivor.Term}, index {survivor.Index} and revision"
+            + $" {survivor.Revision}{written}{NewerBackupHint(cluster, survivor)}";
     }
 
-    static string Newer(StoreCluster cluster, SurvivorStatus survivor) =>
+    static string NewerBackupHint(StoreCluster cluster, SurvivorStatus survivor) =>
         cluster.Status?.Backup?.RecoverableRevision is { } backedUp && backedUp > survivor.Revision
-            ? $"; the backups have revision {backedUp}, so a StoreRestore from them loses less"
+            ? $"; the backups include revision {backedUp}, so restoring from them would lose less data"
             : "";
 
-    static bool Says(StoreClusterStatus? status, string type) =>
+    static bool IsTrue(StoreClusterStatus? status, string type) =>
         Conditions.Find(status?.Conditions, type)?.Status == "True";
 }

@@ -2,19 +2,21 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Carries out a StoreRestore: point-in-time recovery in place, or recovery from a lost quorum.</summary>
+/// <summary>
+/// Executes a StoreRestore, which is either an in-place point-in-time recovery or a recovery from quorum loss.
+/// </summary>
 sealed class RestoreFeature : Feature
 {
     internal static readonly Rule Begin = new("Restore", Stage.Recovery, RestoreRules.Begin);
     internal static readonly Rule Repair = new("Repair", Stage.Recovery + 10, RepairRules.Begin);
-    internal static readonly Rule Force = new("Force", Stage.Recovery + 20, RepairRules.Go)
+    internal static readonly Rule Force = new("Force", Stage.Recovery + 20, RepairRules.Continue)
     {
         Blocking = Blocking.Always,
     };
 
     public override IEnumerable<Rule> Rules { get; } =
     [
-        new("KeepRetired", Stage.Guard, RestoreRules.KeepVolumes),
+        new("RetainRetiredVolumes", Stage.Guard, RestoreRules.RetainVolumes),
         Begin,
         Repair,
         Force,

@@ -3,15 +3,18 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
-/// <summary>The StoreRestore that the cluster is to carry out.</summary>
+/// <summary>The observed state that the restore rules need.</summary>
 public sealed record RestoreObservation
 {
-    /// <summary>The StoreRestore of this cluster that was confirmed and has its safety backup; null where there is
-    /// none.</summary>
+    /// <summary>
+    /// The StoreRestore for this cluster that is confirmed and whose safety backup is complete, or <c>null</c> if no
+    /// such StoreRestore exists.
+    /// </summary>
     public StoreRestore? Approved { get; init; }
 
-    /// <summary>When Kubernetes last said that it would take one more volume claim; null when it did not, or nobody has
-    /// asked.</summary>
+    /// <summary>
+    /// The time of the last successful dry run for an additional PVC, or <c>null</c> if no dry run has succeeded.
+    /// </summary>
     public DateTime? VolumeAcceptedAt { get; init; }
 }
 

@@ -5,66 +5,77 @@ using Operator.Core.Bootstrap;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Whether a StoreRestore can be done, and from what.</summary>
+/// <summary>Determines whether a StoreRestore can proceed, and resolves its source.</summary>
 static class RestorePlan
 {
-    /// <returns>The source with <see cref="RestoreSpec.From"/> and all else that is needed, or a refusal that says
-    /// what to do or what is awaited.</returns>
-    public static (RestoreSpec? Source, string? Refusal) Of(StoreRestoreSpec spec, RestoreContext around, DateTime now)
+    /// <summary>Plans a restore.</summary>
+    /// <returns>
+    /// The fully resolved source, including <see cref="RestoreSpec.From"/>. If the restore cannot proceed, a message
+    /// describes what the user must do or what the restore is waiting for.
+    /// </returns>
+    public static (RestoreSpec? Source, string? Rejection) Create(
+        StoreRestoreSpec spec,
+        RestoreContext context,
+        DateTime now
+    )
     {
-        if ((InFuture(spec, now) ?? NotNow(spec, around)) is { } refusal)
-            return (null, refusal);
-        var resolved = SourceOf(spec, around);
-        if (resolved is RestoreSource.Awaited awaited)
+        if ((CheckNotInFuture(spec, now) ?? CheckPreconditions(spec, context)) is { } rejection)
+            return (null, rejection);
+        var resolved = SourceOf(spec, context);
+        if (resolved is RestoreSource.Pending awaited)
             return (null, awaited.Message);
-        var source = ((RestoreSource.Found)resolved).Restore;
-        return (Locked(source, around) ?? Beyond(source, around)) is { } obstacle
-            ? (null, obstacle)
-            : (Exact(source, around), null);
+        var source = ((RestoreSource.Resolved)resolved).Restore;
+        return (CheckPrivateKey(source, context) ?? CheckRecoveryWindow(source, context)) is { } blocker
+            ? (null, blocker)
+            : (WithIncarnation(source, context), null);
     }
 
-    public static string Words(RestoreSpec source) =>
+    public static string Describe(RestoreSpec source) =>
         source switch
         {
-            { Time: { } time } => $"the state of {time}",
+            { Time: { } time } => $"its state at {time}",
             { Revision: { } revision } => $"revision {revision}",
-            _ => "the latest state that is backed up",
+            _ => "its latest backed-up state",
         };
 
-    /// <summary>CEL has no access to the current time.</summary>
-    static string? InFuture(StoreRestoreSpec spec, DateTime now) =>
+    /// <summary>
+    /// Rejects a time in the future. CEL cannot check this, because it has no access to the current time.
+    /// </summary>
+    static string? CheckNotInFuture(StoreRestoreSpec spec, DateTime now) =>
         spec.Time is { } time && DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).UtcDateTime > now
             ? $"spec.time is {time}, which is in the future"
             : null;
 
-    static string? NotNow(StoreRestoreSpec spec, RestoreContext around)
+    static string? CheckPreconditions(StoreRestoreSpec spec, RestoreContext context)
     {
-        if (around.Cluster is not { } cluster)
-            return $"there is no StoreCluster {spec.Cluster} in this namespace; a new one begins with a backup by"
-                + " spec.bootstrap.restore";
+        if (context.Cluster is not { } cluster)
+            return $"StoreCluster {spec.Cluster} does not exist in this namespace; to create a cluster from a backup,"
+                + $" use spec.bootstrap.restore";
         if (cluster.Metadata.DeletionTimestamp is not null)
-            return $"StoreCluster {spec.Cluster} is being deleted; a new one begins with a backup by"
-                + " spec.bootstrap.restore";
-        if (cluster.Status is not { } status || (status.FormedAt is null && status.Restoration is null))
-            return $"StoreCluster {spec.Cluster} has not formed yet";
-        if (around.Other is { } other)
-            return UnderWay(spec, other);
-        if (Stopped(cluster) is { } stopped)
+            return $"StoreCluster {spec.Cluster} is being deleted; to create a cluster from a backup, use"
+                + $" spec.bootstrap.restore";
+        if (cluster.Status is not { } status || (status.BootstrappedAt is null && status.Restoration is null))
+            return $"StoreCluster {spec.Cluster} has not bootstrapped yet";
+        if (context.OtherRestore is { } other)
+            return OtherRestoreMessage(spec, other);
+        if (CheckNotStopped(cluster) is { } stopped)
             return stopped;
         return
-            spec.SafetyBackup == StoreRestoreSpec.Required && status.FormedAt is not null && cluster.Spec.Backup is null
-            ? $"StoreCluster {spec.Cluster} has no spec.backup to take the safety backup with; give it one,"
-                + " or make another StoreRestore with safetyBackup: None"
+            spec.SafetyBackup == StoreRestoreSpec.Required
+            && status.BootstrappedAt is not null
+            && cluster.Spec.Backup is null
+            ? $"a safety backup cannot be taken, because StoreCluster {spec.Cluster} has no spec.backup; add it, or"
+                + $" create a new StoreRestore with safetyBackup: None"
             : null;
     }
 
-    public static string UnderWay(StoreRestoreSpec spec, string other) =>
-        $"StoreRestore {other} of StoreCluster {spec.Cluster} is under way; it is waited for. Deleting it makes way for"
-        + " this one";
+    public static string OtherRestoreMessage(StoreRestoreSpec spec, string other) =>
+        $"waiting for StoreRestore {other} of StoreCluster {spec.Cluster} to finish; to proceed without waiting, delete"
+        + $" that StoreRestore";
 
-    static RestoreSource SourceOf(StoreRestoreSpec spec, RestoreContext around)
+    static RestoreSource SourceOf(StoreRestoreSpec spec, RestoreContext context)
     {
-        var wanted = new RestoreSpec
+        var requested = new RestoreSpec
         {
             BackupRef = spec.BackupRef,
             From = spec.From,
@@ -73,33 +84,39 @@ static class RestorePlan
             Time = spec.Time,
             Revision = spec.Revision,
         };
-        var cluster = around.Cluster!;
-        // Several clusters, of other tenants too, may keep their backups at one location: without an id it is this
-        // one's.
+        var cluster = context.Cluster!;
+        // Several clusters, even from different tenants, may share a backup target. The backup set ID therefore
+        // defaults to this cluster's ID.
         var own = spec.BackupSetId ?? cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId;
         if (spec is not { BackupRef: null, From: null })
-            return RestoreSource.Of(spec.From is null ? wanted : wanted with { BackupSetId = own }, around.Named);
+            return RestoreSource.Resolve(
+                spec.From is null ? requested : requested with { BackupSetId = own },
+                context.ReferencedBackup
+            );
         return cluster.Spec.Backup is { } backup
-            ? new RestoreSource.Found(
-                wanted with
+            ? new RestoreSource.Resolved(
+                requested with
                 {
                     From = backup.Target,
                     EncryptionKeySecret = spec.EncryptionKeySecret ?? backup.EncryptionKeySecret,
                     BackupSetId = own,
                 }
             )
-            : new RestoreSource.Awaited(
+            : new RestoreSource.Pending(
                 Reason.BackupMissing,
-                $"StoreCluster {spec.Cluster} has no spec.backup, so it has no backups of its own; make"
-                    + " another StoreRestore that names a StoreBackup, or says where the backups are (from)"
+                $"StoreCluster {spec.Cluster} has no spec.backup, so it has no backups of its own; create a new"
+                    + $" StoreRestore that sets spec.backupRef or spec.from"
             );
     }
 
-    /// <summary>A copy of the cluster has the same id, and may have its backups at the same location.</summary>
-    static RestoreSpec Exact(RestoreSpec source, RestoreContext around) =>
+    /// <summary>
+    /// Uses the cluster's incarnation ID instead of its cluster ID to select the backup set. A clone of the cluster has
+    /// the same cluster ID and may share the backup target.
+    /// </summary>
+    static RestoreSpec WithIncarnation(RestoreSpec source, RestoreContext context) =>
         source.BackupSetId is { } id
-        && id == around.Cluster!.Status!.ClusterId
-        && around.Agents.Witness()?.Incarnation is { } own
+        && id == context.Cluster!.Status!.ClusterId
+        && context.Agents.MajorityReport()?.Incarnation is { } own
             ? source with
             {
                 BackupSetId = own,
@@ -107,46 +124,54 @@ static class RestorePlan
             : source;
 
     /// <summary>
-    /// The agents' Secret has no private key: it is said before a cluster is stopped that could then not be restored.
+    /// Rejects a restore that uses the backup agents' Secret if that Secret contains no private key. This check must
+    /// run before the cluster is stopped, because the restore would otherwise fail with the cluster already down.
     /// </summary>
-    static string? Locked(RestoreSpec source, RestoreContext around) =>
-        around.Cluster is { Status.Backup.PublicKey: { } key, Spec.Backup.EncryptionKeySecret: { } agents }
+    static string? CheckPrivateKey(RestoreSpec source, RestoreContext context) =>
+        context.Cluster is { Status.Backup.PublicKey: { } key, Spec.Backup.EncryptionKeySecret: { } agents }
         && source.EncryptionKeySecret == agents
-            ? $"the backups are encrypted for public key {key}, and Secret {agents.Name} does not hold its"
-                + " private key; make another StoreRestore with the Secret that does in encryptionKeySecretRef"
+            ? $"the backups are encrypted with public key {key}, and Secret {agents.Name} does not contain the private"
+                + $" key; create a new StoreRestore whose encryptionKeySecretRef refers to the Secret with the private"
+                + $" key"
             : null;
 
-    /// <summary>Of the cluster's own present backups it is known what they reach. Those of others, the restore itself
-    /// judges.</summary>
-    public static string? Beyond(RestoreSpec source, RestoreContext around)
+    /// <summary>
+    /// Checks that the recovery point is within the recovery window of the cluster's current backups. For any other
+    /// backups the window is unknown, so the restore container performs the check.
+    /// </summary>
+    public static string? CheckRecoveryWindow(RestoreSpec source, RestoreContext context)
     {
-        var (status, backup) = (around.Cluster!.Status!, around.Cluster.Spec.Backup);
+        var (status, backup) = (context.Cluster!.Status!, context.Cluster.Spec.Backup);
         if (status.ClusterId is null || source.BackupSetId is not { } id || source.From != backup?.Target)
             return null;
         if (
-            around.Agents.Authority() is not { } known
-            || (id != status.ClusterId && id != around.Agents.Witness()?.Incarnation)
+            context.Agents.TrustedReport() is not { } known
+            || (id != status.ClusterId && id != context.Agents.MajorityReport()?.Incarnation)
         )
             return null;
         if (known.RecoverableTo is not { } until || known.RecoverableFrom is not { } first)
-            return "the cluster has no backups yet; they are waited for";
+            return "waiting for the cluster's first backup";
         if (source.Revision > known.RecoverableRevision)
-            return $"revision {source.Revision} is not backed up; the newest that is, is {known.RecoverableRevision}";
+            return $"revision {source.Revision} is not backed up; the latest backed-up revision is"
+                + $" {known.RecoverableRevision}";
         if (source.Time is not { } text)
             return null;
         var time = DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
-        if (known.Ambiguous?.FirstOrDefault(period => period.From <= time && time <= period.Until) is { } doubt)
-            return $"{Text(time)} is ambiguous, because a member's clock was wrong or was changed. It may be any"
-                + $" revision from {doubt.FirstRevision} to {doubt.LastRevision}: create another StoreRestore"
-                + $" with spec.revision";
+        if (known.Ambiguous?.FirstOrDefault(period => period.From <= time && time <= period.Until) is { } ambiguity)
+            return $"{Format(time)} is ambiguous, because a member's clock was wrong or was changed. It could"
+                + $" correspond to any revision from {ambiguity.FirstRevision} to {ambiguity.LastRevision}; create a"
+                + $" new StoreRestore with spec.revision";
         return time > until
-            ? $"what was written until {text} is not backed up yet, only what was until {until:u}; it is waited for"
-            : Before(first, time, known.Older ?? [], status);
+            ? $"waiting for the backups to reach {text}; the latest recovery point is {until:u}"
+            : CheckOlderRecoveryPoints(first, time, known.Older ?? [], status);
     }
 
-    /// <summary>Older moments are single ones. Who asks for another is told before anything is given up.</summary>
-    /// <param name="first">From here on there is every moment. In whole seconds, rounded up.</param>
-    static string? Before(
+    /// <summary>
+    /// Validates a requested time that is earlier than the continuous recovery window. Only individual recovery points
+    /// exist for that period. If none of them matches, the error is reported before the cluster is stopped.
+    /// </summary>
+    /// <param name="first">The start of the continuous recovery window, rounded up to a whole second.</param>
+    static string? CheckOlderRecoveryPoints(
         DateTimeOffset first,
         DateTimeOffset time,
         IReadOnlyList<RecoveryWindow> older,
@@ -155,33 +180,36 @@ static class RestorePlan
     {
         if (time > first.AddSeconds(-1))
             return null;
-        if (older.LastOrDefault(moments => moments.From.AddSeconds(-1) < time) is { } before)
+        if (older.LastOrDefault(window => window.From.AddSeconds(-1) < time) is { } before)
         {
-            var after = older.FirstOrDefault(moments => moments.From > time)?.From ?? first;
-            return time - before.Until < RecoveryWindow.NearMost
+            var after = older.FirstOrDefault(window => window.From > time)?.From ?? first;
+            return time - before.Until < RecoveryWindow.MaxDistance
                 ? null
-                : $"the state of {Text(time)} is not kept; the nearest that are, are of {Text(before.Until)}"
-                    + $" and {Text(after)}: make another StoreRestore with one of these two";
+                : $"no recovery point exists for {Format(time)}; the nearest are {Format(before.Until)} and"
+                    + $" {Format(after)}. Create a new StoreRestore with one of these times";
         }
-        var formerly = status.Restoration?.FormerClusterId is { } former
-            ? $"; before that the cluster was {former}: make another StoreRestore with that backupSetID"
+        var formerIdHint = status.Restoration?.FormerClusterId is { } former
+            ? $"; before its last restore, the cluster had ID {former}, so create a new StoreRestore with that"
+                + $" backupSetID"
             : "";
-        // There may be more than were told.
-        return older.Count == RecoveryWindow.Most
+        // If the list has reached its maximum length, it may be truncated, and older recovery points may exist.
+        return older.Count == RecoveryWindow.MaxCount
             ? null
-            : $"the oldest backup of cluster {status.ClusterId} is of"
-                + $" {Text(older is [var oldest, ..] ? oldest.From : first)}, and spec.time is"
-                + $" {Text(time)}{formerly}";
+            : $"the oldest backup of cluster {status.ClusterId} is from"
+                + $" {Format(older is [var oldest, ..] ? oldest.From : first)}, but spec.time is"
+                + $" {Format(time)}{formerIdHint}";
     }
 
-    /// <summary>As spec.time takes it.</summary>
-    static string Text(DateTimeOffset time) =>
+    /// <summary>Formats a time as a valid value for spec.time.</summary>
+    static string Format(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>Null unless the cluster is paused or suspended. A suspended member is not lost, and cannot report what
-    /// it has.</summary>
-    public static string? Stopped(StoreCluster cluster) =>
-        cluster.Spec.Paused ? $"StoreCluster {cluster.Metadata.Name} is paused; take spec.paused away"
-        : cluster.Spec.Suspend ? $"StoreCluster {cluster.Metadata.Name} is suspended; take spec.suspend away"
+    /// <summary>
+    /// Returns a message if the cluster is paused or suspended, or <c>null</c> otherwise. A suspended member is not
+    /// lost, but cannot report its state.
+    /// </summary>
+    public static string? CheckNotStopped(StoreCluster cluster) =>
+        cluster.Spec.Paused ? $"StoreCluster {cluster.Metadata.Name} is paused; set spec.paused to false"
+        : cluster.Spec.Suspend ? $"StoreCluster {cluster.Metadata.Name} is suspended; set spec.suspend to false"
         : null;
 }

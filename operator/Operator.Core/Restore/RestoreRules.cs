@@ -6,67 +6,76 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Restores a running cluster from a backup, by retiring one epoch and bootstrapping the next.</summary>
+/// <summary>
+/// Restores a running cluster from a backup. The current members are retired, and new members are bootstrapped as the
+/// next epoch of the cluster.
+/// </summary>
 /// <remarks>
-/// 1. a StoreRestore was confirmed and its safety backup is there; its uid goes to status as the new cluster token,
-/// with the epoch, what is to be restored, and the revision that it has to lie
-///    above. Nothing has been touched, and from here on everything below belongs to the new epoch. As the old volumes
-///    stay until 4, Kubernetes has to take one more: while a quota refuses it, the old members serve on;
-/// 2. every StatefulSet of a member with a number up to <see cref="RestorationStatus.RetiredThrough"/> is deleted, and
-/// the end of its pod awaited: no client can write to the old
-///    cluster when the new one answers at the same Services;
-/// 3. Form makes the seed as it makes any, with a number of its own and the restore container before its store. Until
-/// it has answered, the old members' volumes are untouched: a backup that
-///    turns out to be damaged costs nothing but time;
-/// 4. the cluster has formed: Scale and Join add the others, and the old volumes go as those of members that were
-/// removed. Old and new never meet: they have different tokens, hence different ids, and no two members ever have the
-/// same number.
+/// 1. A StoreRestore has been confirmed and its safety backup is complete. The UID of the StoreRestore is recorded in
+///    the status as the new cluster token. The status also records the new epoch, the restore source, and the revision
+///    that the restored cluster must exceed. Nothing else has been changed yet, and all later steps belong to the new
+///    epoch. The old volumes remain until step 4, so Kubernetes must admit an additional PVC. As long as a quota
+///    rejects that PVC, the old members keep serving.
+/// 2. The StatefulSets of all members with numbers up to <see cref="RestorationStatus.RetiredThrough"/> are deleted,
+///    and the operator waits for their pods to terminate. This ensures that no client can write to the old cluster once
+///    the new cluster is running behind the same Services.
+/// 3. The bootstrap rule creates the seed member as usual, with a new member number and the restore init container. The
+///    old volumes are untouched until the seed member responds, so a corrupt backup causes no data loss.
+/// 4. Once the cluster has bootstrapped, the Scale and Join rules add the other members, and the old volumes are
+///    treated like the volumes of removed members.
+/// Old and new members can never form a cluster together. They have different tokens and therefore different cluster
+/// IDs, and member numbers are never reused.
 /// </remarks>
 static class RestoreRules
 {
-    /// <summary>How long it holds that Kubernetes would take one more volume claim. It counts from the beginning of the
-    /// pass that asked, and a pass may take a minute.</summary>
-    static readonly TimeSpan AskAgain = TimeSpan.FromMinutes(2);
+    /// <summary>
+    /// How long a successful dry run for an additional PVC remains valid. The period begins at the start of the
+    /// reconcile that performed the dry run, and a reconcile may take a minute.
+    /// </summary>
+    static readonly TimeSpan DryRunValidity = TimeSpan.FromMinutes(2);
 
     public static Decision? Begin(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Restore.Approved is not { Status: { EpochAfter: { } next, Source: { } source } approved } restore)
             return null;
-        // Epochs begin anew with a StoreCluster of the same name: what was confirmed for the one before is not for it.
+        // Epoch numbers start over when a StoreCluster is recreated. Comparing the UID prevents an earlier confirmation
+        // from applying to the recreated cluster.
         if (next == view.Epoch + 1 && approved.ClusterUid == view.Cluster.Metadata.Uid)
         {
-            // The old volumes are to be there until the new epoch serves, and these would go when it begins.
+            // The old volumes must be kept until the restored cluster is serving. A PVC that is marked for deletion
+            // would be removed as soon as its pod stops.
             if (
-                view.Formed
-                && diagnosis.Members.Select(ClaimState.LostWithPod).OfType<string>().FirstOrDefault() is { } lost
+                view.IsBootstrapped
+                && diagnosis.Members.Select(ClaimState.StopBlocker).OfType<string>().FirstOrDefault() is { } lost
             )
                 return new Decision.Decline(
                     Reason.VolumeDeleting,
-                    $"{lost}, and a restore may fail after that. StorageHealthy says how to keep the data; if nobody"
-                        + " needs it, delete that pod"
+                    $"{lost}, and the restore could still fail after that data is lost. See the StorageHealthy"
+                        + $" condition for how to keep the data, or delete that pod if the data is not needed"
                 );
-            // Kubernetes may have told pods on lost nodes to end already, and Retire forgets those.
+            // Pods on lost nodes may already be terminating, and Retire force-deletes them.
             if (
-                view.Formed
+                view.IsBootstrapped
                 && diagnosis
-                    .Members.Select(member => ClaimState.LostForGood(view, member, "a restore"))
+                    .Members.Select(member => ClaimState.ForceDeleteBlocker(view, member, "a restore"))
                     .FirstOrDefault(lost => lost is not null)
-                    is { } forgotten
+                    is { } risk
             )
-                return new Decision.Decline(Reason.VolumeDeleting, forgotten);
-            return view.ObservedAt - view.Restore.VolumeAcceptedAt < AskAgain
-                ? new BeginRestoration(source, Begun(view, restore, approved))
-                : new TryVolume(NextVolume(view));
+                return new Decision.Decline(Reason.VolumeDeleting, risk);
+            return view.ObservedAt - view.Restore.VolumeAcceptedAt < DryRunValidity
+                ? new BeginRestoration(source, CreateStatus(view, restore, approved))
+                : new DryRunVolume(NextVolume(view));
         }
 
-        // Status was lost in between; token and epoch were found on the new seed's StatefulSet.
+        // Resume a restore whose status was lost. The cluster token and the epoch have already been recovered from the
+        // StatefulSet of the new seed member.
         return next == view.Epoch && view.Status.Restoration is null && view.Status.ClusterToken == restore.Metadata.Uid
-            ? new ResumeRestoration(source, Resumed(view, restore, approved))
+            ? new ResumeRestoration(source, RecoverStatus(view, restore, approved))
             : null;
     }
 
-    /// <summary>As the next member's StatefulSet has Kubernetes make it.</summary>
+    /// <summary>Returns the PVC that the next member's StatefulSet would create.</summary>
     static V1PersistentVolumeClaim NextVolume(ClusterView view)
     {
         var next = MemberNumbers.Next(view);
@@ -76,7 +85,7 @@ static class RestoreRules
         return claim;
     }
 
-    /// <summary>The old epoch's members: their StatefulSets, then the end of their pods.</summary>
+    /// <summary>Deletes the StatefulSets of the previous epoch, and then waits for their pods to terminate.</summary>
     public static Decision? Retire(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
@@ -88,22 +97,26 @@ static class RestoreRules
             let member = MemberName.Parse(view.Name, set.Metadata.Name)
             where view.IsRetired(member)
             select new Step.DeleteStatefulSet(member.Value, set.Metadata.Uid);
-        if (view.First(former) is { } delete)
+        if (view.NextStep(former) is { } delete)
             return delete;
 
-        var left = view.Pods.FirstOrDefault(pod => view.IsRetired(MemberName.OfPod(view.Name, pod.Metadata.Name)));
-        return left is null ? null : PodRemoval.Await(view, left, whose: " of the former epoch");
+        var left = view.Pods.FirstOrDefault(pod =>
+            view.IsRetired(MemberName.FromPodName(view.Name, pod.Metadata.Name))
+        );
+        return left is null ? null : PodRemoval.Await(view, left, qualifier: " of the previous epoch");
     }
 
-    /// <summary>Records that the old epoch's volumes are retained for good. A later change to Delete applies only to
-    /// members that leave afterwards.</summary>
-    public static Decision? KeepVolumes(Diagnosis diagnosis) =>
-        diagnosis.View is { Formed: true, Status.Restoration.Retired.Count: > 0 } view
+    /// <summary>
+    /// Records that the volumes of the previous epoch are retained permanently. A later change of the policy to Delete
+    /// applies only to members that leave afterward.
+    /// </summary>
+    public static Decision? RetainVolumes(Diagnosis diagnosis) =>
+        diagnosis.View is { IsBootstrapped: true, Status.Restoration.Retired.Count: > 0 } view
         && view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete
-            ? new KeepRetired()
+            ? new RetainRetiredVolumes()
             : null;
 
-    /// <summary>The old epoch's volumes, once nobody can want to go back to them.</summary>
+    /// <summary>Deletes the volumes of the previous epoch once they are no longer needed as a fallback.</summary>
     public static Decision? Volumes(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
@@ -111,18 +124,18 @@ static class RestoreRules
             return null;
         var left =
             from claim in view.Claims
-            where claim.Metadata.DeletionTimestamp is null && DataSafety.IsGivenUp(view, claim)
-            let member = MemberName.OfClaim(view.Name, claim.Metadata.Name)
+            where claim.Metadata.DeletionTimestamp is null && DataSafety.IsDiscarded(view, claim)
+            let member = MemberName.FromClaimName(view.Name, claim.Metadata.Name)
             where member is not null
             select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid);
-        return view.First(left);
+        return view.NextStep(left);
     }
 
-    static RestorationStatus Begun(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
+    static RestorationStatus CreateStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
         var former = view.Status.Restoration;
-        // A member whose volume was kept by retention before is none of ours to clean up. Of one that is just being
-        // removed nothing but its volume may be left.
+        // Volumes that were retained before the restore are not cleaned up. A member that is being removed is included
+        // explicitly, because its volume may be its only remaining object.
         IEnumerable<string> leaving = view.Status.Operation is { Kind: Operations.Remove } removal
             ? [removal.Member]
             : [];
@@ -131,38 +144,47 @@ static class RestoreRules
             .Select(set => set.Metadata.Name)
             .Concat(view.Membership?.Members.Select(member => member.Name?.ToString()).OfType<string>() ?? [])
             .Concat(leaving)
-            .Concat(LeftToDelete(view));
+            .Concat(PendingVolumeDeletions(view));
         return new RestorationStatus
         {
             Name = restore.Metadata.Name,
             Uid = restore.Metadata.Uid,
             FormerClusterId = approved.ClusterId,
-            AboveRevision = Highest(view, approved),
+            AboveRevision = HighestRevision(view, approved),
             RetiredThrough = MemberNumbers.Next(view).Number - 1,
-            // Of an epoch that has not formed, those of the one before are still kept.
+            // If the current epoch never bootstrapped, the volumes of the preceding epoch have not been cleaned up yet,
+            // so they stay in the list.
             Retired =
             [
-                .. (view.Formed ? [] : former?.Retired ?? []).Concat(present).Distinct().Order(StringComparer.Ordinal),
+                .. (view.IsBootstrapped ? [] : former?.Retired ?? [])
+                    .Concat(present)
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
             ],
             StartedAt = view.ObservedAt,
         };
     }
 
-    /// <summary>Of members that were removed before, whose volumes had yet to go.</summary>
-    static IEnumerable<string> LeftToDelete(ClusterView view) =>
+    /// <summary>Returns the previously removed members whose volumes are still waiting to be deleted.</summary>
+    static IEnumerable<string> PendingVolumeDeletions(ClusterView view) =>
         view
             .Claims.Where(claim =>
                 VolumeIdentity.Of(claim) is { Removed: RetentionPolicySpec.Delete } mark
                 && mark.Token == view.Status.ClusterToken
             )
-            .Select(claim => MemberName.OfClaim(view.Name, claim.Metadata.Name)?.ToString())
+            .Select(claim => MemberName.FromClaimName(view.Name, claim.Metadata.Name)?.ToString())
             .OfType<string>();
 
-    /// <summary>The lowest number under the present token is the seed's; whoever is below was before.</summary>
-    /// <remarks>Volumes tell it, too: a StoreCluster that was deleted and applied again has taken them up, and has no
-    /// StatefulSet yet. Of those below, only the volumes of the cluster that was given up are given up: others may have
-    /// been kept for longer.</remarks>
-    static RestorationStatus Resumed(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
+    /// <summary>
+    /// Reconstructs the restore status after it was lost. The seed member is the lowest-numbered member that has the
+    /// current cluster token. All members with lower numbers belong to previous epochs.
+    /// </summary>
+    /// <remarks>
+    /// PVCs are checked in addition to StatefulSets, because a recreated StoreCluster adopts its PVCs before it creates
+    /// any StatefulSet. Only the volumes of the cluster that is being replaced are retired. Other volumes from previous
+    /// epochs may have been retained intentionally.
+    /// </remarks>
+    static RestorationStatus RecoverStatus(ClusterView view, StoreRestore restore, StoreRestoreStatus approved)
     {
         var seed = view.StatefulSets.Where(set =>
                 view.Owns(set) && set.GetAnnotation(Annotations.ClusterToken) == view.Status.ClusterToken
@@ -170,7 +192,7 @@ static class RestoreRules
             .Select(set => MemberName.Parse(view.Name, set.Metadata.Name)?.Number)
             .Concat(
                 view.Claims.Where(claim => VolumeIdentity.Of(claim)?.Token == view.Status.ClusterToken)
-                    .Select(claim => MemberName.OfClaim(view.Name, claim.Metadata.Name)?.Number)
+                    .Select(claim => MemberName.FromClaimName(view.Name, claim.Metadata.Name)?.Number)
             )
             .Min()
             ?? MemberNumbers.Next(view).Number;
@@ -179,13 +201,13 @@ static class RestoreRules
             Name = restore.Metadata.Name,
             Uid = restore.Metadata.Uid,
             FormerClusterId = approved.ClusterId,
-            AboveRevision = Highest(view, approved),
+            AboveRevision = HighestRevision(view, approved),
             RetiredThrough = seed - 1,
             Retired =
             [
                 .. view
                     .Claims.Where(claim => VolumeIdentity.Of(claim)?.ClusterId is { } id && id == approved.ClusterId)
-                    .Select(claim => MemberName.OfClaim(view.Name, claim.Metadata.Name))
+                    .Select(claim => MemberName.FromClaimName(view.Name, claim.Metadata.Name))
                     .OfType<MemberName>()
                     .Where(member => member.Number < seed)
                     .Order()
@@ -195,15 +217,17 @@ static class RestoreRules
         };
     }
 
-    /// <summary>Of what members say now, what the backups knew, and what an earlier restore began above. Between this
-    /// look and the end of the last member more is given out, and some members are behind: that is what the restore's
-    /// own raise (a billion) is for.</summary>
-    static long Highest(ClusterView view, StoreRestoreStatus approved) =>
+    /// <summary>
+    /// Returns the highest revision among the voters' median, the backups and any earlier restore. The actual revision
+    /// may be higher, because some members lag and writes continue until the last member stops. The restore allows for
+    /// that difference by increasing the revision by one billion.
+    /// </summary>
+    static long HighestRevision(ClusterView view, StoreRestoreStatus approved) =>
         new[]
         {
             Median.Of(view.Reports.Values.Where(report => !report.Learner).Select(report => report.Revision)),
             view.Status.Backup?.RecoverableRevision ?? 0,
             approved.CurrentRevision ?? 0,
-            view.Status.Restoration is { } former ? former.AboveRevision + RestoreContainer.Raise : 0,
+            view.Status.Restoration is { } former ? former.AboveRevision + RestoreContainer.RevisionBump : 0,
         }.Max();
 }

@@ -7,75 +7,92 @@ using Operator.Core.Model;
 namespace Operator.Core.Restore;
 
 /// <summary>The observed state from which a StoreRestore is reconciled.</summary>
-/// <param name="Cluster">Null when there is none of that name.</param>
-/// <param name="Named">The StoreBackup that it names; null when there is none, or none is named.</param>
-/// <param name="Other">Another StoreRestore of this cluster that is under way.</param>
-/// <param name="Agents">Those that answered.</param>
+/// <param name="Cluster">The referenced StoreCluster, or <c>null</c> if it does not exist.</param>
+/// <param name="ReferencedBackup">
+/// The referenced StoreBackup, or <c>null</c> if none is referenced or it does not exist.
+/// </param>
+/// <param name="OtherRestore">The name of another StoreRestore of this cluster that is in progress, if any.</param>
+/// <param name="Agents">The reports of the agents that responded.</param>
 public sealed record RestoreContext(
     StoreCluster? Cluster,
-    StoreBackup? Named,
-    string? Other,
+    StoreBackup? ReferencedBackup,
+    string? OtherRestore,
     IReadOnlyDictionary<MemberName, AgentReport> Agents
 )
 {
-    /// <summary>What was said against the last request for the safety backup; null when it was taken.</summary>
-    public string? Refused { get; init; }
+    /// <summary>The error from the last request for the safety backup, or <c>null</c> if it was accepted.</summary>
+    public string? RequestError { get; init; }
 }
 
-/// <summary>What comes next for a StoreRestore. Pure; the shell writes the status, and then asks for the safety
-/// backup.</summary>
+/// <summary>
+/// Decides the next step for a StoreRestore. The decision has no side effects. The controller writes the resulting
+/// status and then requests the safety backup.
+/// </summary>
 /// <remarks>
-/// 1. it is planned: status says what will be restored, what is lost, and which words confirm it;
-/// 2. it is confirmed: from here on its source stays what status says. The safety backup is taken as a StoreBackup's is
-/// (<see cref="BackupRun"/>); when it fails, so does this, and nothing was touched;
-/// 3. status says Restoring: that is what the StoreCluster's planner waits for (<see cref="RestoreRules"/>). All
-/// effects are its own, journalled in the StoreCluster;
-/// 4. here it is only watched until the cluster is ready.
-/// The words name the epoch that is given up, and the epoch changes with the first effect: words of before confirm
-/// nothing after.
+/// 1. The restore is planned. The status shows what will be restored, what will be lost, and the confirmation value.
+/// 2. The user confirms the restore, and the source in the status can no longer change. The safety backup is taken in
+///    the same way as a StoreBackup (see <see cref="BackupRun"/>). If the backup fails, the restore fails without
+///    changing anything.
+/// 3. The phase changes to Restoring, which triggers the StoreCluster's planner (see <see cref="RestoreRules"/>). The
+///    planner makes all changes and records them in the status of the StoreCluster.
+/// 4. From then on, this class only tracks the progress until the cluster is ready.
+/// The confirmation value includes the epoch that the restore replaces. The first change to the cluster increments the
+/// epoch, so a confirmation cannot be reused.
 /// </remarks>
-/// <param name="Ask">The member whose agent is to be asked for the safety backup now; null for nobody.</param>
-public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = null)
+/// <param name="RequestFrom">
+/// The member whose agent should receive the safety backup request now, or <c>null</c> if no request is needed.
+/// </param>
+public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFrom = null)
 {
-    static readonly TimeSpan PlanAnew = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan ReplanInterval = TimeSpan.FromSeconds(30);
 
-    public static RestoreRun Decide(StoreRestore restore, RestoreContext around, DateTime now)
+    public static RestoreRun Decide(StoreRestore restore, RestoreContext context, DateTime now)
     {
         var status = restore.Status ?? new StoreRestoreStatus();
-        if (status.Ended)
+        if (status.IsFinished)
             return new RestoreRun(status);
-        if (StaleConfirmation(restore, status, around.Cluster) is { } stale)
+        if (StaleConfirmation(restore, status, context.Cluster) is { } stale)
             return new RestoreRun(Fail(status, stale, now));
         if (status.Phase == StoreRestoreStatus.TakingSafetyBackup)
-            return Secure(restore, status, around, now);
+            return TakeSafetyBackup(restore, status, context, now);
         var isRepair = restore.Spec.Member is not null;
         if (status.Phase is not (StoreRestoreStatus.Restoring or StoreRestoreStatus.Joining))
-            return new(isRepair ? RepairRun.Plan(restore, status, around, now) : Plan(restore, status, around, now));
-        if (around.Cluster is not { Status: not null } cluster)
-            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now));
-        return new(isRepair ? RepairRun.Follow(restore, status, cluster, now) : Follow(restore, status, cluster, now));
+            return new(isRepair ? RepairRun.Plan(restore, status, context, now) : Plan(restore, status, context, now));
+        if (context.Cluster is not { Status: not null } cluster)
+            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} no longer exists", now));
+        return new(
+            isRepair
+                ? RepairRun.TrackProgress(restore, status, cluster, now)
+                : TrackProgress(restore, status, cluster, now)
+        );
     }
 
-    /// <summary>Null unless the confirmation was given for another cluster, or before a Velero restore.</summary>
+    /// <summary>
+    /// Returns an error if the confirmation was given for another cluster or before a Velero restore, or <c>null</c>
+    /// otherwise.
+    /// </summary>
     static string? StaleConfirmation(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster)
     {
         if (status.Phase is null && restore.Spec.Confirm is not null && Labels.IsRestoredByVelero(restore.Metadata))
-            return "Velero brought this back with a confirmation that was given before. Nothing was done for it;"
-                + " make another";
-        return IsForAnother(restore, status, cluster)
-            ? $"StoreCluster {restore.Spec.Cluster} was made anew after this was confirmed. Nothing was done for the"
-                + " new one; make another"
+            return "Velero restored this StoreRestore with an earlier confirmation, so it was not executed; create a"
+                + " new one";
+        return IsForReplacedCluster(restore, status, cluster)
+            ? $"StoreCluster {restore.Spec.Cluster} was recreated after this StoreRestore was confirmed, so the new"
+                + $" cluster was not changed; create a new StoreRestore"
             : null;
     }
 
-    /// <summary>The words that confirm it while this epoch lasts.</summary>
-    public static string Words(StoreCluster cluster) => $"{cluster.Metadata.Name}@epoch={EpochOf(cluster)}";
+    /// <summary>Returns the value of spec.confirm that is valid during the cluster's current epoch.</summary>
+    public static string ConfirmationFor(StoreCluster cluster) => $"{cluster.Metadata.Name}@epoch={EpochOf(cluster)}";
 
     static int EpochOf(StoreCluster cluster) => cluster.Status?.Epoch ?? 1;
 
-    /// <summary>Whether the StoreCluster that was confirmed is gone, and this is another of its name, which may well be
-    /// at the same epoch. Before anybody had looked at the StoreRestore, only their ages tell.</summary>
-    static bool IsForAnother(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster) =>
+    /// <summary>
+    /// Returns whether the StoreCluster that the user confirmed has been replaced by another StoreCluster with the same
+    /// name. The epoch cannot show this, because both clusters may be at the same epoch. Until the first reconcile has
+    /// recorded the cluster's UID, the creation times are compared instead.
+    /// </summary>
+    static bool IsForReplacedCluster(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster) =>
         restore.Spec.Confirm is not null
         && cluster is not null
         && (
@@ -84,97 +101,111 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
                 : cluster.Metadata.CreationTimestamp >= restore.Metadata.CreationTimestamp
         );
 
-    static StoreRestoreStatus Plan(StoreRestore restore, StoreRestoreStatus status, RestoreContext around, DateTime now)
+    static StoreRestoreStatus Plan(
+        StoreRestore restore,
+        StoreRestoreStatus status,
+        RestoreContext context,
+        DateTime now
+    )
     {
-        var (source, refusal) = RestorePlan.Of(restore.Spec, around, now);
-        if (refusal is not null)
+        var (source, rejection) = RestorePlan.Create(restore.Spec, context, now);
+        if (rejection is not null)
             return new StoreRestoreStatus
             {
                 Phase = StoreRestoreStatus.Pending,
-                Message = refusal,
-                ClusterUid = around.Cluster?.Metadata.Uid ?? status.ClusterUid,
+                Message = rejection,
+                ClusterUid = context.Cluster?.Metadata.Uid ?? status.ClusterUid,
                 Conditions = status.Conditions,
             };
-        var cluster = around.Cluster!;
+        var cluster = context.Cluster!;
         var fresh =
             status.PlannedAt is not { } at
-            || now - at >= PlanAnew
+            || now - at >= ReplanInterval
             || status.Source != source
             || status.EpochAfter != EpochOf(cluster) + 1;
         var planned = status with
         {
             Source = source,
-            Confirmation = Words(cluster),
+            Confirmation = ConfirmationFor(cluster),
             ClusterUid = cluster.Metadata.Uid,
             ClusterId = cluster.Status!.ClusterId ?? cluster.Status.Restoration?.FormerClusterId,
             EpochAfter = EpochOf(cluster) + 1,
-            CurrentRevision = fresh ? RevisionOf(around) : status.CurrentRevision,
+            CurrentRevision = fresh ? RevisionOf(context) : status.CurrentRevision,
             PlannedAt =
-                fresh && (status.Source != source || RevisionOf(around) != status.CurrentRevision)
+                fresh && (status.Source != source || RevisionOf(context) != status.CurrentRevision)
                     ? now
                     : status.PlannedAt,
         };
-        if (restore.Spec.Confirm != Words(cluster))
+        if (restore.Spec.Confirm != ConfirmationFor(cluster))
             return planned with
             {
                 Phase = StoreRestoreStatus.AwaitingConfirmation,
-                Message = AskFor(restore.Spec, cluster, planned),
+                Message = ConfirmationPrompt(restore.Spec, cluster, planned),
             };
-        return IsSecured(restore.Spec, cluster)
+        return NeedsSafetyBackup(restore.Spec, cluster)
             ? planned with
             {
                 Phase = StoreRestoreStatus.TakingSafetyBackup,
-                Message = "the safety backup is being taken",
+                Message = "the safety backup is in progress",
                 SafetyBackup = null,
                 StartedAt = now,
             }
             : planned with
             {
                 Phase = StoreRestoreStatus.Restoring,
-                Message = "the StoreCluster is about to be taken back",
+                Message = "waiting for the operator to start restoring the StoreCluster",
                 StartedAt = now,
             };
     }
 
-    static string AskFor(StoreRestoreSpec spec, StoreCluster cluster, StoreRestoreStatus planned)
+    static string ConfirmationPrompt(StoreRestoreSpec spec, StoreCluster cluster, StoreRestoreStatus planned)
     {
-        var loss = planned.CurrentRevision is { } current ? $" It is at revision {current} now;" : "";
-        var kept = IsSecured(spec, cluster) ? ", and kept in a backup that is taken first" : "";
-        var wrong = spec.Confirm is { } said ? $" (it is {said} now)" : "";
-        return $"set spec.confirm to {Words(cluster)}{wrong} to take StoreCluster {spec.Cluster} back to"
-            + $" {RestorePlan.Words(planned.Source!)}.{loss} what was written after that is lost to it{kept}. It"
-            + " does not serve until that is done";
+        var loss = planned.CurrentRevision is { } current ? $" The cluster is currently at revision {current}." : "";
+        var kept = NeedsSafetyBackup(spec, cluster) ? ", but kept in a safety backup that is taken first" : "";
+        var currentValue = spec.Confirm is { } actual ? $" (currently {actual})" : "";
+        return $"set spec.confirm to {ConfirmationFor(cluster)}{currentValue} to restore StoreCluster {spec.Cluster} to"
+            + $" {RestorePlan.Describe(planned.Source!)}.{loss} Writes after the recovery point will be removed from"
+            + $" the cluster{kept}. The cluster is unavailable until the restore completes";
     }
 
-    /// <summary>An epoch that has not formed has nothing to lose.</summary>
-    static bool IsSecured(StoreRestoreSpec spec, StoreCluster cluster) =>
+    /// <summary>
+    /// Returns whether the restore needs a safety backup. A cluster whose current epoch has not bootstrapped has no
+    /// data to back up.
+    /// </summary>
+    static bool NeedsSafetyBackup(StoreRestoreSpec spec, StoreCluster cluster) =>
         spec.SafetyBackup != StoreRestoreSpec.None
-        && cluster.Status!.FormedAt is not null
+        && cluster.Status!.BootstrappedAt is not null
         && cluster.Spec.Backup is not null;
 
-    static long? RevisionOf(RestoreContext around) =>
-        around.Agents.Count > 0
+    static long? RevisionOf(RestoreContext context) =>
+        context.Agents.Count > 0
             ? Median.Of(
-                around
+                context
                     .Agents.Values.Where(agent => agent.RecoverableTo is not null)
                     .Select(agent => agent.RecoverableRevision)
             )
-            : around.Cluster!.Status!.Backup?.RecoverableRevision;
+            : context.Cluster!.Status!.Backup?.RecoverableRevision;
 
-    static RestoreRun Secure(StoreRestore restore, StoreRestoreStatus status, RestoreContext around, DateTime now)
+    static RestoreRun TakeSafetyBackup(
+        StoreRestore restore,
+        StoreRestoreStatus status,
+        RestoreContext context,
+        DateTime now
+    )
     {
-        if (around.Cluster is null)
-            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} is gone", now));
-        // No time runs meanwhile. Else it would be given up, and the cluster taken back without it.
-        if (around.Cluster.Spec.Suspend)
+        if (context.Cluster is null)
+            return new RestoreRun(Fail(status, $"StoreCluster {restore.Spec.Cluster} no longer exists", now));
+        // The timeout does not run while the cluster is suspended. Otherwise the safety backup would time out, and the
+        // restore could proceed without it.
+        if (context.Cluster.Spec.Suspend)
             return new RestoreRun(
                 status with
                 {
                     SafetyBackup = null,
                     StartedAt = null,
                     Message =
-                        $"the safety backup is awaited: StoreCluster {restore.Spec.Cluster} is suspended; take"
-                        + " spec.suspend away. Deleting this StoreRestore gives it up, and nothing is changed",
+                        $"waiting for the safety backup: StoreCluster {restore.Spec.Cluster} is suspended; set"
+                        + $" spec.suspend to false. To cancel without changing anything, delete this StoreRestore",
                 }
             );
         status = status with { StartedAt = status.StartedAt ?? now };
@@ -183,10 +214,10 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
             Spec = new StoreBackupSpec { ClusterRef = restore.Spec.ClusterRef },
             Status = status.SafetyBackup,
         };
-        var run = BackupRun.Decide(backup, around.Cluster, around.Agents, now, around.Refused);
+        var run = BackupRun.Decide(backup, context.Cluster, context.Agents, now, context.RequestError);
         var taken = status with { SafetyBackup = run.Status };
-        // Where no agent answers, it does not even begin.
-        var isGivenUp =
+        // If no agent responds, the backup never leaves the Pending phase.
+        var hasFailed =
             run.Status.Phase == StoreBackupStatus.Failed
             || (
                 run.Status.Phase == StoreBackupStatus.Pending
@@ -194,34 +225,31 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
             );
         return run.Status.Phase switch
         {
-            // Meanwhile an agent may have found that parts of the backups are gone.
-            StoreBackupStatus.Succeeded when RestorePlan.Beyond(status.Source!, around) is { } gone => new RestoreRun(
-                taken with
-                {
-                    Message = $"nothing was changed yet: {gone}",
-                }
-            ),
+            // Check the recovery window again, because an agent may have discovered missing backup data since the
+            // restore was planned.
+            StoreBackupStatus.Succeeded when RestorePlan.CheckRecoveryWindow(status.Source!, context) is { } problem =>
+                new RestoreRun(taken with { Message = $"nothing has been changed yet: {problem}" }),
             StoreBackupStatus.Succeeded => new RestoreRun(
                 taken with
                 {
                     Phase = StoreRestoreStatus.Restoring,
-                    Message = "the StoreCluster is about to be taken back",
+                    Message = "waiting for the operator to start restoring the StoreCluster",
                 }
             ),
-            _ when isGivenUp && restore.Spec.SafetyBackup == StoreRestoreSpec.IfPossible => new RestoreRun(
+            _ when hasFailed && restore.Spec.SafetyBackup == StoreRestoreSpec.IfPossible => new RestoreRun(
                 taken with
                 {
                     Phase = StoreRestoreStatus.Restoring,
                     Message =
-                        $"the safety backup failed ({run.Status.Message}), and the StoreCluster is about to be"
-                        + " taken back without it",
+                        $"the safety backup failed ({run.Status.Message}), so the StoreCluster will be restored without"
+                        + $" it",
                 }
             ),
             StoreBackupStatus.Failed => new RestoreRun(
                 Fail(
                     taken,
-                    $"the safety backup failed, and nothing was changed: {run.Status.Message}. Make another"
-                        + " StoreRestore, with safetyBackup: None should it not matter what is there now",
+                    $"the safety backup failed, and nothing was changed: {run.Status.Message}. Create a new"
+                        + $" StoreRestore, with safetyBackup: None if the current data is not needed",
                     now
                 )
             ),
@@ -229,15 +257,15 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
                 taken with
                 {
                     Message =
-                        $"the safety backup is awaited: {run.Status.Message}. Deleting this StoreRestore gives"
-                        + " it up, and nothing is changed",
+                        $"waiting for the safety backup: {run.Status.Message}. To cancel without changing anything,"
+                        + $" delete this StoreRestore",
                 },
-                run.Ask
+                run.RequestFrom
             ),
         };
     }
 
-    static StoreRestoreStatus Follow(
+    static StoreRestoreStatus TrackProgress(
         StoreRestore restore,
         StoreRestoreStatus status,
         StoreCluster cluster,
@@ -251,22 +279,22 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
             return EpochOf(cluster) >= status.EpochAfter && seen.Restoration is { } other
                 ? Fail(
                     status,
-                    $"epoch {status.EpochAfter} of StoreCluster {restore.Spec.Cluster} was begun by"
-                        + $" StoreRestore {other.Name}, and nothing was done for this one; make another",
+                    $"epoch {status.EpochAfter} of StoreCluster {restore.Spec.Cluster} was started by StoreRestore"
+                        + $" {other.Name}, so this one made no changes; create a new StoreRestore",
                     now
                 )
                 : status with
                 {
                     Message = cluster.Spec.Paused
-                        ? $"StoreCluster {restore.Spec.Cluster} is paused; take spec.paused away, or delete this"
-                            + " StoreRestore"
-                        : Ahead(restore, seen),
+                        ? $"StoreCluster {restore.Spec.Cluster} is paused; set spec.paused to false, or delete this"
+                            + $" StoreRestore"
+                        : NotStartedMessage(restore, seen),
                 };
         }
 
-        if (seen.FormedAt is null)
-            return status with { Phase = StoreRestoreStatus.Restoring, Message = Restoring(status, cluster) };
-        // Ready is also True while the cluster is paused or suspended.
+        if (seen.BootstrappedAt is null)
+            return status with { Phase = StoreRestoreStatus.Restoring, Message = RestoringMessage(status, cluster) };
+        // Check the spec as well, because the Ready condition is also True while the cluster is paused or suspended.
         return
             ready is { Status: "True" }
             && ready.ObservedGeneration == cluster.Metadata.Generation
@@ -275,19 +303,22 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
             {
                 Phase = StoreRestoreStatus.Succeeded,
                 Message =
-                    $"StoreCluster {restore.Spec.Cluster} serves {RestorePlan.Words(status.Source!)} as epoch"
-                    + $" {status.EpochAfter}{Kept(status)}{GoForward(restore, status)}",
+                    $"StoreCluster {restore.Spec.Cluster} was restored to {RestorePlan.Describe(status.Source!)} as"
+                    + $" epoch {status.EpochAfter}{SafetyBackupNote(status)}{UndoAdvice(restore, status)}",
                 CompletedAt = now,
             }
             : status with
             {
                 Phase = StoreRestoreStatus.Joining,
-                Message = $"it is restored; {ready?.Message}",
+                Message = $"the data has been restored; {ready?.Message}",
             };
     }
 
-    /// <summary>What comes before it, where the StoreCluster's rules say that something does.</summary>
-    static string Ahead(StoreRestore restore, StoreClusterStatus seen) =>
+    /// <summary>
+    /// Returns the message for a restore that has not started, including the cause if one of the StoreCluster's rules
+    /// blocks it.
+    /// </summary>
+    static string NotStartedMessage(StoreRestore restore, StoreClusterStatus seen) =>
         seen.Blocked?.FirstOrDefault(blocked =>
             blocked.IsFrom(
                 LifecycleFeature.Validation,
@@ -298,46 +329,52 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? Ask = nul
             )
         )
             is { Message: { } message }
-            ? $"StoreCluster {restore.Spec.Cluster} cannot be taken back yet: {message}"
-            : $"StoreCluster {restore.Spec.Cluster} is about to be taken back";
+            ? $"StoreCluster {restore.Spec.Cluster} cannot be restored yet: {message}"
+            : $"waiting for the operator to start restoring StoreCluster {restore.Spec.Cluster}";
 
-    /// <summary>A restore that fails tries on; what to do about it is said here.</summary>
-    static string Restoring(StoreRestoreStatus status, StoreCluster cluster)
+    /// <summary>
+    /// Returns the message for the Restoring phase. A failing restore is retried indefinitely, so the message describes
+    /// the user's options.
+    /// </summary>
+    static string RestoringMessage(StoreRestoreStatus status, StoreCluster cluster)
     {
         var ready = Conditions.Find(cluster.Status!.Conditions, ConditionTypes.Ready);
-        if (Reasons.Of(ready) == Reason.RestoreFailed)
-            return $"{ready!.Message}. To restore something else, delete this StoreRestore and make"
-                + $" another{Kept(status)}{GoBack(cluster)}";
-        return RestorePlan.Stopped(cluster) ?? ready?.Message ?? "the members of the former epoch are being stopped";
+        if (Reasons.FromCondition(ready) == Reason.RestoreFailed)
+            return $"{ready!.Message}. To restore a different state, delete this StoreRestore and create a new"
+                + $" one{SafetyBackupNote(status)}{FallbackAdvice(cluster)}";
+        return RestorePlan.CheckNotStopped(cluster) ?? ready?.Message ?? "stopping the members of the previous epoch";
     }
 
-    /// <summary>Without any backup that can be restored, another StoreRestore would fail as well.</summary>
-    static string GoBack(StoreCluster cluster)
+    /// <summary>
+    /// Returns the instructions for reverting to the old volumes. Users need this option if no backup is usable,
+    /// because another StoreRestore would fail as well.
+    /// </summary>
+    static string FallbackAdvice(StoreCluster cluster)
     {
         if (cluster.Status!.Restoration!.Retired is not { Count: > 0 } retired)
             return "";
         var keep = cluster.Spec.DeletesData ? "set spec.storage.retentionPolicy.whenDeleted to Retain, then " : "";
-        return $". To go on with what was there before, {keep}delete StoreCluster {cluster.Metadata.Name} and apply"
-            + $" it again: the volumes of {string.Join(", ", retired)} are untouched until a restore has succeeded";
+        return $". To return to the previous data, {keep}delete StoreCluster {cluster.Metadata.Name} and apply it"
+            + $" again; the volumes of {string.Join(", ", retired)} are untouched until a restore succeeds";
     }
 
-    static string GoForward(StoreRestore restore, StoreRestoreStatus status) =>
+    static string UndoAdvice(StoreRestore restore, StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: not null, BackupSetId: { } former }
-            ? $"; to go forward to it again, run kubectl storecluster restore {restore.Spec.Cluster}"
-                + $" --backup-set {former} -n {restore.Metadata.NamespaceProperty}"
+            ? $"; to undo the restore, run 'kubectl storecluster restore {restore.Spec.Cluster} --backup-set {former}"
+                + $" -n {restore.Metadata.NamespaceProperty}'"
             : "";
 
-    static string Kept(StoreRestoreStatus status) =>
+    static string SafetyBackupNote(StoreRestoreStatus status) =>
         status.SafetyBackup is { Id: { } id } safety
-            ? $"; what was there before is in the backups of cluster {safety.BackupSetId} at"
-                + $" {safety.Location}, with full backup {id} of revision {safety.Revision}"
+            ? $"; the previous data is in the backups of cluster {safety.BackupSetId} at {safety.Location}, with full"
+                + $" backup {id} at revision {safety.Revision}"
             : "";
 
-    internal static StoreRestoreStatus Fail(StoreRestoreStatus status, string why, DateTime now) =>
+    internal static StoreRestoreStatus Fail(StoreRestoreStatus status, string message, DateTime now) =>
         status with
         {
             Phase = StoreRestoreStatus.Failed,
-            Message = why,
+            Message = message,
             CompletedAt = now,
         };
 }

@@ -4,39 +4,39 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Restore;
 
-/// <summary>Gives up an epoch of the cluster and names the next, of which nothing is there yet.</summary>
+/// <summary>Retires the current epoch of the cluster and records the next epoch, which has no members yet.</summary>
 public sealed record BeginRestoration(RestoreSpec Source, RestorationStatus Restoration)
-    : Step.Journal("going back to a backup")
+    : Step.Journal("restoring from a backup")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
-            // Kubernetes makes it at random, and never the same twice.
+            // The UID is suitable as a cluster token, because Kubernetes generates UIDs randomly and never reuses them.
             ClusterToken = Restoration.Uid,
             Epoch = (status.Epoch ?? 1) + 1,
             Restore = Source,
             Restoration = Restoration,
             MemberHighWater = Restoration.RetiredThrough,
             ClusterId = null,
-            FormedAt = null,
+            BootstrappedAt = null,
             Operation = null,
             Members = null,
             RemovedMembers = RemovedMemberStatus.Add(
                 status.RemovedMembers,
                 status.Members?.Select(member => member.Name) ?? [],
                 RestoreReasons.Restored,
-                $"StoreRestore {Restoration.Name} took the cluster back to a backup",
+                $"StoreRestore {Restoration.Name} restored the cluster from a backup",
                 now
             ),
             Backup = null,
-            // Passwords are again those of the time of the backup.
+            // The restore reverts the passwords to those in the backup, so they must be set again.
             Auth = status.Auth is { } auth ? auth with { RootSecretVersion = null, AgentLogin = null } : null,
         };
 }
 
-/// <summary>Writes again what was lost with status after <see cref="BeginRestoration"/>.</summary>
+/// <summary>Rewrites the journal entries of <see cref="BeginRestoration"/> after the status was lost.</summary>
 public sealed record ResumeRestoration(RestoreSpec Source, RestorationStatus Restoration)
-    : Step.Journal("going back to a backup")
+    : Step.Journal("restoring from a backup")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -46,8 +46,10 @@ public sealed record ResumeRestoration(RestoreSpec Source, RestorationStatus Res
         };
 }
 
-/// <summary>The former epoch's volumes stay, whatever is wanted later.</summary>
-public sealed record KeepRetired() : Step.Journal("keeping the volumes from before the StoreRestore")
+/// <summary>
+/// Retains the volumes of the previous epoch permanently, even if the retention policy changes later.
+/// </summary>
+public sealed record RetainRetiredVolumes() : Step.Journal("retaining the volumes from before the StoreRestore")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -56,8 +58,10 @@ public sealed record KeepRetired() : Step.Journal("keeping the volumes from befo
         };
 }
 
-/// <summary>From here on one member is to serve alone. The others are given up when it does.</summary>
-public sealed record BeginRepair(RepairStatus Repair) : Step.Journal("forming the cluster anew from one member")
+/// <summary>
+/// Starts rebuilding the cluster from one member. The other members are removed once that member is serving.
+/// </summary>
+public sealed record BeginRepair(RepairStatus Repair) : Step.Journal("rebuilding the cluster from one member")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -68,8 +72,8 @@ public sealed record BeginRepair(RepairStatus Repair) : Step.Journal("forming th
         };
 }
 
-/// <summary>Gives up all members but one.</summary>
-public sealed record FinishRepair() : Step.Journal("forming the cluster anew from one member")
+/// <summary>Completes a repair by recording all members except the survivor as removed.</summary>
+public sealed record FinishRepair() : Step.Journal("rebuilding the cluster from one member")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now)
     {
@@ -81,16 +85,16 @@ public sealed record FinishRepair() : Step.Journal("forming the cluster anew fro
                 status.RemovedMembers,
                 repair.Lost ?? [],
                 Reason.Repaired,
-                $"StoreRestore {repair.Name} formed the cluster anew from {repair.Member}",
+                $"StoreRestore {repair.Name} rebuilt the cluster from {repair.Member}",
                 now
             ),
         };
     }
 }
 
-/// <summary>Asks Kubernetes whether it would take this volume claim, and has none made.</summary>
-public sealed record TryVolume(V1PersistentVolumeClaim Claim)
-    : Step($"asking Kubernetes whether it would take volume claim {Claim.Metadata.Name}")
+/// <summary>Checks with a server-side dry run that Kubernetes would admit a PVC.</summary>
+public sealed record DryRunVolume(V1PersistentVolumeClaim Claim)
+    : Step($"checking whether Kubernetes would admit PVC {Claim.Metadata.Name}")
 {
-    public override string ToString() => $"TryVolume {Claim.Metadata.Name}";
+    public override string ToString() => $"DryRunVolume {Claim.Metadata.Name}";
 }

@@ -5,43 +5,46 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Orders volume growth before the restarts that raise the store's quota with it.</summary>
+/// <summary>Expands volumes before the restarts that increase the store's quota.</summary>
 static class QuotaGrowth
 {
-    /// <summary>How long members that are to be restarted wait for their volumes.</summary>
-    static readonly TimeSpan GrowthPatience = TimeSpan.FromMinutes(5);
+    /// <summary>The maximum time that a rolling update waits for volume expansion.</summary>
+    static readonly TimeSpan ExpansionTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>Larger volumes come before a restart that would have to be repeated for them:
-    ///   1. quota and size are raised together;
-    ///   2. a quota counts only as far as it fits into the volumes that are there, so members restart for a part of it;
-    ///   3. the volumes grow, and members restart for the rest.</summary>
-    public static Decision? GrowFirst(Diagnosis diagnosis) =>
+    /// <summary>
+    /// Expands the volumes before a rolling update, so that the update does not have to be repeated. The quota is
+    /// capped by the current volume size. If the spec increases both the quota and the volume size, members would
+    /// otherwise restart twice: first with the capped quota, and again after the volumes have grown.
+    /// </summary>
+    public static Decision? ExpandBeforeUpdate(Diagnosis diagnosis) =>
         diagnosis.Operation is null
         && diagnosis.Members.Any(member => member.Outdated)
-        && EffectiveSpec.FollowsVolumes(diagnosis.View)
+        && EffectiveSpec.DependsOnVolumeSize(diagnosis.View)
         && VolumeSizes.Resize(diagnosis) is Decision.Act larger
             ? larger
             : null;
 
-    /// <summary>Why members are not restarted yet; null when they may be. Some volumes never grow, and nobody says
-    /// so.</summary>
-    public static Decision.Decline? Growing(Diagnosis diagnosis)
+    /// <summary>
+    /// Returns a decision that defers the rolling update while volumes are being expanded, or <c>null</c> if the update
+    /// can proceed. The wait has a timeout, because some volumes never grow and never report an error.
+    /// </summary>
+    public static Decision.Decline? AwaitExpansion(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         var isLate =
             Conditions.Find(view.Status.Conditions, ConditionTypes.UpdatePending) is { LastTransitionTime: var since }
-            && view.ObservedAt - since >= GrowthPatience;
+            && view.ObservedAt - since >= ExpansionTimeout;
         return
             !isLate
-            && EffectiveSpec.FollowsVolumes(view)
+            && EffectiveSpec.DependsOnVolumeSize(view)
             && diagnosis.Members.FirstOrDefault(member =>
-                member.Claim is { } claim && VolumeSizes.Held(claim) < VolumeSizes.Requested(claim)
+                member.Claim is { } claim && VolumeSizes.EffectiveCapacity(claim) < VolumeSizes.Requested(claim)
             )
                 is { } growing
             ? new Decision.Decline(
                 Reason.VolumeResizing,
-                $"the quota follows the volumes, and {growing.Name.Claim} is still growing; members restart"
-                    + " once, after it"
+                $"waiting for PVC {growing.Name.Claim} to be expanded; the storage quota depends on the volume size, so"
+                    + $" the rolling update starts after the expansion to avoid restarting members twice"
             )
             : null;
     }

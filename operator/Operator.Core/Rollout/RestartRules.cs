@@ -9,47 +9,63 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Bringing pods up to the wanted template.</summary>
+/// <summary>Restarts pods to update them to the desired template.</summary>
 static class RestartRules
 {
-    /// <summary>A stuck pod of an old template loses nothing by a restart. This is how a corrected image replaces one
-    /// that could not be pulled, which no StatefulSet does by itself. Not being ready is not enough: a member that
-    /// missed one answer to the operator, or that takes part in an election, serves again in a moment, and restarting
-    /// it would take the quorum away from a cluster that has just lost one.</summary>
+    /// <summary>
+    /// Restarts a stuck pod that runs an outdated template. The pod is not serving, so the restart does not reduce
+    /// availability. This rule lets a corrected image replace an image that could not be pulled, which a StatefulSet
+    /// does not do automatically.
+    /// A pod is not considered stuck merely because it is unready. A member that missed one request or is taking part
+    /// in an election recovers quickly. Restarting that member could cause a quorum loss if the cluster has just lost
+    /// another member.
+    /// </summary>
     public static Decision? RestartStuckPod(Diagnosis diagnosis)
     {
-        if (RolloutThrottle.Correct(diagnosis) is { } correct)
+        if (RolloutThrottle.ReplaceFailedImage(diagnosis) is { } correct)
             return correct;
         var stuck = diagnosis
             .Members.Where(member =>
                 member is { Outdated: true, Pod.Metadata.DeletionTimestamp: null }
                 && member.Health.State != MemberState.Leaving
                 && PodHealth.IsStuck(member.Pod, member.Name, diagnosis.View.ObservedAt)
-                && CanBeSpared(diagnosis, member)
+                && IsSafeToRestart(diagnosis, member)
             )
             .ToList();
-        // Its StatefulSet has been restored, possibly to a template that is held back. That one is what it needs.
-        if (stuck.Find(member => member.HasForeignPod && ClaimState.LostWithPod(member) is null) is { Pod: { } pod })
-            return new Step.DeletePod(pod, "its template was edited, and it is stuck");
-        // No template helps an empty disk, and one that does not start would hide it from the Heal rule.
+        // The pod was created from a manually edited template, and the edit has since been reverted. Delete the pod
+        // without updating the StatefulSet. The pod must be recreated from the reverted template, even if that is an
+        // older template whose update is still deferred.
+        if (stuck.Find(member => member.HasForeignPod && ClaimState.StopBlocker(member) is null) is { Pod: { } pod })
+            return new Step.DeletePod(pod, "its template was edited manually and the pod is stuck");
+        // Skip members that have lost their disk. A new template cannot fix an empty disk, and a pod that fails to
+        // start with the new template would hide the disk loss from the Heal rule.
         return
-            stuck.Find(member => member.Loss?.Reason != Reason.DiskLost && StagedTemplate.MayHelp(diagnosis, member))
+            stuck.Find(member =>
+                member.Loss?.Reason != Reason.DiskLost && StagedTemplate.RestartMayHelp(diagnosis, member)
+            )
                 is { } old
-            ? StagedTemplate.Restart(diagnosis, old, "it runs an older template and is stuck")
+            ? StagedTemplate.Restart(diagnosis, old, "the pod runs an outdated template and is stuck")
             : null;
     }
 
-    /// <summary>The StoreCluster's restart request, once every member has restarted for it and is ready.</summary>
+    /// <summary>
+    /// Returns the StoreCluster's restart request once every member has restarted for it and is ready; otherwise
+    /// <c>null</c>.
+    /// </summary>
     public static string? Completed(Diagnosis diagnosis) =>
-        diagnosis.View.Formed && diagnosis.Members.All(member => member is { Ready: true, IsRestartRequested: false })
+        diagnosis.View.IsBootstrapped
+        && diagnosis.Members.All(member => member is { Ready: true, IsRestartRequested: false })
             ? diagnosis.View.Cluster.GetAnnotation(Annotations.RestartedAt)
             : null;
 
-    /// <summary>It takes no part in a serving quorum (this rule stands above Quorum: the member list may be unread), or
-    /// the others are one without it.</summary>
-    static bool CanBeSpared(Diagnosis diagnosis, MemberHealth member)
+    /// <summary>
+    /// Returns whether the member can be restarted safely. A restart is safe if the member is not part of a working
+    /// quorum, or if the other voters form a quorum without it. The member list may be unavailable, because
+    /// RestartStuckPod runs before the Quorum rule.
+    /// </summary>
+    static bool IsSafeToRestart(Diagnosis diagnosis, MemberHealth member)
     {
-        if (member is { Refusal: null, Report: null or { Leader: 0 } or { Learner: true } })
+        if (member is { AccessError: null, Report: null or { Leader: 0 } or { Learner: true } })
             return true;
         if (diagnosis.View.Membership is not { } membership)
             return false;
@@ -57,72 +73,79 @@ static class RestartRules
         return diagnosis.HealthyVoters.Count(other => other.Name != member.Name) >= MemberList.Quorum(voters);
     }
 
-    /// <summary>One pod at a time, and only while every voter serves and has served for a while. A leader hands over
-    /// first and gets its template then: handing over may be refused for a while, and the shorter a serving member has
-    /// a template that nobody has tried, the better.</summary>
-    public static Decision? Roll(Diagnosis diagnosis)
+    /// <summary>
+    /// Performs a rolling update, one pod at a time. A pod is restarted only if every voter has been ready for the
+    /// minimum time. The leader transfers leadership before its template is updated, because the transfer may be
+    /// rejected for a while. This order minimizes the time during which a healthy member has an untested template.
+    /// </summary>
+    public static Decision? RollingUpdate(Diagnosis diagnosis)
     {
         var outdated = diagnosis.Members.Where(member => member is { Outdated: true, Ready: true }).ToList();
         var rollout = RolloutThrottle.Decide(diagnosis);
-        // Another default image is taken up by who is well.
-        var isWell = diagnosis.Operation is null && diagnosis.Members.All(member => member.Ready);
-        if (outdated.Count == 0 && (rollout is null || !isWell))
+        // Only a healthy cluster adopts a new default image.
+        var isHealthy = diagnosis.Operation is null && diagnosis.Members.All(member => member.Ready);
+        if (outdated.Count == 0 && (rollout is null || !isHealthy))
             return RolledBack(diagnosis);
         if (diagnosis.Operation is { } operation)
             return new Decision.Decline(
                 Reason.OperationInProgress,
-                $"{operation.Kind} of {operation.Member} comes first"
+                $"waiting for operation {operation.Kind} of {operation.Member} to complete"
             );
         if (diagnosis.Members.FirstOrDefault(member => !member.Ready) is { } waiting)
             return Wait(diagnosis, waiting);
-        if (UpdateWindows.Closed(diagnosis.View) is { } closed)
+        if (UpdateWindows.DeclineIfClosed(diagnosis.View) is { } closed)
             return closed;
-        if (Soaking(diagnosis) is { } soaking)
-            return soaking;
-        if ((rollout ?? QuotaGrowth.Growing(diagnosis)) is { } later)
+        if (AwaitMinReady(diagnosis) is { } minReadyWait)
+            return minReadyWait;
+        if ((rollout ?? QuotaGrowth.AwaitExpansion(diagnosis)) is { } later)
             return later;
         var next = Next(diagnosis, outdated);
-        if (MemberService.IsAwaited(diagnosis.View, next.Name))
-            return MemberService.Awaited(next.Name);
-        if (CertificateRules.Unmountable(diagnosis, next) is { } flaw)
-            return new Decision.Decline(flaw.Reason, flaw.Message);
-        if (AuthRules.Unstartable(diagnosis.View) is { } unstartable)
+        if (MemberService.IsAddressPending(diagnosis.View, next.Name))
+            return MemberService.AwaitAddress(next.Name);
+        if (CertificateRules.CheckSecrets(diagnosis, next) is { } problem)
+            return new Decision.Decline(problem.Reason, problem.Message);
+        if (AuthRules.CheckStartable(diagnosis.View) is { } unstartable)
             return unstartable;
-        if (diagnosis.Voters.Count() > 1 && !CanBeSpared(diagnosis, next))
+        if (diagnosis.Voters.Count() > 1 && !IsSafeToRestart(diagnosis, next))
             return new Decision.Decline(
                 Reason.QuorumAtRisk,
-                $"without {next.Name} the other voters are no quorum, so it is not restarted"
+                $"cannot restart {next.Name}, because the other voters would not form a quorum"
             );
         if (
             next.Name == diagnosis.Leader?.Name
             && diagnosis.Voters.Count() > 1
-            && MembershipRules.HandOver(diagnosis, next) is { } handOver
+            && MembershipRules.TransferLeadership(diagnosis, next) is { } transfer
         )
-            return handOver;
+            return transfer;
         return StagedTemplate.Restart(
             diagnosis,
             next,
-            next.IsRestartRequested ? "a restart was requested" : "it runs an older template"
+            next.IsRestartRequested ? "a restart was requested" : "the pod runs an outdated template"
         );
     }
 
-    /// <summary>Whoever would come back from another template already comes first. Two of them might be lost together:
-    ///   1. orders-3 follows and gets the template;
-    ///   2. it is elected, so orders-2 would be next, and get it as well;
-    ///   3. orders-2 restarts with it and fails, and the pod of orders-3 is evicted.</summary>
+    /// <summary>
+    /// Selects the next member to restart. A member whose StatefulSet already has a new template is selected first,
+    /// because otherwise two members could fail together:
+    /// 1. The follower orders-3 gets the new template.
+    /// 2. orders-3 is elected leader, so orders-2 is selected next and gets the new template as well.
+    /// 3. orders-2 restarts and fails. The pod of orders-3 is then evicted and recreated from the same faulty template.
+    /// </summary>
     static MemberHealth Next(Diagnosis diagnosis, List<MemberHealth> outdated)
     {
-        var begun = outdated.OrderByDescending(member => member.Held != member.Running);
+        var ordered = outdated.OrderByDescending(member => member.CurrentTemplate != member.RunningTemplate);
         return diagnosis.View.Spec.Update.Order == UpdateSpec.ByNumber
-            ? begun.ThenBy(member => member.Name.Number).First()
-            : begun
+            ? ordered.ThenBy(member => member.Name.Number).First()
+            : ordered
                 .ThenBy(member => member.Name == diagnosis.Leader?.Name)
                 .ThenByDescending(member => member.Name.Number)
                 .First();
     }
 
-    /// <summary>The member that was restarted last has a time to come back; then the update has failed, and goes no
-    /// further by itself.</summary>
+    /// <summary>
+    /// Waits for the most recently restarted member. If it is not ready within the timeout, the update has failed and
+    /// does not continue automatically.
+    /// </summary>
     static Decision Wait(Diagnosis diagnosis, MemberHealth waiting)
     {
         var update = diagnosis.View.Spec.Update;
@@ -130,17 +153,17 @@ static class RestartRules
             return new Decision.Decline(Reason.MemberNotReady, waiting.Health.Message);
         if (
             update.OnFailure == UpdateSpec.Retry
-            && CanBeSpared(diagnosis, waiting)
-            && ClaimState.LostWithPod(waiting) is null
+            && IsSafeToRestart(diagnosis, waiting)
+            && ClaimState.StopBlocker(waiting) is null
         )
             return new Step.DeletePod(
                 waiting.Pod!,
-                $"it did not serve within {update.MemberTimeoutSeconds} s of its restart"
+                $"the member did not become ready within {update.MemberTimeoutSeconds} s of its restart"
             );
         return new Decision.Decline(
             Reason.UpdateFailed,
-            $"{waiting.Name} does not serve {update.MemberTimeoutSeconds} s after its restart, so nobody else"
-                + $" is restarted until the spec changes: {waiting.Health.Message}"
+            $"{waiting.Name} did not become ready within {update.MemberTimeoutSeconds} s of its restart, so the rolling"
+                + $" update is stopped until the spec changes: {waiting.Health.Message}"
         );
     }
 
@@ -148,23 +171,24 @@ static class RestartRules
         EffectiveSpec.IsRolledBack(diagnosis.View)
             ? new Decision.Decline(
                 Reason.RolledBack,
-                $"{diagnosis.View.Status.Update!.Message}; the former template is back until the spec changes"
+                $"{diagnosis.View.Status.Update!.Message}; rolled back to the previous template until the spec changes"
             )
             : null;
 
-    static Decision.Decline? Soaking(Diagnosis diagnosis)
+    static Decision.Decline? AwaitMinReady(Diagnosis diagnosis)
     {
-        var soak = TimeSpan.FromSeconds(diagnosis.View.Spec.Update.SoakSeconds);
+        var minReady = TimeSpan.FromSeconds(diagnosis.View.Spec.Update.MinReadySeconds);
         var fresh = diagnosis.Members.FirstOrDefault(member =>
             !member.Outdated
             && PodHealth.ReadySince(member.Pod) is { } since
-            && diagnosis.View.ObservedAt - since < soak
+            && diagnosis.View.ObservedAt - since < minReady
         );
         return fresh is null
             ? null
             : new Decision.Decline(
                 RolloutReasons.WaitingMinReady,
-                $"{fresh.Name} has just begun to serve; the next member follows {soak.TotalSeconds:0} s after it"
+                $"waiting until {fresh.Name} has been ready for {minReady.TotalSeconds:0} s before restarting the next"
+                    + $" member"
             );
     }
 }

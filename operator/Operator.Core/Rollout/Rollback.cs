@@ -5,17 +5,18 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Going back by itself to what served, when an update does not serve (spec.update.onFailure:
-/// Rollback).</summary>
+/// <summary>
+/// Rolls back automatically to the last working template when an update fails (spec.update.onFailure: Rollback).
+/// </summary>
 /// <remarks>
-/// The spec stays as the user wrote it; what members are made from is another matter, kept in status.update:
-///   1. every member serves from template a1: status names its spec as stable (<see cref="SpecRevisions"/>);
-///   2. the spec changes, the first member restarts from template a2 and does not serve in its time: "a2 failed" goes
-///      to status;
-///   3. from now on the stable spec's template is the wanted one, so the stuck member is of another and is restarted
-///      (RestartStuckPod), and so are those that had been updated before it (Roll); the templates of all others still
-/// are a1;
-///   4. the spec changes again: its template is not a2, so it is tried.
+/// The spec is never modified. Instead, status.update determines which template the members use:
+/// 1. All members are ready with template a1, and status records its spec as stable (see <see cref="SpecRevisions"/>).
+/// 2. The spec changes. The first member restarts with template a2 and does not become ready in time, so status records
+///    a2 as failed.
+/// 3. The stable template becomes the desired one. The stuck member is now outdated and is restarted by
+///    RestartStuckPod, and the rolling update reverts any members that were updated before it. All other members still
+///    have a1.
+/// 4. The spec changes again. Its template differs from a2, so it is rolled out.
 /// </remarks>
 static class Rollback
 {
@@ -24,7 +25,7 @@ static class Rollback
         var view = diagnosis.View;
         if (
             view.Spec.Update.OnFailure != UpdateSpec.Rollback
-            || !EffectiveSpec.IsKnown(view)
+            || !EffectiveSpec.HasStableSpec(view)
             || EffectiveSpec.IsRolledBack(view)
         )
             return null;
@@ -33,21 +34,25 @@ static class Rollback
             is not { Loss: null } failed
         )
             return null;
-        var wanted = EffectiveSpec.Wanted(view);
-        return view.Status.Update!.Stable == wanted
+        var desired = EffectiveSpec.DesiredFingerprint(view);
+        return view.Status.Update!.Stable == desired
             ? null
             : new RollBack(
-                wanted,
-                $"{failed.Name} did not serve within {view.Spec.Update.MemberTimeoutSeconds} s of its"
-                    + $" restart: {failed.Health.Message}"
+                desired,
+                $"{failed.Name} did not become ready within {view.Spec.Update.MemberTimeoutSeconds} s of its restart:"
+                    + $" {failed.Health.Message}"
             );
     }
 
-    /// <summary>What status keeps of it: the present spec as soon as all serve from it, and a failure for as long as
-    /// the spec is the one that failed.</summary>
-    /// <remarks>Whatever onFailure says: a StatefulSet that is lost is made from it as well
-    /// (<see cref="StagedTemplate.Again"/>).</remarks>
-    public static UpdateStatus? Remember(Diagnosis diagnosis, V1Condition ready)
+    /// <summary>
+    /// Builds status.update. The current spec is recorded as stable once all members are ready with that spec. A
+    /// recorded failure is kept until the spec that failed is changed.
+    /// </summary>
+    /// <remarks>
+    /// The stable spec is recorded regardless of onFailure, because it is also used to recreate a missing StatefulSet
+    /// (see <see cref="StagedTemplate.RenderMissing"/>).
+    /// </remarks>
+    public static UpdateStatus? BuildStatus(Diagnosis diagnosis, V1Condition ready)
     {
         var view = diagnosis.View;
         if (diagnosis.InvalidSpec is not null || SpecRevisions.IsFrozen(view) || EffectiveSpec.IsRolledBack(view))
@@ -60,16 +65,17 @@ static class Rollback
             }
             : view.Status.Update;
         if (
-            diagnosis.Members is not [{ Wanted: { } wanted }, ..]
-            // Until its turn or window comes, a cluster is ready with what it had.
+            diagnosis.Members is not [{ DesiredTemplate: { } desired }, ..]
+            // A cluster that is waiting for a rollout slot or an update window is ready, but still runs the previous
+            // template.
             || diagnosis.Members.Any(member => member.Outdated)
             || ready.Status != "True"
-            || Reasons.Of(ready).IsAnyOf(Reason.Suspended, Reason.FollowingEtcd)
+            || Reasons.FromCondition(ready).IsAnyOf(Reason.Suspended, Reason.FollowingEtcd)
         )
             return kept;
         return new UpdateStatus
         {
-            Stable = wanted,
+            Stable = desired,
             StableImage = view.Image,
             StableRevision = SpecRevisions.NameOf(view.Cluster),
         };

@@ -7,15 +7,15 @@ namespace Operator.Core.Rollout;
 /// <summary>Applies the members' StatefulSets, and performs rolling updates and rollbacks.</summary>
 sealed class RolloutFeature : Feature
 {
-    internal static readonly Rule Roll = new("Roll", Stage.Change + 10, RestartRules.Roll);
+    internal static readonly Rule RollingUpdate = new("RollingUpdate", Stage.Change + 10, RestartRules.RollingUpdate);
 
     public override IEnumerable<Rule> Rules { get; } =
     [
-        new("Templates", Stage.Members + 10, StatefulSetRules.Keep),
+        new("Templates", Stage.Members + 10, StatefulSetRules.Reconcile),
         new("Rollback", Stage.Repair, Rollback.Start),
         new("RestartStuckPod", Stage.Repair + 10, RestartRules.RestartStuckPod),
-        new("GrowFirst", Stage.Change, QuotaGrowth.GrowFirst),
-        Roll,
+        new("ExpandBeforeUpdate", Stage.Change, QuotaGrowth.ExpandBeforeUpdate),
+        RollingUpdate,
     ];
 
     public override IEnumerable<string?> Validate(StoreCluster cluster) =>
@@ -24,13 +24,13 @@ sealed class RolloutFeature : Feature
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,
         Plan plan
-    ) => [(ConditionTypes.UpdatePending, UpdatePendingCondition.Judge(diagnosis, plan))];
+    ) => [(ConditionTypes.UpdatePending, UpdatePendingCondition.Evaluate(diagnosis, plan))];
 
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with
         {
             RestartedAt = RestartRules.Completed(diagnosis) ?? status.RestartedAt,
-            Update = Rollback.Remember(diagnosis, Conditions.Find(status.Conditions, ConditionTypes.Ready)!),
-            DefaultImage = diagnosis.View.Formed ? diagnosis.View.TakenDefaultImage : null,
+            Update = Rollback.BuildStatus(diagnosis, Conditions.Find(status.Conditions, ConditionTypes.Ready)!),
+            DefaultImage = diagnosis.View.IsBootstrapped ? diagnosis.View.AdoptedDefaultImage : null,
         };
 }

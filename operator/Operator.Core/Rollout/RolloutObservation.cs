@@ -2,10 +2,12 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>The cluster's share in the operator-wide limit on concurrent rollouts.</summary>
+/// <summary>The cluster's state with respect to the operator-wide limit on concurrent rollouts.</summary>
 public sealed record RolloutObservation
 {
-    /// <summary>Whether it may take up what a new operator brings (<see cref="RolloutThrottle"/>).</summary>
+    /// <summary>
+    /// Whether the cluster may roll out the changes of a new operator version (see <see cref="RolloutThrottle"/>).
+    /// </summary>
     public bool IsAdmitted { get; init; } = true;
 }
 

@@ -3,8 +3,8 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>From now on members are made from it, where the spec names no image.</summary>
-public sealed record TakeDefaultImage(string Image) : Step.Journal($"adopting the default image {Image}")
+/// <summary>Records a new default image, which members use from then on unless the spec sets an image.</summary>
+public sealed record AdoptDefaultImage(string Image) : Step.Journal($"adopting the default image {Image}")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -13,14 +13,14 @@ public sealed record TakeDefaultImage(string Image) : Step.Journal($"adopting th
         };
 }
 
-/// <summary>From here on members are made from the stable spec, until the wanted one is another.</summary>
+/// <summary>Records a failed update, so that members use the stable spec until the desired template changes.</summary>
 /// <param name="Failed">The fingerprint of the template that failed.</param>
-public sealed record RollBack(string Failed, string Why)
-    : Step.Journal($"going back to the last template from which all served: {Why}")
+public sealed record RollBack(string Failed, string Cause)
+    : Step.Journal($"rolling back to the last working template: {Cause}")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
         {
-            Update = status.Update! with { Failed = Failed, Message = Why },
+            Update = status.Update! with { Failed = Failed, Message = Cause },
         };
 }

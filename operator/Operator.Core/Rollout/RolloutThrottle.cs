@@ -4,42 +4,51 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Limits how many clusters adopt a new operator's default image or pod template at once, so that a faulty
-/// release affects only a few.</summary>
+/// <summary>
+/// Limits how many clusters concurrently adopt the default image or pod template of a new operator version, so that a
+/// faulty release affects only a few clusters.
+/// </summary>
 /// <remarks>
-///   1. a cluster settles on the operator's default image when it forms (status.journal.defaultImage);
-///   2. another default comes with the chart. Every cluster keeps the image that it has, also for new members;
-///   3. the shell gives turns. Who has one writes the new default to its journal, and is restarted member by member.
-/// Whoever changes a spec waits for nobody.
+/// 1. A cluster records the operator's default image in its status when it is bootstrapped.
+/// 2. A Helm chart upgrade changes the default image. Every cluster keeps its recorded image, even for new members.
+/// 3. The controller grants rollout slots. A cluster with a slot records the new default image and performs a rolling
+///    update.
+/// Updates that are caused by a spec change are never throttled.
 /// </remarks>
 public static class RolloutThrottle
 {
-    /// <summary>Null when the members may be restarted, or need not be.</summary>
+    /// <summary>
+    /// Returns a step that must run before a rolling update, or a decision that defers the update. Returns <c>null</c>
+    /// if the update can proceed or no update is needed.
+    /// </summary>
     internal static Decision? Decide(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         var outdated = diagnosis.Members.Any(member => member.Outdated);
         var hasNewImage = HasNewImage(view);
-        // The limit is for what a new operator brings, not for what a user has requested or edited.
+        // The limit applies only to operator upgrades, not to restarts or edits by a user.
         if (diagnosis.Members.Any(member => member.IsRestartRequested || member.HasForeignPod))
             return null;
         if (view.Rollout.IsAdmitted)
-            return hasNewImage ? new TakeDefaultImage(view.DefaultImage) : null;
-        // Half of a cluster is not left behind, whoever forgot its turn.
-        if (outdated && (diagnosis.Members.Any(member => !member.Outdated) || !IsOperators(view)))
+            return hasNewImage ? new AdoptDefaultImage(view.DefaultImage) : null;
+        // A rolling update that has already started is always finished, even if the cluster has lost its slot.
+        if (outdated && (diagnosis.Members.Any(member => !member.Outdated) || !IsCausedByOperator(view)))
             return null;
         return outdated || hasNewImage
             ? new Decision.Decline(
                 Reason.RolloutThrottled,
-                "the operator brings a new default image or new pods; a few StoreClusters are updated at a"
-                    + " time, and this one follows by itself"
+                "an operator upgrade changed the default image or the pod template; only a few StoreClusters are"
+                    + " updated at a time, and this one will be updated automatically"
             )
             : null;
     }
 
-    /// <summary>The default image that was taken up is a mistake, and the operator has another by now. Null otherwise.
-    /// Nobody waits for a turn, nor for the member that fails: it would never be well.</summary>
-    internal static Decision.Act? Correct(Diagnosis diagnosis)
+    /// <summary>
+    /// Adopts the operator's current default image if a pod fails with the previously adopted image. Returns
+    /// <c>null</c> otherwise. This step does not wait for a rollout slot. It also does not wait for the failing member,
+    /// which would never become ready.
+    /// </summary>
+    internal static Decision.Act? ReplaceFailedImage(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         return
@@ -48,14 +57,17 @@ public static class RolloutThrottle
             && !EffectiveSpec.IsRolledBack(view)
             && diagnosis.Members.Any(member =>
                 member is { Outdated: false, Loss: null, Pod: { } pod }
-                && PodHealth.Of(pod, member.Name).State == MemberState.Failed
+                && PodHealth.Evaluate(pod, member.Name).State == MemberState.Failed
             )
-            ? new TakeDefaultImage(view.DefaultImage)
+            ? new AdoptDefaultImage(view.DefaultImage)
             : null;
     }
 
-    static bool HasNewImage(ClusterView view) => view.Image != StoreImage.Of(view.Spec, view.DefaultImage);
+    static bool HasNewImage(ClusterView view) => view.Image != StoreImage.Resolve(view.Spec, view.DefaultImage);
 
-    /// <summary>The spec is what all served from last, so it is not for its sake that pods are to be others.</summary>
-    static bool IsOperators(ClusterView view) => EffectiveSpec.IsStable(view) && !EffectiveSpec.IsRolledBack(view);
+    /// <summary>
+    /// Returns whether the spec equals the stable spec, in which case any template change must come from the operator.
+    /// </summary>
+    static bool IsCausedByOperator(ClusterView view) =>
+        EffectiveSpec.IsStable(view) && !EffectiveSpec.IsRolledBack(view);
 }

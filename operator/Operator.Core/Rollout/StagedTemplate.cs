@@ -6,132 +6,160 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Holds back a StatefulSet's new template until its pod is about to be restarted.</summary>
+/// <summary>Delays the update of a StatefulSet's template until its pod is about to be restarted.</summary>
 /// <remarks>
-/// OnDelete spares pods that run. One that goes for any other reason comes back from the template that is there. Were
-/// all templates changed at once:
-///   1. an image that nobody has is wanted; orders-3 restarts with it and fails, and nobody else is restarted, as it
-///      should be;
-///   2. the pod of orders-2 is deleted, evicted or preempted, and comes back with the bad image as well;
-///   3. two of three are gone, and the quorum with them.
-/// With its own template still there, orders-2 comes back with what served.
+/// The OnDelete update strategy protects running pods, but a pod that is deleted for any other reason is recreated from
+/// the current template. Updating all templates at once could therefore cause a quorum loss:
+/// 1. The spec names an image that does not exist. orders-3 restarts and fails, and the rolling update correctly stops.
+/// 2. The pod of orders-2 is deleted, evicted or preempted, and is recreated with the bad image as well.
+/// 3. Two of three members are down.
+/// Because the update is delayed, orders-2 still has its old template and is recreated with the working image instead.
 /// </remarks>
 static class StagedTemplate
 {
-    /// <summary>The template first, once Kubernetes would make a pod of it; and in the next pass, which looks again,
-    /// the pod. In between the pod may go by itself: then its turn was a little early.</summary>
-    public static Decision Restart(Diagnosis diagnosis, MemberHealth member, string why)
+    /// <summary>
+    /// Restarts a member in two steps. First, the template is updated once a dry run shows that the new pod would be
+    /// admitted. The next reconcile repeats all checks and then deletes the pod. If something else deletes the pod
+    /// between these steps, the member is just updated slightly earlier than planned.
+    /// </summary>
+    public static Decision Restart(Diagnosis diagnosis, MemberHealth member, string cause)
     {
-        if (ClaimState.LostWithPod(member) is { } lost)
-            return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so it is not restarted");
-        if (CertificateRules.Unmountable(diagnosis, member) is { } flaw)
-            return new Decision.Decline(flaw.Reason, flaw.Message);
+        if (ClaimState.StopBlocker(member) is { } lost)
+            return new Decision.Decline(Reason.VolumeDeleting, $"{lost}, so the pod is not restarted");
+        if (CertificateRules.CheckSecrets(diagnosis, member) is { } problem)
+            return new Decision.Decline(problem.Reason, problem.Message);
         var rendered = DesiredStatefulSet.Member(
             diagnosis.View,
             member.Name,
             DesiredStatefulSet.BootstrapModeOf(diagnosis.View, member),
-            member.Set
+            member.StatefulSet
         );
-        return PodDryRun.Of(diagnosis.View, member, rendered)
-            ?? ChildObject.Keep(rendered, [member.Set!])
-            ?? new Step.DeletePod(member.Pod!, why);
+        return PodDryRun.Check(diagnosis.View, member, rendered)
+            ?? ChildObject.Ensure(rendered, [member.StatefulSet!])
+            ?? new Step.DeletePod(member.Pod!, cause);
     }
 
-    /// <summary>Whether a StatefulSet keeps its template, and everything else that it was made with, until somebody
-    /// restarts its pod (<see cref="Restart"/>).</summary>
-    /// <remarks>Not one whose mode has to change: that cannot wait (<see cref="BootstrapMode"/>), and the mode's
-    /// flags
-    /// are in the template (<see cref="Current"/>). That is one member, which has just joined.</remarks>
-    public static bool IsAwaited(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        member.Set is not null
-        && !member.HasWantedTemplate
-        && BootstrapMode.Of(member.Set) == mode
-        && (!NeedsNone(diagnosis, member) || CertificateRules.Unmountable(diagnosis, member) is not null);
-
-    /// <summary>A StatefulSet that is not there: of a member whose template went with it, or of a new one. It is made
-    /// from what all served from last, unless its pod ran what is wanted, or that serves elsewhere.</summary>
+    /// <summary>
+    /// Returns whether a StatefulSet must keep its template and all other settings until its pod is restarted (see
+    /// <see cref="Restart"/>).
+    /// </summary>
     /// <remarks>
-    ///   1. an image that nobody has is wanted; orders-3 restarts with it and fails;
-    ///   2. its disk is lost as well, and orders-4 is to take its place;
-    ///   3. with the same image it would fail as well, and two members would be left until somebody corrects the spec.
+    /// A change of the <see cref="BootstrapMode"/> is never deferred, even though the bootstrap flags are part of the
+    /// template (see <see cref="RenderExisting"/>). Such a change affects only a single member that has just joined.
     /// </remarks>
-    public static V1StatefulSet Again(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        EffectiveSpec.Former(diagnosis.View, member.Wanted) is not null
-        && member.Running != member.Wanted
-        && !diagnosis.Members.Any(other => other is { HasWantedTemplate: true, Outdated: false, Ready: true })
-            ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, set: null)
-            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, set: null);
-
-    /// <summary>For a StatefulSet that has drifted while it waits for its turn: the template from which all members
-    /// last served, so that correcting drift does not spread an update that is failing.</summary>
-    public static V1StatefulSet Previous(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        EffectiveSpec.Former(diagnosis.View, member.Wanted) is not null && member.Running != member.Wanted
-            ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, member.Set)
-            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set);
-
-    /// <summary>A StatefulSet that is there. One that was made from what all served from last keeps that while its
-    /// mode changes; any other template can only be made from the spec as it is now.</summary>
-    public static V1StatefulSet Current(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
-        BootstrapMode.Of(member.Set!) != mode
-        && member.Held is { } held
-        && held == EffectiveSpec.Former(diagnosis.View, member.Wanted)
-            ? DesiredStatefulSet.Former(diagnosis.View, member.Name, mode, member.Set)
-            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.Set);
+    public static bool IsDeferred(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        member.StatefulSet is not null
+        && !member.HasDesiredTemplate
+        && BootstrapMode.FromAnnotations(member.StatefulSet) == mode
+        && (!CanReplaceTemplate(diagnosis, member) || CertificateRules.CheckSecrets(diagnosis, member) is not null);
 
     /// <summary>
-    /// Nothing is lost with the template that is there:
-    /// - its pod runs what is wanted already (the wish was taken back between template and pod);
-    /// - no pod can be made from it, as what it names is refused;
-    /// - neither its own pod nor anybody else's was made from it, and what is wanted has changed again;
-    /// - it does not serve, nobody else runs what it runs, and all who have the wanted one serve; and it is not what
-    /// served last, from which a pod is about to start.
+    /// Renders a missing StatefulSet, either for a new member or for a member whose StatefulSet was deleted. The stable
+    /// template is used by default. The desired template is used only if the member's pod has already run it or another
+    /// member is ready with it.
     /// </summary>
-    static bool NeedsNone(Diagnosis diagnosis, MemberHealth member)
+    /// <remarks>
+    /// Using the stable template prevents the following failure:
+    /// 1. The spec names an image that does not exist. orders-3 restarts and fails.
+    /// 2. orders-3 also loses its disk, and orders-4 is added to replace it.
+    /// 3. With the same image, orders-4 would fail too, leaving only two members until the spec is corrected.
+    /// </remarks>
+    public static V1StatefulSet RenderMissing(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate) is not null
+        && member.RunningTemplate != member.DesiredTemplate
+        && !diagnosis.Members.Any(other => other is { HasDesiredTemplate: true, Outdated: false, Ready: true })
+            ? DesiredStatefulSet.FromStableSpec(diagnosis.View, member.Name, mode, set: null)
+            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, set: null);
+
+    /// <summary>
+    /// Renders a StatefulSet that has drifted while its update is deferred. It uses the stable template, so that
+    /// correcting drift does not spread a failing update.
+    /// </summary>
+    public static V1StatefulSet RenderDrifted(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate) is not null
+        && member.RunningTemplate != member.DesiredTemplate
+            ? DesiredStatefulSet.FromStableSpec(diagnosis.View, member.Name, mode, member.StatefulSet)
+            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet);
+
+    /// <summary>
+    /// Renders an existing StatefulSet. A StatefulSet that has the stable template keeps that template when its
+    /// bootstrap mode changes. In all other cases, the StatefulSet is rendered from the current spec, because no other
+    /// spec is available.
+    /// </summary>
+    public static V1StatefulSet RenderExisting(Diagnosis diagnosis, MemberHealth member, BootstrapMode mode) =>
+        BootstrapMode.FromAnnotations(member.StatefulSet!) != mode
+        && member.CurrentTemplate is { } held
+        && held == EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate)
+            ? DesiredStatefulSet.FromStableSpec(diagnosis.View, member.Name, mode, member.StatefulSet)
+            : DesiredStatefulSet.Member(diagnosis.View, member.Name, mode, member.StatefulSet);
+
+    /// <summary>
+    /// Returns whether the StatefulSet's current template can be replaced immediately, which is true in these cases:
+    /// - The pod already runs the desired template, because the spec was reverted before the pod was restarted.
+    /// - No pod can be created from the current template, because Kubernetes rejects it.
+    /// - No pod of any member was created from the current template, and the desired template has changed again.
+    /// - The member is not ready, and its pod is not about to start from the stable template. In addition, no other
+    ///   member may be running the current template, and all members with the desired template must be ready.
+    /// </summary>
+    static bool CanReplaceTemplate(Diagnosis diagnosis, MemberHealth member)
     {
         if (member is { Pod: not null, Outdated: false } or { Pod: null, Health.State: MemberState.Failed })
             return true;
-        if (member.Pod is not null && member.Held != member.Running && !IsRunByOthers(diagnosis, member, member.Held))
+        if (
+            member.Pod is not null
+            && member.CurrentTemplate != member.RunningTemplate
+            && !IsRunningOnOtherMember(diagnosis, member, member.CurrentTemplate)
+        )
             return true;
         var others = diagnosis.Members.Where(other => other.Name != member.Name);
         return !member.Ready
-            && !IsComingBack(diagnosis, member)
-            && !IsRunByOthers(diagnosis, member, member.Running ?? member.Held)
-            && others.All(other => !other.HasWantedTemplate || other is { Ready: true, Outdated: false });
+            && !IsStartingFromStable(diagnosis, member)
+            && !IsRunningOnOtherMember(diagnosis, member, member.RunningTemplate ?? member.CurrentTemplate)
+            && others.All(other => !other.HasDesiredTemplate || other is { Ready: true, Outdated: false });
     }
 
-    /// <summary>With what all served from last. A pod that does not start is
-    /// <see cref="RestartRules.RestartStuckPod"/>'s; that
-    /// none is made shows after a while.</summary>
-    static bool IsComingBack(Diagnosis diagnosis, MemberHealth member) =>
-        member.Held is { } held
-        && held == EffectiveSpec.Former(diagnosis.View, member.Wanted)
+    /// <summary>
+    /// Returns whether the member is starting from the stable template. <see cref="RestartRules.RestartStuckPod"/>
+    /// handles a pod that fails to start, and a pod that is never created is detected by a timeout.
+    /// </summary>
+    static bool IsStartingFromStable(Diagnosis diagnosis, MemberHealth member) =>
+        member.CurrentTemplate is { } held
+        && held == EffectiveSpec.StableFingerprint(diagnosis.View, member.DesiredTemplate)
         && (
             member.Pod is not null
-            || diagnosis.View.ObservedAt - member.Set!.Metadata.CreationTimestamp < PodHealth.StuckAfter
+            || diagnosis.View.ObservedAt - member.StatefulSet!.Metadata.CreationTimestamp < PodHealth.StuckAfter
         );
 
-    /// <summary>Whether a restart may do a stuck pod good while the wanted template has yet to run elsewhere.
-    ///   1. an image that nobody has is wanted; orders-3 restarts with it and fails, as it should be;
-    ///   2. the node of orders-1 dies: no quorum, so orders-2 runs, but is not ready. Or the pod of orders-2 was
-    ///      preempted and waits for room, while orders-1 runs;
-    ///   3. restarting orders-2 with the bad image would leave nobody.
-    /// It does where the pod does not run, and nobody else's does from that template: then a bad one is replaced, even
-    /// where there is no quorum.</summary>
-    public static bool MayHelp(Diagnosis diagnosis, MemberHealth member)
+    /// <summary>
+    /// Returns whether restarting a stuck pod may help, given that the desired template is not yet known to work.
+    /// </summary>
+    /// <remarks>
+    /// A restart can make an outage worse:
+    /// 1. The spec names an image that does not exist. orders-3 restarts and fails.
+    /// 2. The node of orders-1 fails, so the cluster has no quorum and orders-2 is running but not ready.
+    ///    Alternatively, the pod of orders-2 was preempted and is pending while orders-1 is running.
+    /// 3. Restarting orders-2 with the bad image would leave no working member.
+    /// A restart does help if no pod with the stuck pod's template is running, including the stuck pod itself. In that
+    /// case, the bad template is replaced even without a quorum.
+    /// </remarks>
+    public static bool RestartMayHelp(Diagnosis diagnosis, MemberHealth member)
     {
         var others = diagnosis.Members.Where(other =>
-            other is { HasWantedTemplate: true, Outdated: false } && other.Name != member.Name
+            other is { HasDesiredTemplate: true, Outdated: false } && other.Name != member.Name
         );
-        return PodHealth.Runs(member.Pod!)
+        return PodHealth.IsRunning(member.Pod!)
             ? !others.Any(other => other.Pod is { } pod && PodHealth.CannotStart(pod, other.Name))
-            : !IsRunByOthers(diagnosis, member, member.Running)
+            : !IsRunningOnOtherMember(diagnosis, member, member.RunningTemplate)
                 || others.All(other =>
-                    other.Pod is { } pod && PodHealth.Runs(pod) && !PodHealth.IsOverdue(diagnosis, other)
+                    other.Pod is { } pod && PodHealth.IsRunning(pod) && !PodHealth.IsOverdue(diagnosis, other)
                 );
     }
 
-    static bool IsRunByOthers(Diagnosis diagnosis, MemberHealth member, string? template) =>
+    static bool IsRunningOnOtherMember(Diagnosis diagnosis, MemberHealth member, string? template) =>
         diagnosis.Members.Any(other =>
-            other.Name != member.Name && other is { Pod: { } pod } && other.Running == template && PodHealth.Runs(pod)
+            other.Name != member.Name
+            && other is { Pod: { } pod }
+            && other.RunningTemplate == template
+            && PodHealth.IsRunning(pod)
         );
 }

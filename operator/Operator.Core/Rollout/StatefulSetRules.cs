@@ -5,58 +5,73 @@ using Operator.Core.Workload;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Keeps each member's StatefulSet in place.</summary>
+/// <summary>Creates and updates each member's StatefulSet.</summary>
 static class StatefulSetRules
 {
-    /// <summary>Restarts no pod. A template that needs a restart waits for the member's turn
-    /// (<see cref="StagedTemplate"/>).</summary>
-    public static Decision? Keep(Diagnosis diagnosis) =>
-        diagnosis.View.First(
-            diagnosis.Members.Select(member => Keep(diagnosis, member)).OfType<Decision.Act>().Select(act => act.Step)
+    /// <summary>
+    /// Reconciles the StatefulSets without restarting any pod. A template change that requires a restart is deferred
+    /// until it is the member's turn (see <see cref="StagedTemplate"/>).
+    /// </summary>
+    public static Decision? Reconcile(Diagnosis diagnosis) =>
+        diagnosis.View.NextStep(
+            diagnosis
+                .Members.Select(member => Reconcile(diagnosis, member))
+                .OfType<Decision.Act>()
+                .Select(act => act.Step)
         );
 
-    /// <summary>No act when the member has the StatefulSet that it is to have now.</summary>
-    static Decision? Keep(Diagnosis diagnosis, MemberHealth member)
+    /// <summary>
+    /// Reconciles one member's StatefulSet. Returns no step if the StatefulSet is already in the required state.
+    /// </summary>
+    static Decision? Reconcile(Diagnosis diagnosis, MemberHealth member)
     {
         var view = diagnosis.View;
-        // Until somebody can read the list, one that leaves may be the vote that is missing.
+        // While the member list is unreadable, a leaving member's vote may be needed for a quorum.
         if (
-            (member.Health.State == MemberState.Leaving && (member.Set is not null || view.Membership is not null))
-            || MembershipRules.IsUnwanted(diagnosis, member)
-            || (member.Set is null && MemberService.IsAwaited(view, member.Name))
-            || (member.Set is null && ClaimState.IsDisposable(view, member.Claim))
+            (
+                member.Health.State == MemberState.Leaving
+                && (member.StatefulSet is not null || view.Membership is not null)
+            )
+            || MembershipRules.IsNoLongerNeeded(diagnosis, member)
+            || (member.StatefulSet is null && MemberService.IsAddressPending(view, member.Name))
+            || (member.StatefulSet is null && ClaimState.IsDisposable(view, member.Claim))
         )
             return null;
-        var mode = member.Set is null ? InitialMode(view, member) : DesiredStatefulSet.BootstrapModeOf(view, member);
+        var mode = member.StatefulSet is null
+            ? InitialMode(view, member)
+            : DesiredStatefulSet.BootstrapModeOf(view, member);
         if (mode is null)
             return null;
-        if (member is { Set: { } held, HasWantedTemplate: false } && Drift.IsOn(held))
-            return ChildObject.Keep(StagedTemplate.Previous(diagnosis, member, mode), view.StatefulSets);
-        if (StagedTemplate.IsAwaited(diagnosis, member, mode))
+        if (member is { StatefulSet: { } held, HasDesiredTemplate: false } && Drift.HasDrifted(held))
+            return ChildObject.Ensure(StagedTemplate.RenderDrifted(diagnosis, member, mode), view.StatefulSets);
+        if (StagedTemplate.IsDeferred(diagnosis, member, mode))
             return null;
-        var rendered = member.Set is null
-            ? StagedTemplate.Again(diagnosis, member, mode)
-            : StagedTemplate.Current(diagnosis, member, mode);
-        if (ChildObject.Keep(rendered, view.StatefulSets) is not { } apply)
+        var rendered = member.StatefulSet is null
+            ? StagedTemplate.RenderMissing(diagnosis, member, mode)
+            : StagedTemplate.RenderExisting(diagnosis, member, mode);
+        if (ChildObject.Ensure(rendered, view.StatefulSets) is not { } apply)
             return null;
-        // Whoever has a pod keeps a template from which it can come back. A mode change cannot wait for that.
+        // A member that has a pod keeps its working template until a dry run of the new template succeeds. A change of
+        // the bootstrap mode is applied without waiting for the dry run.
         return
-            member is { Set: { } set, Pod: not null, HasWantedTemplate: false }
-            && BootstrapMode.Of(set) == mode
-            && PodDryRun.Of(view, member, rendered) is { } tried
-            ? tried
+            member is { StatefulSet: { } set, Pod: not null, HasDesiredTemplate: false }
+            && BootstrapMode.FromAnnotations(set) == mode
+            && PodDryRun.Check(view, member, rendered) is { } dryRun
+            ? dryRun
             : apply;
     }
 
-    /// <summary>The mode for a member whose StatefulSet is not there: it was just added, or somebody deleted the
-    /// StatefulSet.</summary>
+    /// <summary>
+    /// Returns the bootstrap mode for a member without a StatefulSet. Either the member was just added, or its
+    /// StatefulSet was deleted.
+    /// </summary>
     static BootstrapMode? InitialMode(ClusterView view, MemberHealth member) =>
         member.Listed switch
         {
             { Started: false } => BootstrapMode.Join(view.Membership!, view.Namespace),
             { Started: true } => BootstrapMode.Existing(member.Name, view.Namespace),
-            // Nobody can read the member list: with its volume back, a member that we knew may be what the quorum
-            // lacks.
+            // The member list is unreadable. A known member that still has its volume may be needed to restore the
+            // quorum.
             null
                 when view.Membership is null
                     && member.Claim is { } claim

@@ -4,15 +4,17 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Rollout;
 
-/// <summary>Present while pods run an outdated template, also when Ready is True because the update has to
-/// wait.</summary>
+/// <summary>
+/// Computes the UpdatePending condition, which is present while any pod runs an outdated template. The condition is
+/// also present while an update is deferred and the Ready condition is still True.
+/// </summary>
 static class UpdatePendingCondition
 {
-    public static ConditionValue? Judge(Diagnosis diagnosis, Plan plan)
+    public static ConditionValue? Evaluate(Diagnosis diagnosis, Plan plan)
     {
         var outdated = diagnosis.Members.Where(member => member.Outdated).Select(member => member.Name).ToList();
         var reason = plan
-            .Blocked.FirstOrDefault(blocked => blocked.IsFrom(RolloutFeature.Roll, LifecycleFeature.Pause))
+            .Blocked.FirstOrDefault(blocked => blocked.IsFrom(RolloutFeature.RollingUpdate, LifecycleFeature.Pause))
             ?.Reason;
         return outdated.Count == 0
             ? null

@@ -6,57 +6,62 @@ using Operator.Core.Storage;
 
 namespace Operator.Core.Status;
 
-/// <summary>True when a quorum served a linearizable read in this reconcile, and the Service leads to it.</summary>
+/// <summary>
+/// Computes the Available condition, which is True if a quorum served a linearizable read in this reconcile and the
+/// client Service routes to a ready member.
+/// </summary>
 static class AvailableCondition
 {
-    public static ConditionValue Judge(Diagnosis diagnosis)
+    public static ConditionValue Evaluate(Diagnosis diagnosis)
     {
         if (
             diagnosis.View.Auth?.Enabled == false
             && diagnosis.View.Pods.Any(pod => MemberAuth.IsRequired(pod.Spec))
-            && AuthReadyCondition.Judge(diagnosis) is { } auth
+            && AuthReadyCondition.Evaluate(diagnosis) is { } auth
         )
             return ConditionValue.False(
                 auth.Reason,
-                $"members reject clients until authentication is on: {auth.Message}"
+                $"members reject clients until authentication is enabled: {auth.Message}"
             );
         if (diagnosis.View.Membership is not null && ClientService.Outage(diagnosis.View) is { } outage)
             return ConditionValue.False(Reason.NoEndpoints, outage);
         if (diagnosis.View.Membership is not null)
             return ConditionValue.True(
                 Reason.QuorumAvailable,
-                StorageCondition.Judge(diagnosis).Reason.IsAnyOf(Reason.NoSpace, Reason.MemoryFull)
-                    ? "reads are answered; writes are refused, see StorageHealthy"
-                    : "a linearizable read was answered"
+                StorageCondition.Evaluate(diagnosis).Reason.IsAnyOf(Reason.NoSpace, Reason.MemoryFull)
+                    ? "reads succeed, but writes are rejected; see the StorageHealthy condition"
+                    : "a linearizable read succeeded"
             );
-        if (!diagnosis.View.Formed)
-            return ConditionValue.False(Reason.Bootstrapping, "the cluster has not formed yet");
-        // Pods that the kubelet calls ready but that do not answer us: the fault may as well be ours or the network's.
+        if (!diagnosis.View.IsBootstrapped)
+            return ConditionValue.False(Reason.Bootstrapping, "the cluster is not bootstrapped yet");
+        // If pods are ready but do not respond to the operator, the fault may be in the operator or the network, so
+        // availability is unknown.
         if (diagnosis.View.Reports.Count > 0)
-            return Lost(diagnosis);
-        if (diagnosis.Members.FirstOrDefault(member => member.Refusal is not null) is { } refusing)
+            return WithoutQuorum(diagnosis);
+        if (diagnosis.Members.FirstOrDefault(member => member.AccessError is not null) is { } denying)
             return ConditionValue.Unknown(
                 Reason.AccessDenied,
-                $"the members do not let the operator in, though they may serve clients: {refusing.Refusal}"
+                $"the members deny the operator access but may still be serving clients: {denying.AccessError}"
             );
         return diagnosis.Members.Any(member => member.Health.Reason == Reason.Unreachable)
             ? ConditionValue.Unknown(
                 Reason.Unreachable,
-                "no member answers the operator, though Kubernetes calls their pods ready, and clients may be served: "
-                    + "look for a NetworkPolicy that keeps it out, and see CertificatesReady"
+                "no member responds to the operator, but their pods are ready and may be serving clients; check for a"
+                    + " NetworkPolicy that blocks the operator, and see the CertificatesReady condition"
             )
-            : Lost(diagnosis);
+            : WithoutQuorum(diagnosis);
     }
 
-    static ConditionValue Lost(Diagnosis diagnosis)
+    static ConditionValue WithoutQuorum(Diagnosis diagnosis)
     {
-        var (answer, members) = (diagnosis.View.Reports.Count, diagnosis.Members.Count);
+        var (responding, members) = (diagnosis.View.Reports.Count, diagnosis.Members.Count);
         return ConditionValue.False(
             Reason.NoQuorum,
-            answer < MemberList.Quorum(members)
-                ? $"{answer} of {members} members answer, which is no quorum"
-                : $"{answer} of {members} members answer, but no leader has answered a read in time: they elect"
-                    + " one, do not reach one another, or are very slow, and see CertificatesReady"
+            responding < MemberList.Quorum(members)
+                ? $"{responding} of {members} members respond, which is not a quorum"
+                : $"{responding} of {members} members respond, but no leader served a read in time; the members may be"
+                    + $" electing a leader, unable to reach each other, or very slow. See also the CertificatesReady"
+                    + $" condition"
         );
     }
 }

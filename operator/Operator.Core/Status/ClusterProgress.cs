@@ -7,7 +7,8 @@ namespace Operator.Core.Status;
 /// <summary>Chooses the cause that a StoreCluster's <see cref="ProgressCondition"/> reports.</summary>
 static class ClusterProgress
 {
-    /// <param name="error">Why the last step failed; null if it succeeded.</param>
+    /// <summary>Returns the Reconciling or Stalled condition, or <c>null</c> if the cluster matches its spec.</summary>
+    /// <param name="error">The error of the last step, or <c>null</c> if it succeeded.</param>
     public static V1Condition? Condition(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
     {
         var view = diagnosis.View;
@@ -16,18 +17,22 @@ static class ClusterProgress
         if (causes.Count == 0)
             return null;
         var cause = causes.MinBy(cause => Urgency(cause.Reason));
-        // The rules below a step were not evaluated, so the cause that one of them reported may still be there.
+        // Rule evaluation stops at the first rule that produces a step. A cause that one of the skipped rules reported
+        // in a previous reconcile may therefore still apply.
         return
             plan.Step is not null
             && ProgressCondition.Current(before, generation) is { } current
-            && Urgency(Reasons.Of(current)) < Urgency(cause.Reason)
+            && Urgency(Reasons.FromCondition(current)) < Urgency(cause.Reason)
             ? current
-            : ProgressCondition.Of(before, cause, generation, view.ObservedAt);
+            : ProgressCondition.Build(before, cause, generation, view.ObservedAt);
     }
 
     static TimeSpan Urgency(Reason reason) => reason.GracePeriod ?? TimeSpan.MaxValue;
 
-    /// <summary>Everything between the cluster and its spec. Among equally urgent causes the first wins.</summary>
+    /// <summary>
+    /// Returns every reason why the cluster does not match its spec. Among equally urgent causes, the first one is
+    /// reported.
+    /// </summary>
     static IEnumerable<ConditionValue> Causes(Diagnosis diagnosis, Plan plan, ConditionValue ready, string? error)
     {
         if (ready.Status != "True")

@@ -3,23 +3,29 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Status;
 
-/// <summary>Present while the cluster tolerates fewer failures than it should, whatever the cause.</summary>
+/// <summary>
+/// Computes the Degraded condition, which is present while the cluster tolerates fewer failures than it should,
+/// regardless of the cause.
+/// </summary>
 static class DegradedCondition
 {
+    /// <summary>Returns the condition, or <c>null</c> if the cluster is not degraded.</summary>
     /// <param name="readiness">The reason of the Ready condition in the same status.</param>
-    public static ConditionValue? Judge(Diagnosis diagnosis, Reason readiness)
+    public static ConditionValue? Evaluate(Diagnosis diagnosis, Reason readiness)
     {
         var view = diagnosis.View;
         if (view.Spec.Suspend)
             return null;
         if (diagnosis.Members.FirstOrDefault(member => member.Health.State == MemberState.Failed) is { } failed)
             return ConditionValue.True(failed.Health.Reason, failed.Health.Message);
-        if (!view.Formed)
+        if (!view.IsBootstrapped)
             return null;
         if (view.Membership is null)
-            return AvailableCondition.Judge(diagnosis) with { Status = "True" };
+            return AvailableCondition.Evaluate(diagnosis) with { Status = "True" };
         var (ready, voters) = (diagnosis.HealthyVoters.Count(), diagnosis.Voters.Count());
-        var tolerance = $"{ready} members are ready, {Math.Max(0, ready - MemberList.Quorum(voters))} more may fail";
+        var tolerance =
+            $"{ready} members are ready, and {Math.Max(0, ready - MemberList.Quorum(voters))} more can fail without"
+            + $" quorum loss";
         // A new member can be promoted before its pod passes the readiness probe.
         var joining = readiness.IsAnyOf(Reason.Bootstrapping, Reason.AddingMember)
             ? diagnosis.Members.MaxBy(member => member.Name.Number)
@@ -31,7 +37,7 @@ static class DegradedCondition
             { } down
         )
             return ConditionValue.True(down.Health.Reason, $"{tolerance}; {down.Health.Message}");
-        // A lost member is removed before its replacement is ready.
+        // A lost member is removed before its replacement is ready, so the cluster stays degraded in the meantime.
         return
             ready < view.Spec.Replicas
             && Conditions.Find(view.Status.Conditions, ConditionTypes.Degraded) is not null

@@ -5,8 +5,10 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Status;
 
-/// <summary>The conditions of a StoreBackup or StoreRestore: Complete or Failed as in a Job, for <c>kubectl wait</c>,
-/// and <see cref="ProgressCondition"/> for Helm and Flux.</summary>
+/// <summary>
+/// Computes the conditions of a StoreBackup or StoreRestore. The Complete and Failed conditions work as in a Job and
+/// support <c>kubectl wait</c>. The <see cref="ProgressCondition"/> supports Helm and Flux.
+/// </summary>
 public static class JobConditions
 {
     public const string Complete = "Complete",
@@ -14,11 +16,11 @@ public static class JobConditions
 
     public static StoreBackupStatus Report(StoreBackup backup, StoreBackupStatus status, DateTime now)
     {
-        var reason = Final(status.Phase) ?? Reason.BackupRunning;
+        var reason = TerminalReason(status.Phase) ?? Reason.BackupRunning;
         return status with
         {
             ObservedGeneration = backup.Metadata.Generation,
-            Conditions = Of(backup.Status?.Conditions, reason, status.Message, backup.Metadata.Generation, now),
+            Conditions = Build(backup.Status?.Conditions, reason, status.Message, backup.Metadata.Generation, now),
         };
     }
 
@@ -30,27 +32,30 @@ public static class JobConditions
     )
     {
         var stalled = Conditions.Find(cluster?.Status?.Conditions, ConditionTypes.Stalled);
-        // A cluster that stalled before the restore began has the very fault that the restore is meant to repair.
+        // Ignore a Stalled condition that predates the restore, because it reports the fault that the restore is meant
+        // to repair.
         var (reason, message) = status.Phase switch
         {
             StoreRestoreStatus.Pending => (Reason.RestorePending, status.Message),
             StoreRestoreStatus.AwaitingConfirmation => (Reason.AwaitingConfirmation, status.Message),
             StoreRestoreStatus.Restoring
             or StoreRestoreStatus.Joining when stalled?.LastTransitionTime > status.StartedAt => (
-                Reasons.Of(stalled),
+                Reasons.FromCondition(stalled),
                 stalled.Message
             ),
-            _ => (Final(status.Phase) ?? Reason.Restoring, status.Message),
+            _ => (TerminalReason(status.Phase) ?? Reason.Restoring, status.Message),
         };
         return status with
         {
             ObservedGeneration = restore.Metadata.Generation,
-            Conditions = Of(restore.Status?.Conditions, reason, message, restore.Metadata.Generation, now),
+            Conditions = Build(restore.Status?.Conditions, reason, message, restore.Metadata.Generation, now),
         };
     }
 
-    /// <summary>Both kinds have the same names for their final phases.</summary>
-    static Reason? Final(string? phase) =>
+    /// <summary>
+    /// Returns the reason for a terminal phase. StoreBackup and StoreRestore use the same names for these phases.
+    /// </summary>
+    static Reason? TerminalReason(string? phase) =>
         phase switch
         {
             StoreBackupStatus.Succeeded => Reason.Succeeded,
@@ -58,7 +63,7 @@ public static class JobConditions
             _ => null,
         };
 
-    static IReadOnlyList<V1Condition> Of(
+    static IReadOnlyList<V1Condition> Build(
         IReadOnlyList<V1Condition>? before,
         Reason reason,
         string? message,
@@ -75,9 +80,9 @@ public static class JobConditions
                 Conditions.Set(before, Failed, value, generation, now),
                 Conditions.Set(before, ConditionTypes.Stalled, value, generation, now),
             ],
-            _ => [ProgressCondition.Of(before, value, generation, now)],
+            _ => [ProgressCondition.Build(before, value, generation, now)],
         };
-        // Statuses are compared as records, and so their lists by reference.
+        // Record equality compares lists by reference, so an unchanged list must be reused.
         return before is not null && KubernetesJson.Serialize(conditions) == KubernetesJson.Serialize(before)
             ? before
             : conditions;

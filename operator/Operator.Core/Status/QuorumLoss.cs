@@ -3,65 +3,84 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Status;
 
-/// <summary>Reports lost members when those that remain are not a quorum.</summary>
+/// <summary>Reports a quorum loss, which means that the remaining members are too few to form a quorum.</summary>
 static class QuorumLoss
 {
-    /// <summary>Null while the quorum can return without any lost member.</summary>
+    /// <summary>
+    /// Describes the quorum loss and how to recover, or returns <c>null</c> if the quorum can be restored without any
+    /// of the lost members.
+    /// </summary>
     public static string? Describe(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (!view.Formed || view.Membership is not null)
+        if (!view.IsBootstrapped || view.Membership is not null)
             return null;
-        // A repair may have gone on without some since the list was read.
+        // A quorum repair may have removed members since the member list was last read.
         var voters = Math.Min(view.Status.Voters ?? int.MaxValue, diagnosis.Members.Count);
-        // Who is being added has no vote yet, and perhaps no volume. Who is being removed may have left the list.
+        // A member that is being added has no vote yet and may have no volume. A member that is being removed may
+        // already have left the member list.
         var other = diagnosis.Members.Count > voters ? diagnosis.Find(diagnosis.Operation?.Member) : null;
         var lost = diagnosis.Members.Where(member => member != other && IsLost(member, voters)).ToList();
         if (lost.Count == 0 || voters - lost.Count >= MemberList.Quorum(voters))
             return null;
         var best = Survivors(diagnosis) is [var first, ..]
-            ? $"To go on with what {first.Name} has (status.survivors), and lose what only the others had, run"
-                + $" {Repair(view)} | kubectl create -f - (its status says how to confirm it)"
+            ? $"To recover from the data of {first.Name} (see status.survivors) and discard writes that only the other"
+                + $" members had, run {RepairCommand(view)} | kubectl create -f - (the status of the StoreRestore"
+                + $" explains how to confirm it)"
             : "No member with intact data responds";
-        return $"{lost.Count} of {voters} members are lost, and nothing can be read or written:"
-            + $" {string.Join("; ", lost.Select(Words))}.{MayComeBack(lost)} {best}";
+        return $"{lost.Count} of {voters} members are lost, so the cluster cannot serve reads or writes:"
+            + $" {string.Join("; ", lost.Select(DescribeMember))}.{NodeRecoveryAdvice(lost)} {best}";
     }
 
-    /// <summary>A member that has lost log entries cannot help to form the quorum that it waits for. Of two voters, the
-    /// other one suffices.</summary>
+    /// <summary>
+    /// Returns whether the member cannot contribute to a quorum. A member that has lost log entries needs a quorum to
+    /// recover them, so it normally counts as lost. In a cluster with only two voters, it can recover the entries from
+    /// the other voter.
+    /// </summary>
     static bool IsLost(MemberHealth member, int voters) =>
         member.Loss is not null
         || member.Claim is null
         || (voters > 2 && member.Report is { Recovering: true, Leader: 0 });
 
-    /// <summary>As a command that needs no plugin.</summary>
-    static string Repair(ClusterView view) =>
+    /// <summary>
+    /// Returns a shell command that prints a StoreRestore manifest, so that the repair does not require the kubectl
+    /// plugin.
+    /// </summary>
+    static string RepairCommand(ClusterView view) =>
         $"echo '{{\"apiVersion\":\"{StoreCluster.ApiVersionText}\",\"kind\":\"StoreRestore\",\"metadata\":"
         + $"{{\"generateName\":\"{view.Name}-\",\"namespace\":\"{view.Namespace}\"}},\"spec\":{{\"clusterRef\":"
         + $"{{\"name\":\"{view.Name}\"}},\"member\":\"{StoreRestoreSpec.Best}\"}}}}'";
 
-    /// <summary>What loses nothing. While there is a Node, Kubernetes waits for its machine: no pod leaves it, whatever
-    /// its volume is.</summary>
-    static string MayComeBack(List<MemberHealth> lost)
+    /// <summary>
+    /// Returns advice for recovering without data loss. As long as the Node object exists, Kubernetes waits for the
+    /// node to return and does not reschedule its pods, regardless of the volume type.
+    /// </summary>
+    static string NodeRecoveryAdvice(List<MemberHealth> lost)
     {
-        var away = lost.Where(member => member.Loss?.Reason == Reason.NodeLost).ToList();
-        if (away.Count == 0)
+        var onLostNodes = lost.Where(member => member.Loss?.Reason == Reason.NodeLost).ToList();
+        if (onLostNodes.Count == 0)
             return "";
-        var nodes = string.Join(' ', away.Select(member => member.Pod?.Spec?.NodeName).OfType<string>().Distinct());
-        return " If they come back, the cluster goes on by itself."
+        var nodes = string.Join(
+            ' ',
+            onLostNodes.Select(member => member.Pod?.Spec?.NodeName).OfType<string>().Distinct()
+        );
+        return " If the nodes come back, the cluster recovers automatically."
             + (
                 nodes.Length == 0
                     ? ""
-                    : " Is the volume on the network? Make sure that the machine is off, then run kubectl"
-                        + $" delete node {nodes}: its member starts elsewhere, with its data."
+                    : $" If the volumes are on network storage, make sure that the machines are powered off, then run"
+                        + $" 'kubectl delete node {nodes}'; the members then start on other nodes with their data."
             );
     }
 
-    /// <summary>The members that a repair can continue with, the best first (<see cref="MemberReport.LogEnd"/>). One
-    /// that is corrupt but still serves comes last. One that waits for the data of others is left out.</summary>
+    /// <summary>
+    /// Returns the members that a quorum repair can recover from, starting with the most up-to-date member (see
+    /// <see cref="MemberReport.LogEnd"/>). A member that is corrupt but still responds is listed last. Members that are
+    /// waiting for data from other members are omitted.
+    /// </summary>
     public static IReadOnlyList<SurvivorStatus>? Survivors(Diagnosis diagnosis) =>
-        diagnosis.View is { Formed: true, Membership: null, Reports.Count: > 0 } view
-        // While one of them follows a leader, the numbers move.
+        diagnosis.View is { IsBootstrapped: true, Membership: null, Reports.Count: > 0 } view
+        // While any member has a leader, the log positions can still change.
         && view.Reports.Values.All(report => report.Leader == 0)
             ?
             [
@@ -76,14 +95,14 @@ static class QuorumLoss
                         Term = (long)report.Value.Term,
                         Index = (long)report.Value.AppliedIndex,
                         Revision = report.Value.Revision,
-                        LastWrite = view.IsAhead(report.Value.LastWrite) ? null : report.Value.LastWrite,
+                        LastWrite = view.IsInFuture(report.Value.LastWrite) ? null : report.Value.LastWrite,
                     }),
             ]
             : null;
 
-    static string Words(MemberHealth member) =>
+    static string DescribeMember(MemberHealth member) =>
         member.Claim is null ? $"{member.Name} has lost its volume"
-        : member.Loss is null ? $"{member.Name} has lost log entries, and cannot recover them without a quorum"
-        : member.Loss.Reason == Reason.NodeLost ? $"{member.Name} may come back: {member.Loss.Message}"
+        : member.Loss is null ? $"{member.Name} has lost log entries and cannot recover them without a quorum"
+        : member.Loss.Reason == Reason.NodeLost ? $"{member.Name} may still recover: {member.Loss.Message}"
         : member.Loss.Message;
 }

@@ -6,41 +6,45 @@ using Operator.Core.Network;
 
 namespace Operator.Core.Status;
 
-/// <summary>The status that an observation deserves. It comes before anything is changed, so that a failing change
-/// never hides the truth.</summary>
+/// <summary>
+/// Builds the status from an observation. Status is written before any change is made, so that a failing step cannot
+/// leave it stale.
+/// </summary>
 public static class StatusReport
 {
-    /// <param name="error">What the last step that failed said; null when the last one succeeded.</param>
+    /// <summary>Builds the status of a StoreCluster.</summary>
+    /// <param name="error">The error of the last step, or <c>null</c> if it succeeded.</param>
     public static StoreClusterStatus Build(Diagnosis diagnosis, Plan plan, string? error)
     {
         var view = diagnosis.View;
         var generation = view.Cluster.Metadata.Generation;
-        var ready = ReadyCondition.Judge(diagnosis, plan);
+        var ready = ReadyCondition.Evaluate(diagnosis, plan);
         var progress = ClusterProgress.Condition(diagnosis, plan, ready, error);
-        var version = Lowest(view.Reports.Values.Select(report => report.Version));
+        var version = LowestVersion(view.Reports.Values.Select(report => report.Version));
         V1Condition? Condition(string type, ConditionValue? value) =>
             value is null
                 ? null
                 : Conditions.Set(view.Status.Conditions, type, value.Value, generation: null, view.ObservedAt);
-        // Printer columns show the first condition. Only those that judge the spec repeat its generation.
+        // Printer columns show the first condition. Only conditions that evaluate the spec set observedGeneration.
         V1Condition?[] conditions =
         [
             progress,
             Conditions.Set(view.Status.Conditions, ConditionTypes.Ready, ready, generation, view.ObservedAt),
             Condition(ConditionTypes.Available, Available(diagnosis)),
-            Condition(ConditionTypes.Degraded, DegradedCondition.Judge(diagnosis, ready.Reason)),
+            Condition(ConditionTypes.Degraded, DegradedCondition.Evaluate(diagnosis, ready.Reason)),
             .. view
                 .Features.SelectMany(feature => feature.ReportConditions(diagnosis, plan))
                 .Select(condition => Condition(condition.Type, condition.Value)),
         ];
-        // The journal, the cluster's identity and removed members are carried over; the rest is recomputed.
+        // The journal, the cluster's identity and the list of removed members are copied from the previous status. All
+        // other fields are recomputed.
         var status = view.Status with
         {
             ObservedGeneration = generation,
             Phase = Phase(diagnosis, ready, progress),
             Operator = view.Operator,
             Successor = null,
-            Replicas = diagnosis.Members.Count(member => member.Set is not null),
+            Replicas = diagnosis.Members.Count(member => member.StatefulSet is not null),
             Selector = $"{Labels.Cluster}={view.Name}",
             ReadyReplicas = diagnosis.HealthyVoters.Count(),
             Voters = diagnosis.View.Membership is null ? view.Status.Voters : diagnosis.Voters.Count(),
@@ -61,13 +65,17 @@ public static class StatusReport
         return view.Features.Aggregate(status, (built, feature) => feature.ReportStatus(built, diagnosis));
     }
 
-    static BlockedStatus Bounded(BlockedStatus blocked) => blocked with { Message = BoundedText.Of(blocked.Message!) };
+    static BlockedStatus Bounded(BlockedStatus blocked) =>
+        blocked with
+        {
+            Message = BoundedText.Truncate(blocked.Message!),
+        };
 
     static ConditionValue Available(Diagnosis diagnosis) =>
         diagnosis.View is { Spec.Suspend: true, Membership: null }
             ? ConditionValue.False(Reason.Suspended, "spec.suspend is set")
         : QuorumLoss.Describe(diagnosis) is { } lost ? ConditionValue.False(Reason.QuorumLost, lost)
-        : AvailableCondition.Judge(diagnosis);
+        : AvailableCondition.Evaluate(diagnosis);
 
     static string Phase(Diagnosis diagnosis, ConditionValue ready, V1Condition? progress) =>
         ready.Reason switch
@@ -80,7 +88,7 @@ public static class StatusReport
             _ when progress?.Type == ConditionTypes.Stalled => "Stalled",
             var reason when reason.IsAnyOf(Reason.Suspending, Reason.Suspended, Reason.Resuming) => $"{reason}",
             var reason when reason.IsAnyOf(Reason.Bootstrapping, Reason.Restoring, Reason.Updating) => $"{reason}",
-            _ when !diagnosis.View.Formed => diagnosis.View.Observed<MigrationProgress>() is null
+            _ when !diagnosis.View.IsBootstrapped => diagnosis.View.Observed<MigrationProgress>() is null
                 ? "Pending"
                 : "Following",
             _ when diagnosis.View.Membership is null => "Unavailable",
@@ -91,7 +99,10 @@ public static class StatusReport
             _ => "Running",
         };
 
-    /// <summary>Fields that have their usual value are omitted, to keep kubectl describe short.</summary>
+    /// <summary>
+    /// Builds a member's status. Fields that have their usual value are omitted to keep the output of kubectl describe
+    /// short.
+    /// </summary>
     static MemberStatus Member(ClusterView view, MemberHealth member, string? clusterVersion) =>
         new()
         {
@@ -102,14 +113,16 @@ public static class StatusReport
             ClaimMissing = member.Claim is null ? true : null,
             ExternalAddress = view.Spec.Services.Members is null
                 ? null
-                : MemberService.Seen(view, member.Name) ?? member.Name.ExternalAddress(view.Cluster),
+                : MemberService.CurrentAddress(view, member.Name) ?? member.Name.ExternalAddress(view.Cluster),
             Version = member.Report?.Version == clusterVersion ? null : member.Report?.Version,
             Reason = member.Ready ? null : member.Health.Reason,
             Message = member.Ready ? null : member.Health.Message,
         };
 
-    /// <summary>3.10.0 is more than 3.9.0; text that is no version sorts before all that are.</summary>
-    static string? Lowest(IEnumerable<string> versions) =>
+    /// <summary>
+    /// Returns the lowest version by numeric comparison, so 3.9.0 precedes 3.10.0. Unparsable versions sort first.
+    /// </summary>
+    static string? LowestVersion(IEnumerable<string> versions) =>
         versions
             .OrderBy(text => Version.TryParse(text.Split('-')[0], out var parsed) ? parsed : null)
             .ThenBy(text => text, StringComparer.Ordinal)

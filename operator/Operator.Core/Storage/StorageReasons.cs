@@ -8,5 +8,5 @@ public static class StorageReasons
     public static readonly Reason VolumeModifying = Reason.Named();
 
     [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Storage)]
-    public static readonly Reason StorageUnchangeable = Reason.Named();
+    public static readonly Reason StorageChangeUnsupported = Reason.Named();
 }

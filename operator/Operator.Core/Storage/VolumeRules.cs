@@ -4,30 +4,35 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Storage;
 
-/// <summary>Recreates unbound PVCs, deletes those of removed members, and applies storage class changes.</summary>
+/// <summary>Recreates unbound PVCs, deletes the PVCs of removed members, and applies storage class changes.</summary>
 static class VolumeRules
 {
-    /// <summary>A claim that has no volume yet, and asks for another class or size than the spec does now. Neither can
-    /// be changed in it, nor in its StatefulSet: so the StatefulSet goes first, with its waiting pod, then the claim,
-    /// and both are made anew.</summary>
+    /// <summary>
+    /// Recreates an unbound PVC whose class or size differs from the spec. Both fields are immutable in the PVC and in
+    /// its StatefulSet. The operator therefore deletes the StatefulSet and its pending pod, deletes the PVC, and then
+    /// recreates the StatefulSet and the PVC.
+    /// </summary>
     public static Decision? Unbound(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        var wanted = view.Spec.Storage with { Size = VolumeSizes.SizeOfNext(view) };
-        return view.First(
+        var desired = view.Spec.Storage with { Size = VolumeSizes.SizeForNewMember(view) };
+        return view.NextStep(
             diagnosis
                 .Members.Where(member => ClaimState.IsDisposable(view, member.Claim))
-                .Select(member => Remake(wanted, member))
+                .Select(member => Recreate(desired, member))
                 .OfType<Step>()
         );
     }
 
-    /// <summary>Null when there is nothing to do, or its pod has yet to end.</summary>
-    static Step? Remake(StorageSpec wanted, MemberHealth member)
+    /// <summary>
+    /// Returns the next step in recreating a member's PVC, or <c>null</c> if there is nothing to do or its pod is still
+    /// terminating.
+    /// </summary>
+    static Step? Recreate(StorageSpec desired, MemberHealth member)
     {
         var (claim, pod) = (member.Claim!.Metadata, member.Pod);
-        if (member.Set is { } set)
-            return AsksForOther(wanted, set, member.Claim) && pod?.Spec?.NodeName is null or ""
+        if (member.StatefulSet is { } set)
+            return DiffersFromSpec(desired, set, member.Claim) && pod?.Spec?.NodeName is null or ""
                 ? new Step.DeleteStatefulSet(member.Name, set.Metadata.Uid)
                 : null;
         return pod is null && claim.DeletionTimestamp is null
@@ -35,24 +40,28 @@ static class VolumeRules
             : null;
     }
 
-    /// <summary>A claim that is older than its StatefulSet was made from another template. A younger one may differ
-    /// from its template all the same: some webhooks write another class.</summary>
-    static bool AsksForOther(StorageSpec wanted, V1StatefulSet set, V1PersistentVolumeClaim claim)
+    /// <summary>
+    /// Returns whether the PVC or its template differs from the spec. The PVC itself is compared only if it is older
+    /// than its StatefulSet, which means that it was created from another template. A newer PVC may legitimately
+    /// differ, because some webhooks override the StorageClass.
+    /// </summary>
+    static bool DiffersFromSpec(StorageSpec desired, V1StatefulSet set, V1PersistentVolumeClaim claim)
     {
-        var size = wanted.Size.ToResourceQuantity().ToDecimal();
+        var size = desired.Size.ToResourceQuantity().ToDecimal();
         return (
                 set.Spec.VolumeClaimTemplates?.FirstOrDefault() is { } template
                 && (
-                    template.Spec?.StorageClassName != wanted.StorageClassName
+                    template.Spec?.StorageClassName != desired.StorageClassName
                     || VolumeSizes.Requested(template) != size
-                    // An API server without the feature drops the field, so its absence is no difference.
-                    || (template.Spec?.VolumeAttributesClassName is { } has && has != wanted.VolumeAttributesClassName)
+                    // An API server without VolumeAttributesClass support drops the field, so a missing value does not
+                    // count as a difference.
+                    || (template.Spec?.VolumeAttributesClassName is { } has && has != desired.VolumeAttributesClassName)
                 )
             )
             || (
                 IsOlder(claim, set)
                 && (
-                    (wanted.StorageClassName is { } name && claim.Spec.StorageClassName != name)
+                    (desired.StorageClassName is { } name && claim.Spec.StorageClassName != name)
                     || VolumeSizes.Requested(claim) != size
                 )
             );
@@ -61,32 +70,43 @@ static class VolumeRules
     static bool IsOlder(V1PersistentVolumeClaim claim, V1StatefulSet set) =>
         claim.Metadata.CreationTimestamp < set.Metadata.CreationTimestamp;
 
-    /// <summary>The volumes of members that were removed, once as many as are wanted serve without them. Not while
-    /// somebody has deleted the volume claim of one that serves: these may be the last that have the data.</summary>
-    public static Decision? Leftover(Diagnosis diagnosis) =>
+    /// <summary>
+    /// Deletes the PVCs of removed members once the desired number of members is healthy. It does nothing while the PVC
+    /// of an active member is marked for deletion, because the old volumes may then be the last copies of the data.
+    /// </summary>
+    public static Decision? DeleteLeftoverClaims(Diagnosis diagnosis) =>
         diagnosis.Operation is null
         && diagnosis.AllVotersHealthy
-        && diagnosis.Members.All(member => ClaimState.LostWithPod(member) is null)
+        && diagnosis.Members.All(member => ClaimState.StopBlocker(member) is null)
         && diagnosis.Voters.Count() >= diagnosis.View.Spec.Replicas
-            ? OfRemoved(diagnosis.View)
+            ? DeleteRemovedClaims(diagnosis.View)
             : null;
 
-    /// <summary>The same volumes, sooner, where a new member is refused one. Null when that is not so, or when they may
-    /// not go yet (<see cref="DataSafety"/>). A claim that waits for its pod to find a node is not refused.
-    ///   1. a quota allows three volume claims, or the disks have room for three volumes;
-    ///   2. the disk of orders-2 is lost. It leaves the list, and its claim stays until its successor serves;
-    ///   3. orders-4 gets no volume beside it, and two of three would serve until somebody acts.</summary>
-    public static Decision.Act? MakeRoom(Diagnosis diagnosis, MemberHealth joining) =>
-        IsRefused(diagnosis.View, joining)
-        && diagnosis.View.ObservedAt - joining.Set?.Metadata.CreationTimestamp >= PodHealth.StuckAfter
-        && OfRemoved(diagnosis.View) is { } left
-        && DataSafety.Objection(diagnosis, left.Step) is null
+    /// <summary>
+    /// Deletes the PVCs of removed members early if a new member cannot get a volume. A PVC that is only waiting for
+    /// its pod to be scheduled does not trigger the deletion. Returns <c>null</c> if the deletion is unnecessary or
+    /// <see cref="DataSafety"/> forbids it.
+    /// </summary>
+    /// <remarks>
+    /// For example:
+    /// 1. A quota allows three PVCs, or the disks have capacity for three volumes.
+    /// 2. orders-2 loses its disk and is removed. Its PVC is retained until the replacement member is ready.
+    /// 3. orders-4 cannot get a volume, so the cluster would stay at two members until a user intervened.
+    /// </remarks>
+    public static Decision.Act? FreeCapacity(Diagnosis diagnosis, MemberHealth joining) =>
+        CannotGetVolume(diagnosis.View, joining)
+        && diagnosis.View.ObservedAt - joining.StatefulSet?.Metadata.CreationTimestamp >= PodHealth.StuckAfter
+        && DeleteRemovedClaims(diagnosis.View) is { } left
+        && DataSafety.Check(diagnosis, left.Step) is null
             ? left
             : null;
 
-    /// <summary>The scheduler reports only in prose whether it lacks a node or a volume. So for an unschedulable pod,
-    /// room is made only if the last member was removed for a failed disk, whose volume is of no further use.</summary>
-    static bool IsRefused(ClusterView view, MemberHealth joining) =>
+    /// <summary>
+    /// Returns whether the joining member cannot get a volume. Only the scheduler's free-text message shows whether an
+    /// unschedulable pod lacks a node or a volume. Such a pod is therefore assumed to lack a volume only if the most
+    /// recently removed member had a disk failure. That member's volume is of no further use.
+    /// </summary>
+    static bool CannotGetVolume(ClusterView view, MemberHealth joining) =>
         joining.Claim is null
         || joining.Health.Reason == Reason.ProvisioningFailed
         || (
@@ -96,7 +116,7 @@ static class VolumeRules
             && removed.Reason.IsAnyOf(Reason.DiskLost, Reason.DiskDamaged)
         );
 
-    static Decision.Act? OfRemoved(ClusterView view)
+    static Decision.Act? DeleteRemovedClaims(ClusterView view)
     {
         if (view.Spec.Storage.RetentionPolicy.WhenScaled != RetentionPolicySpec.Delete)
             return null;
@@ -106,16 +126,19 @@ static class VolumeRules
                 claim.Metadata.DeletionTimestamp is null
                 && VolumeIdentity.Of(claim) is { Removed: RetentionPolicySpec.Delete } mark
                 && mark.Token == view.Status.ClusterToken
-            let member = MemberName.OfClaim(view.Name, claim.Metadata.Name)
+            let member = MemberName.FromClaimName(view.Name, claim.Metadata.Name)
             where member is not null
             select new Step.DeleteClaim(member.Value, claim.Metadata.Name, claim.Metadata.Uid);
-        return view.First(left);
+        return view.NextStep(left);
     }
 
-    /// <summary>Sets the VolumeAttributesClass of each bound PVC. Kubernetes does not allow removing it.</summary>
+    /// <summary>
+    /// Sets the VolumeAttributesClass of each bound PVC. Kubernetes does not allow the class to be removed once it is
+    /// set.
+    /// </summary>
     public static Decision? Modify(Diagnosis diagnosis)
     {
-        if (diagnosis.View.Spec.Storage.VolumeAttributesClassName is not { } wanted)
+        if (diagnosis.View.Spec.Storage.VolumeAttributesClassName is not { } desired)
             return null;
         var claims = diagnosis
             .Members.Select(member => member.Claim)
@@ -123,36 +146,40 @@ static class VolumeRules
             .Where(claim => claim.Metadata.DeletionTimestamp is null && claim.Status?.Phase != "Pending")
             .ToList();
         var steps = claims
-            .Where(claim => claim.Spec.VolumeAttributesClassName != wanted)
-            .Select(claim => new Step.ModifyClaim(claim.Metadata.Name, claim.Metadata.Uid, wanted));
-        if (diagnosis.View.First(steps) is { } modify)
+            .Where(claim => claim.Spec.VolumeAttributesClassName != desired)
+            .Select(claim => new Step.ModifyClaim(claim.Metadata.Name, claim.Metadata.Uid, desired));
+        if (diagnosis.View.NextStep(steps) is { } modify)
             return modify;
         return claims.FirstOrDefault(claim => claim.Status?.ModifyVolumeStatus is not null) is { } pending
             ? new Decision.Decline(
                 pending.Status.ModifyVolumeStatus.Status == "InProgress"
                     ? StorageReasons.VolumeModifying
-                    : StorageReasons.StorageUnchangeable,
-                $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {wanted} is"
+                    : StorageReasons.StorageChangeUnsupported,
+                $"the change of PVC {pending.Metadata.Name} to VolumeAttributesClass {desired} is"
                     + $" {pending.Status.ModifyVolumeStatus.Status}; see the events of the PVC"
             )
             : null;
     }
 
-    /// <summary>Members whose volume is of another StorageClass than the one that the spec names. Which one is the
-    /// default, only Kubernetes knows: without a name nobody is replaced.</summary>
-    public static IEnumerable<MemberHealth> OfFormerClass(Diagnosis diagnosis) =>
-        diagnosis.View.Spec.Storage.StorageClassName is { } wanted
-            ? diagnosis.Members.Where(member => IsOfOther(wanted, member.Set, member.Claim))
+    /// <summary>
+    /// Returns the members whose volume does not use the StorageClass in the spec. If the spec names no class, no
+    /// member is replaced, because the operator does not know the default class.
+    /// </summary>
+    public static IEnumerable<MemberHealth> WithOutdatedClass(Diagnosis diagnosis) =>
+        diagnosis.View.Spec.Storage.StorageClassName is { } desired
+            ? diagnosis.Members.Where(member => UsesOtherClass(desired, member.StatefulSet, member.Claim))
             : [];
 
-    /// <summary>What a webhook writes in place of the wanted class is what every new volume would have as
-    /// well.</summary>
-    public static bool IsOfOther(string wanted, V1StatefulSet? set, V1PersistentVolumeClaim? claim)
+    /// <summary>
+    /// Returns whether a member's volume uses a StorageClass other than the desired one. A class that a webhook
+    /// substituted is not treated as a difference, because every new volume would get the same class.
+    /// </summary>
+    public static bool UsesOtherClass(string desired, V1StatefulSet? set, V1PersistentVolumeClaim? claim)
     {
-        var asked = set?.Spec.VolumeClaimTemplates?.FirstOrDefault()?.Spec;
-        return claim?.Spec is { } made
-            ? (made.StorageClassName ?? "") != wanted
-                && (set is null || asked?.StorageClassName != wanted || IsOlder(claim, set))
-            : asked is not null && asked.StorageClassName != wanted;
+        var requested = set?.Spec.VolumeClaimTemplates?.FirstOrDefault()?.Spec;
+        return claim?.Spec is { } actual
+            ? (actual.StorageClassName ?? "") != desired
+                && (set is null || requested?.StorageClassName != desired || IsOlder(claim, set))
+            : requested is not null && requested.StorageClassName != desired;
     }
 }

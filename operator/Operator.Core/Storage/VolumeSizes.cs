@@ -4,116 +4,138 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Storage;
 
-/// <summary>Expands PVCs, and determines the size of new ones.</summary>
-/// <remarks>A StatefulSet's claim template is immutable, but need not change: the PVC itself grows, and a member that
-/// loses its disk is replaced by one with a new StatefulSet.</remarks>
+/// <summary>Expands existing PVCs and determines the size of new PVCs.</summary>
+/// <remarks>
+/// A StatefulSet's volumeClaimTemplates are immutable, but they never need to change. The operator expands the PVC
+/// directly. If a member loses its disk, the replacement member gets a new StatefulSet.
+/// </remarks>
 static class VolumeSizes
 {
-    /// <summary>All disks are full, and with them the quorum is gone: larger ones bring it back, so they cannot wait
-    /// for it.</summary>
+    /// <summary>
+    /// Expands the volumes while the cluster has no quorum. If full disks caused the quorum loss, only an expansion can
+    /// restore the quorum.
+    /// </summary>
     public static Decision? Grow(Diagnosis diagnosis) => diagnosis.View.Membership is null ? Resize(diagnosis) : null;
 
-    /// <summary>The rule, and while it waits for somebody, larger volumes: disks that fill up do not wait, and a
-    /// StorageClass that refuses keeps nothing from being done then.</summary>
-    public static Func<Diagnosis, Decision?> GrowMeanwhile(Func<Diagnosis, Decision?> rule) =>
+    /// <summary>
+    /// Wraps a rule so that volumes are expanded while the rule is blocked, because disks keep filling up in the
+    /// meantime. A rejected expansion does not block the rule.
+    /// </summary>
+    public static Func<Diagnosis, Decision?> ExpandWhileBlocked(Func<Diagnosis, Decision?> rule) =>
         diagnosis =>
         {
-            bool IsRefused(Decision.Act act) => diagnosis.View.IsRefused(act.Step);
+            bool IsRejected(Decision.Act act) => diagnosis.View.IsRejected(act.Step);
             var decision = rule(diagnosis);
             return
-                (decision is Decision.Halt || (decision is Decision.Act wanted && IsRefused(wanted)))
+                (decision is Decision.Halt || (decision is Decision.Act act && IsRejected(act)))
                 && Resize(diagnosis) is Decision.Act larger
-                && !IsRefused(larger)
+                && !IsRejected(larger)
                 ? larger
                 : decision;
         };
 
-    /// <summary>Last of all rules: a StorageClass that refuses must not keep anything else from being done.</summary>
+    /// <summary>
+    /// Expands the volumes. This runs in the cleanup stage, so that a StorageClass that rejects the expansion does not
+    /// block other work.
+    /// </summary>
     public static Decision? Expand(Diagnosis diagnosis) => diagnosis.Operation is null ? Resize(diagnosis) : null;
 
     public static Decision? Resize(Diagnosis diagnosis)
     {
-        var wanted = diagnosis.View.Spec.Storage.Size.ToResourceQuantity().ToDecimal();
+        var act = diagnosis.View.Spec.Storage.Size.ToResourceQuantity().ToDecimal();
         var claims = diagnosis
             .Members.Select(member => member.Claim)
             .OfType<V1PersistentVolumeClaim>()
             .Where(claim => claim.Metadata.DeletionTimestamp is null)
             .ToList();
         Decision.Act? ResizeAll(Func<V1PersistentVolumeClaim, bool> isWrong) =>
-            diagnosis.View.First(
+            diagnosis.View.NextStep(
                 claims
                     .Where(isWrong)
                     .Select(claim => claim.Metadata)
                     .Select(claim => new Step.ResizeClaim(claim.Name, claim.Uid, diagnosis.View.Spec.Storage.Size))
             );
-        // One that asks for more: the StorageClass could not give it, and the wish was taken back. Kubernetes refuses a
-        // claim that asks for no more than it has, so that one stays as it is.
+        // A PVC requests more than the size in the spec if an expansion failed and the spec was then reverted.
+        // Kubernetes accepts a reduced request only if the new request still exceeds the PVC's capacity. Requests that
+        // do not meet this condition are left unchanged.
         if (
-            ResizeAll(claim => Requested(claim) < wanted || (Requested(claim) > wanted && Capacity(claim) < wanted)) is
+            ResizeAll(claim => Requested(claim) < act || (Requested(claim) > act && Capacity(claim) < act)) is
             { } resize
         )
             return resize;
-        return claims.FirstOrDefault(claim => Capacity(claim) < wanted) is { } growing
+        return claims.FirstOrDefault(claim => Capacity(claim) < act) is { } growing
             ? new Decision.Decline(
                 Reason.VolumeResizing,
-                $"volume claim {growing.Metadata.Name} has {growing.Status.Capacity["storage"]} of"
-                    + $" {growing.Spec.Resources.Requests["storage"]} so far"
+                $"PVC {growing.Metadata.Name} is being expanded from {growing.Status.Capacity["storage"]} to"
+                    + $" {growing.Spec.Resources.Requests["storage"]}"
             )
             : null;
     }
 
-    /// <summary>What a claim asks for; null when it does not say.</summary>
+    /// <summary>Returns the size in bytes that a PVC requests, or <c>null</c> if it is not set.</summary>
     public static decimal? Requested(V1PersistentVolumeClaim claim) =>
         Quantity.Amount(claim.Spec?.Resources?.Requests, "storage");
 
-    /// <summary>What a claim has, which may be less than it asks for; null when it says neither. Where the volume has
-    /// grown and its file system has not, that grows before the next pod starts.</summary>
-    public static decimal? Held(V1PersistentVolumeClaim claim) =>
+    /// <summary>
+    /// Returns the capacity of a PVC in bytes, which may be less than its requested size. Returns <c>null</c> if
+    /// neither value is set. A pending file system resize is treated as complete, because it finishes before the next
+    /// pod starts.
+    /// </summary>
+    public static decimal? EffectiveCapacity(V1PersistentVolumeClaim claim) =>
         claim.Status?.Conditions?.Any(one => one is { Type: "FileSystemResizePending", Status: "True" }) == true
             ? Requested(claim)
             : Capacity(claim) ?? Requested(claim);
 
-    /// <summary>Bytes of the smallest volume that a member has; null when there is none.</summary>
+    /// <summary>
+    /// Returns the size in bytes of the smallest member volume, or <c>null</c> if no such volume exists.
+    /// </summary>
     public static decimal? Smallest(ClusterView view) =>
         view
             .Claims.Where(claim =>
                 VolumeIdentity.Of(claim) is { Removed: null } mark
                 && mark.Token == view.Status.ClusterToken
-                && MemberName.OfClaim(view.Name, claim.Metadata.Name) is not null
+                && MemberName.FromClaimName(view.Name, claim.Metadata.Name) is not null
             )
-            .Min(Held);
+            .Min(EffectiveCapacity);
 
-    /// <summary>What a new member's volume is to have: as the spec says, and no less than members have. A smaller size
-    /// is declined, for their data need not fit into it. It counts when the StorageClass changes as well.</summary>
-    public static Quantity SizeOfNext(ClusterView view)
+    /// <summary>
+    /// Returns the volume size for a new member. This is the size in the spec or the size of the smallest existing
+    /// volume, whichever is larger, because the data might not fit on a smaller volume. A smaller size in the spec
+    /// takes effect only if the StorageClass changes as well.
+    /// </summary>
+    public static Quantity SizeForNewMember(ClusterView view)
     {
-        var wanted = view.Spec.Storage;
-        bool IsOfFormerClass(V1PersistentVolumeClaim claim) =>
-            wanted.StorageClassName is { } name
-            && VolumeRules.IsOfOther(
+        var act = view.Spec.Storage;
+        bool HasOutdatedClass(V1PersistentVolumeClaim claim) =>
+            act.StorageClassName is { } name
+            && VolumeRules.UsesOtherClass(
                 name,
                 view.StatefulSets.FirstOrDefault(set => $"data-{set.Metadata.Name}-0" == claim.Metadata.Name),
                 claim
             );
-        var least = view.Claims.Where(claim => HoldsData(view, claim) && !IsOfFormerClass(claim)).Min(Used);
-        return least is { } bytes && bytes > wanted.Size.ToResourceQuantity().ToDecimal()
+        var smallest = view.Claims.Where(claim => ContainsData(view, claim) && !HasOutdatedClass(claim)).Min(Used);
+        return smallest is { } bytes && bytes > act.Size.ToResourceQuantity().ToDecimal()
             ? new Quantity(bytes % Mebibyte == 0 ? $"{bytes / Mebibyte:0}Mi" : $"{bytes}")
-            : wanted.Size;
+            : act.Size;
     }
 
     const int Mebibyte = 1 << 20;
 
-    /// <summary>Whether a member has it; or had it until a StoreRestore, whose cluster has yet to form with as much
-    /// data.</summary>
-    static bool HoldsData(ClusterView view, V1PersistentVolumeClaim claim) =>
-        MemberName.OfClaim(view.Name, claim.Metadata.Name) is { } member
+    /// <summary>
+    /// Returns whether the PVC belongs to a current member. Until a restored cluster has bootstrapped, the PVCs of the
+    /// retired members count as well, because the restored data needs as much space.
+    /// </summary>
+    static bool ContainsData(ClusterView view, V1PersistentVolumeClaim claim) =>
+        MemberName.FromClaimName(view.Name, claim.Metadata.Name) is { } member
         && VolumeIdentity.Of(claim) is { Removed: null } mark
-        && (mark.Token == view.Status.ClusterToken || (!view.Formed && view.IsRetired(member)))
+        && (mark.Token == view.Status.ClusterToken || (!view.IsBootstrapped && view.IsRetired(member)))
         && !ClaimState.IsDisposable(view, claim);
 
-    /// <summary>What a claim asks for, as far as it has that: some volumes are larger than anybody wanted.</summary>
+    /// <summary>
+    /// Returns the smaller of a PVC's request and its capacity, because some volumes are larger than requested.
+    /// </summary>
     static decimal? Used(V1PersistentVolumeClaim claim) =>
-        Requested(claim) < Held(claim) ? Requested(claim) : Held(claim);
+        Requested(claim) < EffectiveCapacity(claim) ? Requested(claim) : EffectiveCapacity(claim);
 
     static decimal? Capacity(V1PersistentVolumeClaim claim) => Quantity.Amount(claim.Status?.Capacity, "storage");
 }

@@ -6,19 +6,22 @@ namespace Operator.Core.Tls;
 
 /// <summary>Rotates a self-signed CA without interrupting any connection.</summary>
 /// <remarks>
-/// Each phase is written to status before its first effect:
-///   1. Announcing: the new CA is created and added to every ca.crt. A handshake has to prove that each member accepts
-///      it, because kubelets take up to a minute to update a mounted Secret.
-///   2. WaitingForClients, on the client side only: see <see cref="ClientOverlap"/>.
-///   3. Reissuing: the new CA issues all certificates, and each member has to present its new one.
-///   4. Retiring: the old CA is removed from every Secret.
-/// After a crash, the rotation resumes from the Secrets and the phase. An unreachable member blocks it.
+/// Each phase is recorded in the status before its first side effect:
+/// 1. Announcing: The new CA is created and added to every ca.crt. The operator verifies with a TLS handshake that each
+///    member trusts the new CA, because kubelets take up to a minute to update a mounted Secret.
+/// 2. WaitingForClients: This phase applies only to the client CA. See <see cref="ClientOverlap"/>.
+/// 3. Reissuing: The new CA issues all certificates, and each member must present its new certificate.
+/// 4. Retiring: The old CA is removed from every Secret.
+/// After a crash, the operator resumes the rotation based on the Secrets and the recorded phase. An unreachable member
+/// blocks the rotation.
 /// </remarks>
 static class CARotation
 {
-    /// <summary>Starts a rotation that is due, or takes one up that status has lost; null when there is nothing to
-    /// start.</summary>
-    public static Decision.Act? Begin(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority)
+    /// <summary>
+    /// Starts a CA rotation that is due, or resumes a rotation that is in progress but missing from the status. Returns
+    /// <c>null</c> if neither case applies.
+    /// </summary>
+    public static Decision.Act? Begin(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
         var view = diagnosis.View;
         if (view.Status.Rotation(side) is not null)
@@ -32,39 +35,36 @@ static class CARotation
                 StartedAt = view.ObservedAt,
             };
 
-        if (authority.Next is not null)
-            return new Rotate(
-                side,
-                Start(RotationStatus.Announcing, authority.Current.Key, "an earlier rotation is resumed")
-            );
-        if (authority.Previous is { } previous)
-            return new Rotate(side, Start(RotationStatus.Reissuing, previous.Key, "an earlier rotation is resumed"));
-        var reason = WhyRotate(view, authority.Current);
-        return reason is null
-            ? null
-            : new Rotate(side, Start(RotationStatus.Announcing, authority.Current.Key, reason));
+        if (ca.Next is not null)
+            return new Rotate(side, Start(RotationStatus.Announcing, ca.Current.KeyId, "resuming an earlier rotation"));
+        if (ca.Previous is { } previous)
+            return new Rotate(side, Start(RotationStatus.Reissuing, previous.KeyId, "resuming an earlier rotation"));
+        var reason = RotationReason(view, ca.Current);
+        return reason is null ? null : new Rotate(side, Start(RotationStatus.Announcing, ca.Current.KeyId, reason));
     }
 
-    static string? WhyRotate(ClusterView view, Certificate current)
+    static string? RotationReason(ClusterView view, Certificate current)
     {
         if (current.KeyPem is null)
-            return "its key is lost";
+            return "its private key is missing";
         if (view.ObservedAt < current.NotBefore)
-            return "it is not valid yet: the clock that it was signed by was ahead";
+            return "it is not valid yet, because the clock was ahead when it was issued";
         if (view.ObservedAt >= current.RenewAt)
             return "two thirds of its lifetime have passed";
         return
             view.Spec.Tls.RotateCABefore is { } text
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var parsed)
-            && parsed.UtcDateTime is var wanted
-            && view.ObservedAt >= wanted
-            && current.MadeAt < wanted
+            && parsed.UtcDateTime is var cutoff
+            && view.ObservedAt >= cutoff
+            && current.IssuedAt < cutoff
             ? $"spec.tls.rotateCABefore is {text}"
             : null;
     }
 
-    /// <summary>The next thing to do, given that every Secret is as the authority wants it.</summary>
-    public static Decision? Advance(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority)
+    /// <summary>
+    /// Returns the next step of the rotation. All certificate Secrets must already be consistent with the CA.
+    /// </summary>
+    public static Decision? Advance(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
         var view = diagnosis.View;
         if (view.Status.Rotation(side) is not { } rotation)
@@ -79,76 +79,78 @@ static class CARotation
                 rotation with
                 {
                     Phase = phase,
-                    OverlapEndsAt =
-                        phase == RotationStatus.WaitingForClients ? ClientOverlap.End(view, authority) : null,
+                    OverlapEndsAt = phase == RotationStatus.WaitingForClients ? ClientOverlap.End(view, ca) : null,
                 }
             );
 
-        // The ids guard against a view of status that is older than the Secret: each write to the Secret belongs to one
-        // rotation alone.
+        // The status may be older than the Secret. Comparing the key IDs ensures that each write to the Secret belongs
+        // to exactly one rotation.
         switch (rotation.Phase)
         {
             case RotationStatus.Announcing
-                when authority is { Next: null, Previous: null } && authority.Current.Key == rotation.Replaces:
-                return new CreateCA(side, authority, secret.Metadata.ResourceVersion);
-            case RotationStatus.Announcing when authority.Next is not null:
-                return Untrusting(diagnosis, side)
+                when ca is { Next: null, Previous: null } && ca.Current.KeyId == rotation.Replaces:
+                return new CreateCA(side, ca, secret.Metadata.ResourceVersion);
+            case RotationStatus.Announcing when ca.Next is not null:
+                return AwaitTrust(diagnosis, side)
                     ?? Enter(side == TlsSide.Client ? RotationStatus.WaitingForClients : RotationStatus.Reissuing);
-            // Months may pass here, so it is not reported as blocked.
-            case RotationStatus.WaitingForClients when authority.Next is not null:
-                return ClientOverlap.IsOver(view, rotation, authority) ? Enter(RotationStatus.Reissuing) : null;
-            // The Secret was deleted and recovered from the certificates, without the new CA.
-            case RotationStatus.WaitingForClients when authority.Current.Key == rotation.Replaces:
+            // This phase can last for months, so it is not reported as blocked.
+            case RotationStatus.WaitingForClients when ca.Next is not null:
+                return ClientOverlap.IsOver(view, rotation, ca) ? Enter(RotationStatus.Reissuing) : null;
+            // The CA Secret was deleted and then rebuilt from the issued certificates. The new CA was lost, so the
+            // rotation starts over.
+            case RotationStatus.WaitingForClients when ca.Current.KeyId == rotation.Replaces:
                 return Enter(RotationStatus.Announcing);
-            case RotationStatus.Reissuing when authority.Next is { } next && authority.Current.Key == rotation.Replaces:
-                return Write(
-                    new CertificateAuthority(next, Next: null, Previous: authority.Current with { KeyPem = null })
-                );
-            case RotationStatus.Reissuing when authority.Next is null:
-                return NotLoaded(diagnosis, side) ?? Enter(RotationStatus.Retiring);
-            case RotationStatus.Retiring when authority.Previous?.Key == rotation.Replaces:
-                return Write(authority with { Previous = null });
+            case RotationStatus.Reissuing when ca.Next is { } next && ca.Current.KeyId == rotation.Replaces:
+                return Write(new CertificateAuthority(next, Next: null, Previous: ca.Current with { KeyPem = null }));
+            case RotationStatus.Reissuing when ca.Next is null:
+                return AwaitReload(diagnosis, side) ?? Enter(RotationStatus.Retiring);
+            case RotationStatus.Retiring when ca.Previous?.KeyId == rotation.Replaces:
+                return Write(ca with { Previous = null });
             case RotationStatus.Retiring:
                 return new FinishRotation(side);
             default:
                 return new Decision.Decline(
                     TlsReasons.CAAmbiguous,
-                    $"the Secret of the {side.Word()} CA is ahead of status; looking again"
+                    $"the Secret of the {side.ToName()} CA is newer than the rotation status; retrying"
                 );
         }
     }
 
-    /// <summary>Whether members are being tested with a certificate of the new CA.</summary>
+    /// <summary>Returns whether members are being probed with a certificate from the new CA.</summary>
     public static bool IsAnnouncing(ClusterView view, TlsSide side) =>
         view.Status.Rotation(side)?.Phase == RotationStatus.Announcing
         && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, side)))?.Next is not null;
 
-    /// <summary>A pod that is not there yet will find the Secret as it is.</summary>
-    static Decision.Decline? Untrusting(Diagnosis diagnosis, TlsSide side) =>
+    /// <summary>
+    /// Returns a decision that defers the rotation while any member does not trust the new CA. Members without a pod
+    /// are skipped, because a new pod mounts the current Secret.
+    /// </summary>
+    static Decision.Decline? AwaitTrust(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
-            Counts(member)
+            IsParticipant(member)
             && ClientModes.ServesTls(member.Pod, side)
             && diagnosis.View.Tls.Handshakes.GetValueOrDefault((member.Name, side)) is not { AcceptsNext: true }
         )
             is { } waiting
             ? new Decision.Decline(
                 TlsReasons.CANotTrustedYet,
-                $"{waiting.Name} has yet to accept a certificate of the next {side.Word()} CA; a"
-                    + " kubelet takes a minute to bring it to the pod"
+                $"{waiting.Name} does not trust the new {side.ToName()} CA yet; the kubelet can take a minute to update"
+                    + $" the mounted Secret"
             )
             : null;
 
-    static Decision.Decline? NotLoaded(Diagnosis diagnosis, TlsSide side) =>
+    static Decision.Decline? AwaitReload(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.Members.FirstOrDefault(member =>
-            Counts(member) && !CertificateReport.Loaded(diagnosis.View, member.Name, side)
+            IsParticipant(member) && !CertificateReport.IsLoaded(diagnosis.View, member.Name, side)
         )
             is { } waiting
             ? new Decision.Decline(
                 TlsReasons.CertificateNotLoaded,
-                $"{waiting.Name} has yet to show its new {side.Word()} certificate; a kubelet takes a minute"
-                    + " to bring it to the pod"
+                $"{waiting.Name} does not present its new {side.ToName()} certificate yet; the kubelet can take a"
+                    + $" minute to update the mounted Secret"
             )
             : null;
 
-    static bool Counts(MemberHealth member) => member.Pod is not null && member.Health.State != MemberState.Leaving;
+    static bool IsParticipant(MemberHealth member) =>
+        member.Pod is not null && member.Health.State != MemberState.Leaving;
 }

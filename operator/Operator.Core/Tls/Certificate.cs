@@ -7,46 +7,54 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>A certificate and its key as a Secret holds them, and what can be read off them.</summary>
-/// <param name="Pem">The certificate, with the intermediate ones after it if there are any.</param>
-/// <param name="KeyPem">Null of an authority whose key is not at hand.</param>
-/// <param name="Serial">Hexadecimal, lower case.</param>
-/// <param name="Key">Identifies its key (subject key identifier); empty when it does not say.</param>
-/// <param name="SignedBy">Identifies the key that signed it (authority key identifier); empty when it does not
-/// say.</param>
-/// <param name="Names">DNS names and addresses, in order.</param>
+/// <summary>A certificate and its private key as stored in a Secret, with the fields parsed from them.</summary>
+/// <param name="Pem">The certificate, followed by any intermediate certificates.</param>
+/// <param name="KeyPem">The private key, or <c>null</c> for a CA whose key is not available.</param>
+/// <param name="Serial">The serial number in lowercase hexadecimal.</param>
+/// <param name="KeyId">The subject key identifier, or an empty string if the certificate has none.</param>
+/// <param name="IssuerKeyId">The authority key identifier, or an empty string if the certificate has none.</param>
+/// <param name="Names">The DNS names and IP addresses, in order.</param>
 public sealed record Certificate(
     string Pem,
     string? KeyPem,
     string Serial,
     DateTime NotBefore,
     DateTime NotAfter,
-    string Key,
-    string SignedBy,
+    string KeyId,
+    string IssuerKeyId,
     IReadOnlyList<string> Names
 )
 {
-    /// <summary>After two thirds of its life: what is left is enough for a weekend and for those who have to be
-    /// woken.</summary>
+    /// <summary>
+    /// The time at which the certificate is due for renewal, which is after two thirds of its lifetime. The remaining
+    /// third leaves time to respond to a failed renewal, even over a weekend.
+    /// </summary>
     public DateTime RenewAt => NotBefore + (NotAfter - NotBefore) * 2 / 3;
 
-    /// <summary>Clocks of nodes that are behind must not refuse what was signed just now.</summary>
+    /// <summary>How far new certificates are backdated, so that nodes whose clocks are behind accept them.</summary>
     public static readonly TimeSpan Skew = TimeSpan.FromMinutes(5);
 
-    /// <summary>When the operator signed it, to the second.</summary>
-    public DateTime MadeAt => NotBefore + Skew;
+    /// <summary>The time at which the operator issued the certificate, with a precision of one second.</summary>
+    public DateTime IssuedAt => NotBefore + Skew;
 
-    /// <summary>The key goes into no log.</summary>
+    /// <summary>Omits the private key, so that it is never logged.</summary>
     public override string ToString() => $"certificate {Serial}";
 
-    /// <summary>By the identity of the certificate's and the key's bytes, for as long as these live: a reconcile reads
-    /// each many times, and parsing is slow.</summary>
+    /// <summary>
+    /// Caches parsed certificates, keyed by references to the byte arrays of the certificate and its private key. An
+    /// entry lives as long as those arrays do. Parsing is slow, and a reconcile reads each certificate many times.
+    /// </summary>
     static readonly ConditionalWeakTable<byte[], ConcurrentDictionary<byte[], Certificate?>> Parsed = [];
 
-    /// <summary>Null when there is none, one of them cannot be read, or the key is another certificate's.</summary>
-    /// <param name="secret">Its entries must not be modified in place.</param>
-    /// <param name="certificateEntry">Of the Secret.</param>
-    /// <param name="keyEntry">Null when the key is not asked for.</param>
+    /// <summary>
+    /// Reads a certificate from a Secret. Returns <c>null</c> if the certificate is missing, the certificate or key
+    /// cannot be parsed, or the key does not match the certificate.
+    /// </summary>
+    /// <param name="secret">The Secret, whose entries must not be modified in place.</param>
+    /// <param name="certificateEntry">The name of the entry that contains the certificate.</param>
+    /// <param name="keyEntry">
+    /// The name of the entry that contains the private key, or <c>null</c> if the key is not needed.
+    /// </param>
     public static Certificate? Read(V1Secret? secret, string certificateEntry, string? keyEntry)
     {
         if (secret?.Data is not { } data || !data.TryGetValue(certificateEntry, out var bytes) || bytes is null)
@@ -65,7 +73,8 @@ public sealed record Certificate(
             using var certificate = key is null
                 ? X509Certificate2.CreateFromPem(pem)
                 : X509Certificate2.CreateFromPem(pem, key);
-            // Members read the text to its end, so a damaged one further down makes it useless for them, too.
+            // Members parse the entire PEM text, so a malformed certificate later in the chain makes it unusable for
+            // them.
             X509Certificate2Collection all = [];
             all.ImportFromPem(pem);
             foreach (var one in all)
@@ -78,7 +87,7 @@ public sealed record Certificate(
         }
     }
 
-#pragma warning disable RS0030 // An address is a value here, and nobody is called.
+#pragma warning disable RS0030 // IPAddress is used only as a value here; no network I/O occurs.
     public static Certificate Read(X509Certificate2 certificate, string pem, string? key) =>
         new(
             pem,

@@ -4,14 +4,16 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>The CA of one side as its Secret stores it, with its successor or predecessor during a rotation.</summary>
+/// <summary>
+/// The client or peer CA as stored in its Secret. During a rotation, it also includes the next or previous CA.
+/// </summary>
 /// <remarks>
-/// A rotation, as the Secret <c>orders-client-ca</c> sees it (<see cref="CARotation"/>):
+/// The Secret <c>orders-client-ca</c> has the following entries during a <see cref="CARotation"/>:
 /// <code>
-/// ca.crt ca.key                               at rest
-/// ca.crt ca.key  next.crt next.key            the next one is made, and announced
-/// ca.crt ca.key                 previous.crt  it has become the one in use; the old key is gone from here on
-/// ca.crt ca.key                               at rest
+///   ca.crt ca.key                               before the rotation
+///   ca.crt ca.key  next.crt next.key            the new CA is created and announced
+///   ca.crt ca.key                 previous.crt  the new CA is in use, and the old key is deleted
+///   ca.crt ca.key                               after the rotation
 /// </code>
 /// </remarks>
 public sealed record CertificateAuthority(Certificate Current, Certificate? Next, Certificate? Previous)
@@ -22,10 +24,14 @@ public sealed record CertificateAuthority(Certificate Current, Certificate? Next
     const string NextKeyEntry = "next.key";
     const string PreviousCertificateEntry = "previous.crt";
 
-    /// <summary>Signs: the one in use or, where its key is lost, its successor.</summary>
+    /// <summary>
+    /// The CA that signs certificates. This is the current CA, or the next CA if the current CA's private key is lost.
+    /// </summary>
     public Certificate Signer => Current.KeyPem is null && Next is { } next ? next : Current;
 
-    /// <summary>What everybody is to trust, as one file.</summary>
+    /// <summary>
+    /// The trust bundle, which contains the current, next and previous CA certificates in PEM format.
+    /// </summary>
     public string Bundle =>
         string.Concat(
             new[] { Current, Next, Previous }
@@ -33,24 +39,27 @@ public sealed record CertificateAuthority(Certificate Current, Certificate? Next
                 .Select(certificate => certificate.Pem.TrimEnd() + "\n")
         );
 
-    /// <summary>Null when the Secret does not hold one.</summary>
+    /// <summary>Reads the CA from a Secret, or returns <c>null</c> if the Secret does not contain one.</summary>
     public static CertificateAuthority? Read(V1Secret? secret)
     {
         var current = Certificate.Read(secret, CertificateEntry, KeyEntry)
             ?? Certificate.Read(secret, CertificateEntry, keyEntry: null);
         if (current is null)
             return null;
-        // One that has taken over is the next no more, whatever was left of its entries.
+        // Ignore leftover next.* entries if that CA has already become the current one.
         var next = Certificate.Read(secret, NextCertificateEntry, NextKeyEntry);
         return new CertificateAuthority(
             current,
-            next is { KeyPem: not null } && next.Key != current.Key ? next : null,
+            next is { KeyPem: not null } && next.KeyId != current.KeyId ? next : null,
             Certificate.Read(secret, PreviousCertificateEntry, keyEntry: null)
         );
     }
 
-    /// <param name="version">Of the Secret that this was made from: a later one refuses it. Null to make the
-    /// Secret.</param>
+    /// <summary>Builds the Secret that stores this CA.</summary>
+    /// <param name="version">
+    /// The resource version that the CA was read from, so that the write fails if the Secret has changed. Pass
+    /// <c>null</c> to create the Secret.
+    /// </param>
     public V1Secret Secret(StoreCluster cluster, TlsSide side, string? version) =>
         OwnedSecret.Build(
             cluster,

@@ -2,42 +2,52 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Brings new certificates to pods that run.</summary>
+/// <summary>Speeds up the delivery of new certificates to running pods.</summary>
 /// <remarks>
-/// A kubelet looks at the Secrets of a pod when it next comes to that pod, which may take it more than a minute, and a
-/// rotation waits for it once a phase. It comes to a pod at once when the pod itself changes. So a member that was
-/// <em>seen</em> to show or to trust something old gets an annotation, once for each content of its Secrets. Nothing is
-/// restarted by it; where a kubelet takes no notice, it comes in its own time as before.
+/// The kubelet refreshes mounted Secrets during its periodic pod sync, which can take more than a minute. A CA rotation
+/// waits for this refresh in every phase. Any change to the pod triggers a sync immediately, so the operator annotates
+/// the pod of each member that presents or trusts an outdated certificate. The annotation is updated once for each
+/// version of the member's Secrets, and does not restart the pod. If the kubelet ignores the change, the periodic sync
+/// still delivers the Secrets.
 /// </remarks>
 static class CertificateDelivery
 {
-    /// <summary>Null when nobody was seen with something old, or has been asked already.</summary>
-    public static Decision.Act? Hasten(Diagnosis diagnosis) =>
-        diagnosis.View.First(diagnosis.Members.Select(member => Refresh(diagnosis.View, member)).OfType<Step>());
+    /// <summary>
+    /// Returns the step that triggers a pod sync, or <c>null</c> if no member is outdated or the sync was already
+    /// triggered.
+    /// </summary>
+    public static Decision.Act? TriggerSync(Diagnosis diagnosis) =>
+        diagnosis.View.NextStep(diagnosis.Members.Select(member => Refresh(diagnosis.View, member)).OfType<Step>());
 
     static RefreshPod? Refresh(ClusterView view, MemberHealth member) =>
         member is { Pod.Metadata: { DeletionTimestamp: null } pod }
-        && TlsSides.All.Any(side => IsBehind(view, member.Name, side))
+        && TlsSides.All.Any(side => IsStale(view, member.Name, side))
         && Contents(view, member.Name) is { } contents
-        && pod.Annotations?.Contains(KeyValuePair.Create(Annotations.Certificates, contents)) != true
+        && pod.Annotations?.Contains(KeyValuePair.Create(Annotations.CertificatesHash, contents)) != true
             ? new RefreshPod(pod.Name, pod.Uid, contents)
             : null;
 
-    /// <summary>A handshake of this pass told of another certificate than the Secret's, or refused one of an authority
-    /// that the Secret trusts.</summary>
-    static bool IsBehind(ClusterView view, MemberName member, TlsSide side)
+    /// <summary>
+    /// Returns whether a handshake in this reconcile showed that the member's mounted Secret is outdated. In that case,
+    /// the member either presented a certificate that differs from the one in its Secret, or rejected a certificate
+    /// from a CA that it should trust.
+    /// </summary>
+    static bool IsStale(ClusterView view, MemberName member, TlsSide side)
     {
-        if (view.Tls.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } shown } handshake)
+        if (view.Tls.Handshakes.GetValueOrDefault((member, side)) is not { Serial: { } presented } handshake)
             return false;
         return CARotation.IsAnnouncing(view, side)
             ? !handshake.AcceptsNext
-            : CertificateSecret.Leaf(view.Shown(member, side)) is { } leaf && leaf.Serial != shown;
+            : CertificateSecret.Leaf(view.MemberCertificate(member, side)) is { } leaf && leaf.Serial != presented;
     }
 
-    /// <summary>Null while a Secret is missing: a kubelet could bring nothing.</summary>
+    /// <summary>
+    /// Returns a fingerprint of the member's Secrets. Returns <c>null</c> if a Secret is missing, because the kubelet
+    /// then has nothing to deliver.
+    /// </summary>
     static string? Contents(ClusterView view, MemberName member)
     {
-        var secrets = TlsSides.All.Select(side => view.Shown(member, side)).ToList();
+        var secrets = TlsSides.All.Select(side => view.MemberCertificate(member, side)).ToList();
         return secrets.Contains(null)
             ? null
             : Fingerprint.Of(
@@ -45,7 +55,7 @@ static class CertificateDelivery
                     '\n',
                     secrets.Select(secret =>
                         OwnedSecret.Text(secret, CertificateSecret.CertificateEntry)
-                        + OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry)
+                        + OwnedSecret.Text(secret, CertificateSecret.CAEntry)
                     )
                 )
             );

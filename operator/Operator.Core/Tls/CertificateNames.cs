@@ -8,14 +8,18 @@ namespace Operator.Core.Tls;
 /// <summary>The subjects and subject alternative names of a cluster's certificates.</summary>
 public static class CertificateNames
 {
-    /// <summary>In the certificates of all members of one cluster and in no others: where an authority signs for
-    /// several clusters, members know their own by it.</summary>
-    public static string OfPeers(StoreCluster cluster) =>
+    /// <summary>
+    /// Returns the name that all member certificates of this cluster share. No other certificate contains this name. If
+    /// one CA signs certificates for several clusters, members use the name to recognize their peers.
+    /// </summary>
+    public static string SharedPeerName(StoreCluster cluster) =>
         $"{Names.PeerService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
 
-    /// <summary>The user that a client's certificate names. An authority that signs for several clusters must not make
-    /// one's user another's.</summary>
-    /// <param name="name">Good where the authority is this cluster's alone.</param>
+    /// <summary>
+    /// Returns the user name for a client certificate. If the CA signs for several clusters, the name is qualified so
+    /// that a user of one cluster is not valid in another.
+    /// </summary>
+    /// <param name="name">The unqualified name, which is used if the CA is exclusive to this cluster.</param>
     internal static string User(StoreCluster cluster, string name, bool isOperator)
     {
         if (
@@ -26,7 +30,7 @@ public static class CertificateNames
         var own = isOperator
             ? $"{name}.{cluster.Metadata.Name}.{cluster.Metadata.NamespaceProperty}"
             : $"{name}.{cluster.Metadata.NamespaceProperty}";
-        // X.509 has room for 64 characters.
+        // X.509 limits the common name to 64 characters.
         if (own.Length <= 64)
             return own;
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(own)));
@@ -36,12 +40,14 @@ public static class CertificateNames
     internal static string ClientUser(StoreCluster cluster) =>
         User(cluster, $"{cluster.Metadata.Name}-client", isOperator: false);
 
-    /// <summary>Every name that somebody may dial a member by. The domain is cluster.local nearly everywhere; where it
-    /// is not, the shorter names do.</summary>
-    public static IReadOnlyList<string> Of(ClusterView view, MemberName member, TlsSide side)
+    /// <summary>
+    /// Returns every name that a client or peer may use to connect to a member. The cluster domain is almost always
+    /// cluster.local; with any other domain, the shorter names still work.
+    /// </summary>
+    public static IReadOnlyList<string> ForMember(ClusterView view, MemberName member, TlsSide side)
     {
-        var (cluster, name, space) = (view.Cluster, view.Name, view.Namespace);
-        var host = member.Host(space);
+        var (cluster, name, ns) = (view.Cluster, view.Name, view.Namespace);
+        var host = member.Host(ns);
         if (side == TlsSide.Peer)
             return
             [
@@ -49,7 +55,7 @@ public static class CertificateNames
                 $"{host}.cluster.local",
                 "localhost",
                 "127.0.0.1",
-                .. cluster.Spec.Issuer(side).CertManager is null ? Array.Empty<string>() : [OfPeers(cluster)],
+                .. cluster.Spec.Issuer(side).CertManager is null ? Array.Empty<string>() : [SharedPeerName(cluster)],
             ];
         var service = Names.ClientService(name);
         return
@@ -60,31 +66,35 @@ public static class CertificateNames
                 $"{host}.cluster.local",
                 $"{member.Pod}.{Names.PeerService(name)}",
                 service,
-                $"{service}.{space}",
-                $"{service}.{space}.svc",
-                $"{service}.{space}.svc.cluster.local",
+                $"{service}.{ns}",
+                $"{service}.{ns}.svc",
+                $"{service}.{ns}.svc.cluster.local",
                 "localhost",
                 "127.0.0.1",
             }
-                .Concat(Added(view, member).Where(added => Objection(view, added) is null))
+                .Concat(AdditionalNames(view, member).Where(added => CheckName(view, added) is null))
                 .Distinct(StringComparer.Ordinal),
         ];
     }
 
-    /// <summary>The first of the names that clients are to dial a member by and that its certificate does not have, and
-    /// why; null when it has all.</summary>
-    internal static string? LeftOut(ClusterView view, MemberName member) =>
-        Added(view, member)
+    /// <summary>
+    /// Describes the first requested name that was omitted from the member's certificate, including the reason. Returns
+    /// <c>null</c> if no name was omitted.
+    /// </summary>
+    internal static string? DescribeOmittedName(ClusterView view, MemberName member) =>
+        AdditionalNames(view, member)
             .Select(name =>
-                Objection(view, name) is { } objection
-                    ? $"the certificate of {member} is not for {name}, which {objection}"
+                CheckName(view, name) is { } violation
+                    ? $"the certificate of {member} does not include {name}, which {violation}"
                     : null
             )
-            .FirstOrDefault(said => said is not null);
+            .FirstOrDefault(message => message is not null);
 
-    /// <summary>Null for what the cluster's certificates have already. Clients dial by it, and a Service may lose its
-    /// address for a moment.</summary>
-    static string? Objection(ClusterView view, string name) =>
+    /// <summary>
+    /// Returns why a name is not allowed. Names that the cluster's certificates already contain are always allowed,
+    /// because clients use them and a Service can briefly lose its address.
+    /// </summary>
+    static string? CheckName(ClusterView view, string name) =>
         view.Tls.Certificates.Any(certificate =>
             view.Owns(certificate)
             && (
@@ -93,11 +103,13 @@ public static class CertificateNames
             )
         )
             ? null
-            : view.Platform.Objection(view, name);
+            : view.Platform.CheckName(view, name);
 
-    /// <summary>As the spec has them, and the load balancer: some clouds give it whatever name an annotation
-    /// says.</summary>
-    static IEnumerable<string> Added(ClusterView view, MemberName member) =>
+    /// <summary>
+    /// Returns the extra names from the spec and the load balancer's address. Both are untrusted input, because some
+    /// cloud providers read the address from an annotation.
+    /// </summary>
+    static IEnumerable<string> AdditionalNames(ClusterView view, MemberName member) =>
         [
             .. view.Spec.Tls.ExtraSans ?? [],
             .. member.ExternalAddress(view.Cluster) is { } address ? new[] { address } : [],

@@ -16,10 +16,10 @@ static class CertificateReport
             from side in TlsSides.All
             from member in diagnosis.Members
             where WasPresented(view, member.Name, side)
-            select Mark(view, member.Name, side);
+            select LoadedFingerprint(view, member.Name, side);
         return new TlsStatus
         {
-            // Of those that are overdue, the one that expires first.
+            // Among overdue certificates, report the one that expires first.
             NextRenewal = TlsSides
                 .All.SelectMany(side => Certificates(diagnosis, side))
                 .OfType<CertificateStatus>()
@@ -30,7 +30,9 @@ static class CertificateReport
         };
     }
 
-    /// <summary>The end of the overlap follows spec.tls.caOverlapSeconds.</summary>
+    /// <summary>
+    /// Returns the client CA's rotation status, with the end of the overlap recomputed from spec.tls.caOverlapSeconds.
+    /// </summary>
     static RotationStatus? ClientRotation(ClusterView view) =>
         view.Status.Rotation(TlsSide.Client) is { Phase: RotationStatus.WaitingForClients } waiting
         && CertificateAuthority.Read(view.Secret(SecretNames.CA(view.Name, TlsSide.Client))) is { Next: not null } ca
@@ -46,21 +48,22 @@ static class CertificateReport
         if (issuer.Provided is not null)
             return ProvidedCertificates
                 .Names(issuer, side)
-                .Select(name => Of(view.Tls.ExternalSecrets.GetValueOrDefault(name)));
+                .Select(name => ToStatus(view.Tls.ExternalSecrets.GetValueOrDefault(name)));
         var name = SecretNames.CA(view.Name, side);
-        var authority = issuer.IsSelfSigned ? CertificateAuthority.Read(view.Secret(name)) : null;
-        // A CA that waits for clients is overdue on purpose, and has its own alert.
+        var ca = issuer.IsSelfSigned ? CertificateAuthority.Read(view.Secret(name)) : null;
+        // Omit the CA while its rotation is waiting for clients. Its renewal is intentionally overdue in that phase,
+        // and a separate alert covers that case.
         var waits = view.Status.Rotation(side)?.Phase == RotationStatus.WaitingForClients;
         return DesiredCertificate
-            .OfAll(diagnosis, side)
-            .Select(wanted => Of(view.Issued(side, wanted.Secret)))
-            .Append(Of(name, waits ? null : authority?.Current));
+            .All(diagnosis, side)
+            .Select(desired => ToStatus(view.Issued(side, desired.Secret)))
+            .Append(ToStatus(name, waits ? null : ca?.Current));
     }
 
-    static CertificateStatus? Of(V1Secret? secret) =>
-        secret is null ? null : Of(secret.Metadata.Name, CertificateSecret.Leaf(secret));
+    static CertificateStatus? ToStatus(V1Secret? secret) =>
+        secret is null ? null : ToStatus(secret.Metadata.Name, CertificateSecret.Leaf(secret));
 
-    static CertificateStatus? Of(string name, Certificate? certificate) =>
+    static CertificateStatus? ToStatus(string name, Certificate? certificate) =>
         certificate is { NotAfter: var notAfter, RenewAt: var renewAt }
             ? new()
             {
@@ -70,21 +73,26 @@ static class CertificateReport
             }
             : null;
 
-    /// <summary>Whether this member is known to use the certificate in its Secret, or needs none on this
-    /// side.</summary>
-    public static bool Loaded(ClusterView view, MemberName member, TlsSide side) =>
+    /// <summary>
+    /// Returns whether the member is known to use the certificate in its Secret. Also returns <c>true</c> if the member
+    /// needs no certificate on this port.
+    /// </summary>
+    public static bool IsLoaded(ClusterView view, MemberName member, TlsSide side) =>
         WasPresented(view, member, side)
         || !ClientModes.ServesTls(view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod), side);
 
-    /// <summary>In a handshake of this reconcile or an earlier one.</summary>
+    /// <summary>
+    /// Returns whether the member presented its current certificate in a handshake of this or an earlier reconcile.
+    /// </summary>
     static bool WasPresented(ClusterView view, MemberName member, TlsSide side) =>
-        CertificateSecret.Leaf(view.Shown(member, side)) is { } leaf
+        CertificateSecret.Leaf(view.MemberCertificate(member, side)) is { } leaf
         && (
             view.Tls.Handshakes.GetValueOrDefault((member, side))?.Serial is { } presented
                 ? presented == leaf.Serial
-                : view.Status.Tls?.Loaded?.Contains(Mark(view, member, side), StringComparison.Ordinal) == true
+                : view.Status.Tls?.Loaded?.Contains(LoadedFingerprint(view, member, side), StringComparison.Ordinal)
+                    == true
         );
 
-    static string Mark(ClusterView view, MemberName member, TlsSide side) =>
-        Fingerprint.Of($"{member} {side} {CertificateSecret.Leaf(view.Shown(member, side))?.Serial}")[..8];
+    static string LoadedFingerprint(ClusterView view, MemberName member, TlsSide side) =>
+        Fingerprint.Of($"{member} {side} {CertificateSecret.Leaf(view.MemberCertificate(member, side))?.Serial}")[..8];
 }

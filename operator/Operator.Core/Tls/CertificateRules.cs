@@ -5,71 +5,77 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Certificates: those that are missing, do not fit or grow old are signed anew, and authorities are replaced.
-/// One Secret a pass.</summary>
+/// <summary>
+/// Issues certificates that are missing, mismatched or due for renewal, and rotates CAs. Each reconcile writes at most
+/// one Secret.
+/// </summary>
 static class CertificateRules
 {
-    /// <summary>How long a kubelet may take to bring a Secret to a pod.</summary>
-    static readonly TimeSpan Delivery = TimeSpan.FromMinutes(1);
+    /// <summary>How long a kubelet may take to update a mounted Secret.</summary>
+    static readonly TimeSpan SecretPropagationDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Acts on the first side that has something to do. What it waits for keeps nobody below from acting,
-    /// unless members could not be spoken to at all.</summary>
-    public static Decision? Keep(Diagnosis diagnosis)
+    /// <summary>
+    /// Returns the next change to the client or peer certificates. A pending certificate blocks later rules only if the
+    /// operator cannot connect to the members without it.
+    /// </summary>
+    public static Decision? Reconcile(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Tls.SecretsError is { } unread)
-            return new Decision.Halt(TlsReasons.SecretsUnreadable, $"cannot read the certificates: {unread}");
+        if (view.Tls.SecretsError is { } error)
+            return new Decision.Halt(TlsReasons.SecretsUnreadable, $"cannot read the certificates: {error}");
         Decision? waiting = null;
-        Decision.Act? refused = null;
+        Decision.Act? rejected = null;
         foreach (var side in TlsSides.All)
         {
             var decision = view.Spec.Issuer(side) switch
             {
-                { IsSelfSigned: true } => Side(diagnosis, side),
+                { IsSelfSigned: true } => ReconcileSide(diagnosis, side),
                 { CertManager: not null } when ManagedCertificates.Next(diagnosis, side) is { } next => next,
                 _ => Await(diagnosis, side),
             };
-            if (decision is Decision.Act act && view.IsRefused(act.Step))
-                refused ??= act;
+            if (decision is Decision.Act act && view.IsRejected(act.Step))
+                rejected ??= act;
             else if (decision is Decision.Act or Decision.Halt)
                 return decision;
             else
                 waiting ??= decision;
         }
 
-        if (CertificateDelivery.Hasten(diagnosis) is { } hasten && !view.IsRefused(hasten.Step))
-            return hasten;
-        return refused ?? waiting;
+        if (CertificateDelivery.TriggerSync(diagnosis) is { } sync && !view.IsRejected(sync.Step))
+            return sync;
+        return rejected ?? waiting;
     }
 
-    static Decision? Side(Diagnosis diagnosis, TlsSide side)
+    static Decision? ReconcileSide(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
         var secret = view.Secret(SecretNames.CA(view.Name, side));
-        if (CertificateAuthority.Read(secret) is not { } authority)
-            return Found(diagnosis, side, secret);
-        if (CARotation.Begin(diagnosis, side, authority) is { } begin)
+        if (CertificateAuthority.Read(secret) is not { } ca)
+            return CreateOrRecoverCA(diagnosis, side, secret);
+        if (CARotation.Begin(diagnosis, side, ca) is { } begin)
             return begin;
-        return Issue(diagnosis, side, authority)
-            ?? InTheWay(diagnosis, side)
-            ?? CARotation.Advance(diagnosis, side, authority);
+        return Issue(diagnosis, side, ca)
+            ?? AwaitSecretDeletion(diagnosis, side)
+            ?? CARotation.Advance(diagnosis, side, ca);
     }
 
-    /// <summary>The first authority; or, where somebody deleted the Secret of one that is in use, its certificate
-    /// again, so that it is replaced with an overlap (<see cref="CARotation"/>) instead of at a stroke that
-    /// nobody would trust.</summary>
-    static Decision.Act Found(Diagnosis diagnosis, TlsSide side, V1Secret? unreadable)
+    /// <summary>
+    /// Creates the initial CA. If the Secret of a CA that is still in use was deleted, this method recovers the CA
+    /// certificate instead. <see cref="CARotation"/> then replaces that CA gradually, because no client or member would
+    /// trust a new CA that appeared without a rotation.
+    /// </summary>
+    static Decision.Act CreateOrRecoverCA(Diagnosis diagnosis, TlsSide side, V1Secret? unreadable)
     {
         var view = diagnosis.View;
         var leaves = DesiredCertificate
-            .Of(diagnosis, side)
-            .Select(wanted => view.Secret(wanted.Secret))
+            .IssuedByOperator(diagnosis, side)
+            .Select(desired => view.Secret(desired.Secret))
             .OfType<V1Secret>();
         var inUse = leaves
-            .Select(leaf => Certificate.Read(leaf, CertificateSecret.AuthorityEntry, keyEntry: null))
+            .Select(leaf => Certificate.Read(leaf, CertificateSecret.CAEntry, keyEntry: null))
             .FirstOrDefault(certificate => certificate is not null);
         return inUse is null
-            ? new CreateCA(side, Beside: null, unreadable?.Metadata.ResourceVersion)
+            ? new CreateCA(side, Existing: null, unreadable?.Metadata.ResourceVersion)
             : new Step.Apply(
                 new CertificateAuthority(inUse, null, null).Secret(
                     view.Cluster,
@@ -79,176 +85,195 @@ static class CertificateRules
             );
     }
 
-    /// <summary>Null when every certificate fits and tells whom to trust.</summary>
-    static Decision.Act? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority)
+    /// <summary>
+    /// Returns the step that updates a certificate Secret, or <c>null</c> if every certificate and trust bundle is up
+    /// to date.
+    /// </summary>
+    static Decision.Act? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca)
     {
-        var all = DesiredCertificate.Of(diagnosis, side);
-        return diagnosis.View.First(all.Select(wanted => Issue(diagnosis, side, authority, wanted)).OfType<Step>());
+        var all = DesiredCertificate.IssuedByOperator(diagnosis, side);
+        return diagnosis.View.NextStep(all.Select(desired => Issue(diagnosis, side, ca, desired)).OfType<Step>());
     }
 
-    static Step? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority, DesiredCertificate wanted)
+    static Step? Issue(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca, DesiredCertificate desired)
     {
         var view = diagnosis.View;
-        var secret = view.Secret(wanted.Secret);
-        // cert-manager leaves the Secret of a Certificate that is deleted: that of a former StoreCluster of this name
-        // would be in the way for ever.
+        var secret = view.Secret(desired.Secret);
+        // cert-manager does not delete the Secret of a deleted Certificate. A Secret left by a previous StoreCluster
+        // with the same name would therefore block issuance forever.
         if (
-            view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret) is { } left
-            && ManagedCertificates.IsOf(left, wanted.Secret)
+            view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret) is { } left
+            && ManagedCertificates.IsManagedFor(left, desired.Secret)
         )
-            return left.Metadata.DeletionTimestamp is null ? new DeleteSecret(wanted.Secret, left.Metadata.Uid) : null;
+            return left.Metadata.DeletionTimestamp is null ? new DeleteSecret(desired.Secret, left.Metadata.Uid) : null;
         var leaf = CertificateSecret.Leaf(secret);
-        var signer = Signer(diagnosis, wanted, leaf, authority);
-        if (Flaw(view, wanted, leaf, signer) is { } flaw && signer.KeyPem is not null)
-            return new IssueCertificate(wanted, signer, authority.Bundle, flaw) { IsRenewal = leaf is not null };
-        return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.AuthorityEntry) == authority.Bundle
+        var signer = Signer(diagnosis, desired, leaf, ca);
+        if (FindProblem(view, desired, leaf, signer) is { } problem && signer.KeyPem is not null)
+            return new IssueCertificate(desired, signer, ca.Bundle, problem) { IsRenewal = leaf is not null };
+        return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.CAEntry) == ca.Bundle
             ? null
             : new Step.Apply(
-                CertificateSecret.OfLeaf(
+                CertificateSecret.ForLeaf(
                     view.Cluster,
-                    wanted.Secret,
+                    desired.Secret,
                     leaf.Pem,
                     leaf.KeyPem!,
-                    authority.Bundle,
+                    ca.Bundle,
                     view.ObservedAt
                 )
             );
     }
 
-    /// <summary>The current CA, with two exceptions during a rotation.</summary>
+    /// <summary>
+    /// Returns the CA that must sign a certificate. This is the current CA, with two exceptions during a rotation.
+    /// </summary>
     static Certificate Signer(
         Diagnosis diagnosis,
-        DesiredCertificate wanted,
+        DesiredCertificate desired,
         Certificate? leaf,
-        CertificateAuthority authority
+        CertificateAuthority ca
     )
     {
         var view = diagnosis.View;
-        // Applications get their final certificate as soon as all members accept it: see ClientOverlap.
+        // The applications' certificate is issued by the new CA as soon as all members trust that CA. See
+        // ClientOverlap.
         if (
-            authority.Next is { } next
-            && wanted.Secret == SecretNames.Applications(view.Name)
-            && (leaf?.SignedBy == next.Key || !CARotation.IsAnnouncing(view, wanted.Side))
+            ca.Next is { } next
+            && desired.Secret == SecretNames.Applications(view.Name)
+            && (leaf?.IssuerKeyId == next.KeyId || !CARotation.IsAnnouncing(view, desired.Side))
         )
             return next;
-        // If the current key is lost, the new CA issues missing certificates. A pod cannot start without one, and the
-        // rotation would wait for that pod.
-        return leaf?.KeyPem is null && IsTold(diagnosis, wanted.Side, authority) ? authority.Signer : authority.Current;
+        // If the current CA's key is lost, the new CA issues missing certificates. A pod cannot start without its
+        // certificate, and the rotation would wait for that pod.
+        return leaf?.KeyPem is null && IsBundleDelivered(diagnosis, desired.Side, ca) ? ca.Signer : ca.Current;
     }
 
-    /// <summary>What cert-manager left, while it is being deleted and finalizers keep it; null when there is
-    /// none.</summary>
-    static Decision? InTheWay(Diagnosis diagnosis, TlsSide side) =>
+    /// <summary>
+    /// Waits while finalizers block the deletion of a Secret that cert-manager left behind. Returns <c>null</c> if no
+    /// such Secret exists.
+    /// </summary>
+    static Decision? AwaitSecretDeletion(Diagnosis diagnosis, TlsSide side) =>
         DesiredCertificate
-            .Of(diagnosis, side)
-            .Select(wanted => diagnosis.View.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret))
+            .IssuedByOperator(diagnosis, side)
+            .Select(desired => diagnosis.View.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret))
             .FirstOrDefault(secret => secret?.Metadata.DeletionTimestamp is not null)
             is { Metadata.Name: var name }
             ? Await(
                 diagnosis,
                 (
                     TlsReasons.SecretDeleting,
-                    $"Secret {name} of an earlier certificate is being deleted, and its finalizers keep it;"
-                        + " take them away"
+                    $"finalizers are blocking the deletion of Secret {name}, which contains a previous certificate;"
+                        + $" remove the finalizers"
                 )
             )
             : null;
 
-    /// <summary>Whether every other Secret has told of the next authority for so long that kubelets have brought it to
-    /// whoever is to trust it.</summary>
-    static bool IsTold(Diagnosis diagnosis, TlsSide side, CertificateAuthority authority) =>
+    /// <summary>
+    /// Returns whether all other Secrets have included the new CA long enough for the kubelets to have delivered it to
+    /// every pod.
+    /// </summary>
+    static bool IsBundleDelivered(Diagnosis diagnosis, TlsSide side, CertificateAuthority ca) =>
         DesiredCertificate
-            .Of(diagnosis, side)
-            .Select(wanted => diagnosis.View.Secret(wanted.Secret))
+            .IssuedByOperator(diagnosis, side)
+            .Select(desired => diagnosis.View.Secret(desired.Secret))
             .OfType<V1Secret>()
             .All(secret =>
-                OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry) == authority.Bundle
-                && !(diagnosis.View.ObservedAt - CertificateSecret.ChangedAt(secret) < Delivery)
+                OwnedSecret.Text(secret, CertificateSecret.CAEntry) == ca.Bundle
+                && !(diagnosis.View.ObservedAt - CertificateSecret.UpdatedAt(secret) < SecretPropagationDelay)
             );
 
-    /// <summary>Why it has to be signed anew; null when it need not be.</summary>
-    static string? Flaw(ClusterView view, DesiredCertificate wanted, Certificate? leaf, Certificate signer)
+    /// <summary>Returns why the certificate must be reissued, or <c>null</c> if it is up to date.</summary>
+    static string? FindProblem(ClusterView view, DesiredCertificate desired, Certificate? leaf, Certificate signer)
     {
         if (leaf?.KeyPem is null)
             return "it is missing";
-        if (leaf.SignedBy != signer.Key)
+        if (leaf.IssuerKeyId != signer.KeyId)
             return "its CA is being rotated";
-        if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(wanted.Names.Order(StringComparer.Ordinal)))
-            return "its names have changed";
-        // It is never valid before its authority.
+        if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(desired.Names.Order(StringComparer.Ordinal)))
+            return "its subject alternative names have changed";
+        // A certificate is never valid before its CA, so reissuing helps only once the CA is valid.
         if (view.ObservedAt < leaf.NotBefore && view.ObservedAt >= signer.NotBefore)
-            return "it is not valid yet: the clock that it was signed by was ahead";
+            return "it is not valid yet, because the clock was ahead when it was issued";
         return view.ObservedAt >= leaf.RenewAt ? "two thirds of its lifetime have passed" : null;
     }
 
-    /// <summary>Before there are members nothing is begun that could not be finished; members that run go on with what
-    /// they have.</summary>
+    /// <summary>
+    /// Waits for externally issued certificates. The wait halts a bootstrap, which cannot complete without the
+    /// certificates. In a running cluster, the members continue to use their current certificates.
+    /// </summary>
     static Decision? Await(Diagnosis diagnosis, TlsSide side) =>
-        Flaw(diagnosis, side) is { } flaw ? Await(diagnosis, flaw) : null;
+        FindProblem(diagnosis, side) is { } problem ? Await(diagnosis, problem) : null;
 
-    static Decision Await(Diagnosis diagnosis, (Reason Reason, string Message) flaw) =>
-        diagnosis.View.Formed
-            ? new Decision.Decline(flaw.Reason, flaw.Message)
-            : new Decision.Halt(flaw.Reason, flaw.Message);
+    static Decision Await(Diagnosis diagnosis, (Reason Reason, string Message) problem) =>
+        diagnosis.View.IsBootstrapped
+            ? new Decision.Decline(problem.Reason, problem.Message)
+            : new Decision.Halt(problem.Reason, problem.Message);
 
-    /// <summary>What is wrong with certificates that somebody else keeps or signs, in one word and in a sentence; null
-    /// when all is well, and where the operator signs.</summary>
-    public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side) =>
+    /// <summary>
+    /// Returns the reason and message of a problem with user-provided or cert-manager certificates. Returns <c>null</c>
+    /// if they are valid or the operator issues the certificates.
+    /// </summary>
+    public static (Reason Reason, string Message)? FindProblem(Diagnosis diagnosis, TlsSide side) =>
         diagnosis.View.Spec.Issuer(side) switch
         {
-            { Provided: not null } => ProvidedCertificates.Flaw(diagnosis, side),
-            { CertManager: not null } => ManagedCertificates.Flaw(diagnosis, side),
+            { Provided: not null } => ProvidedCertificates.FindProblem(diagnosis, side),
+            { CertManager: not null } => ManagedCertificates.FindProblem(diagnosis, side),
             _ => null,
         };
 
-    /// <summary>Why a pod that is made anew would not serve: what it would mount is missing, or would be refused. Null
-    /// when all is well.</summary>
-    public static (Reason Reason, string Message)? Unmountable(Diagnosis diagnosis, MemberHealth member)
+    /// <summary>
+    /// Returns why a recreated pod would fail because a certificate Secret is missing or invalid, or <c>null</c> if
+    /// both Secrets are usable.
+    /// </summary>
+    public static (Reason Reason, string Message)? CheckSecrets(Diagnosis diagnosis, MemberHealth member)
     {
         var view = diagnosis.View;
         foreach (var side in TlsSides.All)
         {
-            if (view.Shown(member.Name, side) is not { } secret)
+            if (view.MemberCertificate(member.Name, side) is not { } secret)
                 return (
                     Reason.SecretMissing,
-                    $"{member.Name} keeps running as it is: the Secret of its {side.Word()} certificate does not exist"
+                    $"{member.Name} is not restarted, because the Secret of its {side.ToName()} certificate does not"
+                        + $" exist"
                 );
             if (
                 !view.Spec.Issuer(side).IsSelfSigned
                 && (
-                    CertificateValidation.Of(secret, view.ObservedAt, serves: true)
-                    ?? ProvidedCertificates.NotFor(secret, [member.Name.Host(view.Namespace)])
+                    CertificateValidation.Validate(secret, view.ObservedAt, isServer: true)
+                    ?? ProvidedCertificates.CheckHosts(secret, [member.Name.Host(view.Namespace)])
                 )
-                    is { } flaw
+                    is { } problem
             )
-                return (flaw.Reason, $"{member.Name} keeps running as it is: {flaw.Message}");
+                return (problem.Reason, $"{member.Name} is not restarted: {problem.Message}");
         }
 
         return null;
     }
 
-    /// <summary>Certificates of members that are gone: their keys have no business here. cert-manager leaves the Secret
-    /// of a Certificate that is deleted. What has finalizers may stay for as long as they do.</summary>
+    /// <summary>
+    /// Deletes the certificates and private keys of removed members, including the Secrets that cert-manager leaves
+    /// behind when a Certificate is deleted. The operator does not wait for objects with finalizers.
+    /// </summary>
     public static Decision? Leftovers(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
         if (view.Membership is null || diagnosis.Operation is not null)
             return null;
-        bool OfNobody(IKubernetesObject<V1ObjectMeta> item) =>
+        bool IsLeftover(IKubernetesObject<V1ObjectMeta> item) =>
             item.Metadata.DeletionTimestamp is null
             && SecretNames.OwnerOf(view.Name, item.Metadata.Name) is { } member
             && diagnosis.Find(member.ToString()) is null;
         var managed = view
-            .Tls.Certificates.Where(item => view.Owns(item) && OfNobody(item))
+            .Tls.Certificates.Where(item => view.Owns(item) && IsLeftover(item))
             .Select(item => (Step)new DeleteManagedCertificate(item.Metadata.Name, item.Metadata.Uid));
         var secrets = view
-            .Secrets.Where(secret => view.Owns(secret) && OfNobody(secret))
+            .Secrets.Where(secret => view.Owns(secret) && IsLeftover(secret))
             .Concat(
                 view.Tls.ExternalSecrets.Values.Where(secret =>
-                    OfNobody(secret) && ManagedCertificates.IsOf(secret, secret.Metadata.Name)
+                    IsLeftover(secret) && ManagedCertificates.IsManagedFor(secret, secret.Metadata.Name)
                 )
             )
             .Select(secret => new DeleteSecret(secret.Metadata.Name, secret.Metadata.Uid));
-        return view.First(managed.Concat(secrets));
+        return view.NextStep(managed.Concat(secrets));
     }
 }

@@ -5,19 +5,21 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>A Secret with certificates in it.</summary>
+/// <summary>Builds and reads Secrets that contain a certificate.</summary>
 public static class CertificateSecret
 {
     public const string CertificateEntry = "tls.crt";
     public const string KeyEntry = "tls.key";
-    public const string AuthorityEntry = "ca.crt";
+    public const string CAEntry = "ca.crt";
 
     /// <inheritdoc cref="Certificate.Read(V1Secret, string, string)"/>
     public static Certificate? Leaf(V1Secret? secret) => Certificate.Read(secret, CertificateEntry, KeyEntry);
 
-    /// <summary>A certificate with its key and whom to trust, in the form that Ingress controllers, cert-manager and
-    /// clients know.</summary>
-    public static V1Secret OfLeaf(
+    /// <summary>
+    /// Builds a Secret with a certificate, its private key and the trust bundle, in the standard format that Ingress
+    /// controllers, cert-manager and clients use.
+    /// </summary>
+    public static V1Secret ForLeaf(
         StoreCluster cluster,
         string name,
         string certificate,
@@ -35,17 +37,19 @@ public static class CertificateSecret
             {
                 [CertificateEntry] = certificate,
                 [KeyEntry] = key,
-                [AuthorityEntry] = bundle,
+                [CAEntry] = bundle,
             }
         );
-        secret.SetAnnotation(Annotations.Changed, now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture));
+        secret.SetAnnotation(Annotations.UpdatedAt, now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture));
         return secret;
     }
 
-    /// <summary>When the operator wrote it last; null when it does not say.</summary>
-    public static DateTime? ChangedAt(V1Secret secret) =>
+    /// <summary>
+    /// Returns the time at which the operator last wrote the Secret, or <c>null</c> if it is not recorded.
+    /// </summary>
+    public static DateTime? UpdatedAt(V1Secret secret) =>
         DateTime.TryParse(
-            secret.GetAnnotation(Annotations.Changed),
+            secret.GetAnnotation(Annotations.UpdatedAt),
             CultureInfo.InvariantCulture,
             DateTimeStyles.AdjustToUniversal | DateTimeStyles.AssumeUniversal,
             out var at

@@ -3,9 +3,9 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Starts the replacement of an authority, or takes it to its next phase.</summary>
+/// <summary>Starts a CA rotation or advances it to the next phase.</summary>
 public sealed record Rotate(TlsSide Side, RotationStatus Rotation)
-    : Step.Journal($"rotating the {Side.Word()} CA ({Rotation.Phase}): {Rotation.Reason}")
+    : Step.Journal($"rotating the {Side.ToName()} CA ({Rotation.Phase}): {Rotation.Reason}")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -14,7 +14,7 @@ public sealed record Rotate(TlsSide Side, RotationStatus Rotation)
         };
 }
 
-public sealed record FinishRotation(TlsSide Side) : Step.Journal($"the {Side.Word()} CA was rotated")
+public sealed record FinishRotation(TlsSide Side) : Step.Journal($"the {Side.ToName()} CA was rotated")
 {
     public override StoreClusterStatus Record(StoreClusterStatus status, DateTime now) =>
         status with
@@ -23,28 +23,30 @@ public sealed record FinishRotation(TlsSide Side) : Step.Journal($"the {Side.Wor
         };
 }
 
-/// <summary>Makes a new authority, with a new key.</summary>
-/// <param name="Beside">The one that it is to replace; null when it is the first.</param>
-/// <param name="Version">Of the Secret that holds it; null when there is none yet.</param>
-public sealed record CreateCA(TlsSide Side, CertificateAuthority? Beside, string? Version)
-    : Step.CertificateChange($"creating a {Side.Word()} CA");
+/// <summary>Creates a CA with a new private key.</summary>
+/// <param name="Existing">The CA that the new one will replace, or <c>null</c> for the initial CA.</param>
+/// <param name="Version">
+/// The resource version of the CA's Secret, or <c>null</c> if the Secret does not exist yet.
+/// </param>
+public sealed record CreateCA(TlsSide Side, CertificateAuthority? Existing, string? Version)
+    : Step.CertificateChange($"creating a {Side.ToName()} CA");
 
-/// <summary>Makes a key and signs a certificate for it.</summary>
-public sealed record IssueCertificate(DesiredCertificate Wanted, Certificate Signer, string Bundle, string Why)
-    : Step.CertificateChange($"signing certificate {Wanted.Secret}: {Why}")
+/// <summary>Generates a private key and issues a certificate for it.</summary>
+public sealed record IssueCertificate(DesiredCertificate Desired, Certificate Signer, string Bundle, string Cause)
+    : Step.CertificateChange($"issuing certificate {Desired.Secret}: {Cause}")
 {
     public bool IsRenewal { get; init; }
 
-    public override string ToString() => $"IssueCertificate {Wanted.Secret}: {Why}";
+    public override string ToString() => $"IssueCertificate {Desired.Secret}: {Cause}";
 }
 
-/// <summary>Has a pod's kubelet bring what its Secrets hold now: see <see cref="CertificateDelivery"/>.</summary>
-/// <param name="Contents">Their fingerprint, which goes to the pod as an annotation.</param>
+/// <summary>Triggers the kubelet to refresh a pod's mounted Secrets. See <see cref="CertificateDelivery"/>.</summary>
+/// <param name="Contents">The fingerprint of the Secrets, which is set as a pod annotation.</param>
 public sealed record RefreshPod(string Pod, string Uid, string Contents)
-    : Step.CertificateChange($"bringing new certificates to {Pod}");
+    : Step.CertificateChange($"refreshing the certificates of pod {Pod}");
 
 public sealed record DeleteSecret(string Secret, string Uid) : Step.CertificateChange($"deleting Secret {Secret}");
 
-/// <summary>One that cert-manager keeps up, of a member that is gone.</summary>
+/// <summary>Deletes the cert-manager Certificate of a removed member.</summary>
 public sealed record DeleteManagedCertificate(string Certificate, string Uid)
     : Step.CertificateChange($"deleting Certificate {Certificate}");

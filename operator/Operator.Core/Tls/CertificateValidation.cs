@@ -9,41 +9,57 @@ using Store.Tls;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Validates a Secret from another issuer as the store would, before a member is restarted with it.</summary>
+/// <summary>
+/// Validates the Secret of an externally issued certificate before a member is restarted with it. The checks are the
+/// same as those in the store.
+/// </summary>
 static class CertificateValidation
 {
     static readonly string[] Entries =
     [
         CertificateSecret.CertificateEntry,
         CertificateSecret.KeyEntry,
-        CertificateSecret.AuthorityEntry,
+        CertificateSecret.CAEntry,
     ];
 
-    /// <summary>A pass asks several times, and signatures are arithmetic: a verdict goes with the Secret, until a date
-    /// in one of its certificates passes.</summary>
-    static readonly ConditionalWeakTable<V1Secret, ConcurrentDictionary<bool, Judged>> Verdicts = [];
+    /// <summary>
+    /// Caches validation results per Secret, because signature checks are expensive and a reconcile validates each
+    /// Secret several times. A cached result expires as soon as any certificate in the Secret becomes valid or expires.
+    /// </summary>
+    static readonly ConditionalWeakTable<V1Secret, ConcurrentDictionary<bool, CachedResult>> Cache = [];
 
-    sealed record Judged(string? Why, DateTime From, DateTime Until);
+    sealed record CachedResult(string? Error, DateTime From, DateTime Until);
 
-    /// <summary>In one word and in a sentence; null when members and clients would take it.</summary>
-    /// <param name="serves">Whether it has to be good for servers, too, and not for clients alone.</param>
-    public static (Reason Reason, string Message)? Of(V1Secret secret, DateTime now, bool serves)
+    /// <summary>
+    /// Returns the reason and message of a validation error, or <c>null</c> if members and clients would accept the
+    /// certificate.
+    /// </summary>
+    /// <param name="isServer">
+    /// Whether the certificate must be valid for server authentication as well as client authentication.
+    /// </param>
+    public static (Reason Reason, string Message)? Validate(V1Secret secret, DateTime now, bool isServer)
     {
         var name = secret.Metadata.Name;
         if (Entries.FirstOrDefault(entry => OwnedSecret.Text(secret, entry) is null) is { } missing)
             return (
                 Reason.SecretInvalid,
-                $"Secret {name} has no {missing}; it needs tls.crt, tls.key and ca.crt, in PEM"
+                $"Secret {name} has no {missing}; it must contain tls.crt, tls.key and ca.crt in PEM format"
             );
         if (Certificate.Read(secret, CertificateSecret.CertificateEntry, keyEntry: null) is null)
-            return (Reason.SecretInvalid, $"tls.crt of Secret {name} is no certificate in PEM, or has a damaged one");
-        if (Certificate.Read(secret, CertificateSecret.AuthorityEntry, keyEntry: null) is null)
-            return (Reason.SecretInvalid, $"ca.crt of Secret {name} is no certificate in PEM, or has a damaged one");
+            return (
+                Reason.SecretInvalid,
+                $"tls.crt in Secret {name} is not a PEM certificate, or contains a malformed certificate"
+            );
+        if (Certificate.Read(secret, CertificateSecret.CAEntry, keyEntry: null) is null)
+            return (
+                Reason.SecretInvalid,
+                $"ca.crt in Secret {name} is not a PEM certificate, or contains a malformed certificate"
+            );
         if (CertificateSecret.Leaf(secret) is not { } leaf)
             return (
                 Reason.SecretInvalid,
-                $"tls.key of Secret {name} is not the key of its tls.crt; it has to be that one, in PEM and"
-                    + " without a password"
+                $"tls.key in Secret {name} does not match tls.crt; it must be the certificate's private key,"
+                    + $" unencrypted and in PEM format"
             );
         if (leaf.NotAfter <= now)
             return (TlsReasons.CertificateExpired, $"the certificate in Secret {name} expired at {leaf.NotAfter:u}");
@@ -52,75 +68,82 @@ static class CertificateValidation
                 TlsReasons.CertificateUntrusted,
                 $"the certificate in Secret {name} is not valid before {leaf.NotBefore:u}"
             );
-        var verdicts = Verdicts.GetOrCreateValue(secret);
-        if (verdicts.GetValueOrDefault(serves) is not { } judged || now < judged.From || now >= judged.Until)
-            verdicts[serves] = judged = Judge(
+        var results = Cache.GetOrCreateValue(secret);
+        if (results.GetValueOrDefault(isServer) is not { } result || now < result.From || now >= result.Until)
+            results[isServer] = result = ValidateChain(
                 leaf.Pem,
-                OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry)!,
+                OwnedSecret.Text(secret, CertificateSecret.CAEntry)!,
                 now,
-                serves
+                isServer
             );
-        return judged.Why is { } why
-            ? (TlsReasons.CertificateUntrusted, $"the certificate in Secret {name} {why}")
+        return result.Error is { } error
+            ? (TlsReasons.CertificateUntrusted, $"the certificate in Secret {name} {error}")
             : null;
     }
 
-    /// <summary>As the store judges a handshake: an intermediate authority in ca.crt is enough.</summary>
-    static Judged Judge(string pem, string authorities, DateTime now, bool serves)
+    /// <summary>
+    /// Validates the chain as the store does in a handshake, where an intermediate CA in ca.crt is a sufficient trust
+    /// anchor.
+    /// </summary>
+    static CachedResult ValidateChain(string pem, string caBundle, DateTime now, bool isServer)
     {
-        X509Certificate2Collection shown = [],
+        X509Certificate2Collection presented = [],
             trusted = [];
         try
         {
-            shown.ImportFromPem(pem);
-            trusted.ImportFromPem(authorities);
-            var dates = shown
+            presented.ImportFromPem(pem);
+            trusted.ImportFromPem(caBundle);
+            var dates = presented
                 .Concat(trusted)
                 .SelectMany(certificate =>
                     new[] { certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime() }
                 )
                 .ToList();
-            return new Judged(
-                Untrusted(shown, trusted, now, serves),
+            return new CachedResult(
+                DescribeChainError(presented, trusted, now, isServer),
                 dates.Where(date => date <= now).DefaultIfEmpty(DateTime.MinValue).Max(),
                 dates.Where(date => date > now).DefaultIfEmpty(DateTime.MaxValue).Min()
             );
         }
         catch (CryptographicException failure)
         {
-            return new Judged($"cannot be read to its end: {failure.Message}", DateTime.MinValue, DateTime.MaxValue);
+            return new CachedResult(
+                $"cannot be parsed completely: {failure.Message}",
+                DateTime.MinValue,
+                DateTime.MaxValue
+            );
         }
         finally
         {
-            foreach (var certificate in shown.Concat(trusted))
+            foreach (var certificate in presented.Concat(trusted))
                 certificate.Dispose();
         }
     }
 
-    static string? Untrusted(
-        X509Certificate2Collection shown,
+    static string? DescribeChainError(
+        X509Certificate2Collection presented,
         X509Certificate2Collection trusted,
         DateTime now,
-        bool serves
+        bool isServer
     )
     {
-        string[] purposes = serves
+        string[] purposes = isServer
             ? [ChainValidator.ClientAuth, ChainValidator.ServerAuth]
             : [ChainValidator.ClientAuth];
         var policy = ChainValidator.Policy(trusted, purposes);
         policy.VerificationTime = now;
-        policy.ExtraStore.AddRange(shown);
-        var verdict = ChainValidator.Validate(shown[0], policy, trusted);
+        policy.ExtraStore.AddRange(presented);
+        var verdict = ChainValidator.Validate(presented[0], policy, trusted);
         return verdict.Error switch
         {
             ChainError.None => null,
             ChainError.Untrusted =>
-                "is signed by none of the authorities in its ca.crt, nor by intermediate ones in its tls.crt",
-            ChainError.Expired => "has an authority that is not valid now",
+                "does not chain to a CA in ca.crt, either directly or through the intermediate certificates in tls.crt",
+            ChainError.Expired => "was issued by a CA that is expired or not valid yet",
             ChainError.WrongUsage =>
-                $"is not good for {(serves ? "servers and " : "")}clients; its extended key usage has to name"
-                    + " that, or be absent",
-            _ => $"would be refused by members: {verdict.Reason}",
+                $"is not valid for {(isServer ? "server and " : "")}client authentication; its extended key usage must"
+                    + $" allow this or be absent",
+            _ => $"would be rejected by the members: {verdict.Reason}",
         };
     }
 }

@@ -3,31 +3,34 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>True when every certificate exists and is valid. The reason reports what is in progress.</summary>
+/// <summary>
+/// Computes the CertificatesReady condition, which is True if every certificate exists and is valid. The reason reports
+/// any change in progress.
+/// </summary>
 static class CertificatesReadyCondition
 {
-    public static ConditionValue Judge(Diagnosis diagnosis)
+    public static ConditionValue Evaluate(Diagnosis diagnosis)
     {
         var view = diagnosis.View;
-        if (view.Tls.SecretsError is { } refused)
-            return ConditionValue.Unknown(TlsReasons.SecretsUnreadable, refused);
+        if (view.Tls.SecretsError is { } rejected)
+            return ConditionValue.Unknown(TlsReasons.SecretsUnreadable, rejected);
         foreach (var side in TlsSides.All)
         {
-            if (CertificateRules.Flaw(diagnosis, side) is { } wrong)
-                return ConditionValue.False(wrong.Reason, wrong.Message);
+            if (CertificateRules.FindProblem(diagnosis, side) is { } problem)
+                return ConditionValue.False(problem.Reason, problem.Message);
         }
 
-        foreach (var wanted in TlsSides.All.SelectMany(side => DesiredCertificate.Of(diagnosis, side)))
+        foreach (var desired in TlsSides.All.SelectMany(side => DesiredCertificate.IssuedByOperator(diagnosis, side)))
         {
-            if (CertificateSecret.Leaf(view.Secret(wanted.Secret)) is not { } leaf)
+            if (CertificateSecret.Leaf(view.Secret(desired.Secret)) is not { } leaf)
                 return ConditionValue.False(
                     TlsReasons.CertificatePending,
-                    $"certificate {wanted.Secret} is being issued"
+                    $"certificate {desired.Secret} is being issued"
                 );
             if (leaf.NotAfter <= view.ObservedAt)
                 return ConditionValue.False(
                     TlsReasons.CertificateExpired,
-                    $"certificate {wanted.Secret} expired at {leaf.NotAfter:u}"
+                    $"certificate {desired.Secret} expired at {leaf.NotAfter:u}"
                 );
         }
 
@@ -38,22 +41,22 @@ static class CertificatesReadyCondition
             if (view.Status.Rotation(side) is { } rotation)
                 return ConditionValue.True(
                     TlsReasons.CARotating,
-                    $"the {side.Word()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
+                    $"the {side.ToName()} CA is being rotated ({rotation.Phase}): {rotation.Reason}"
                 );
             if (
                 diagnosis.Members.FirstOrDefault(member =>
-                    member.Ready && !CertificateReport.Loaded(view, member.Name, side)
+                    member.Ready && !CertificateReport.IsLoaded(view, member.Name, side)
                 ) is
                 { } loading
             )
                 return ConditionValue.True(
                     TlsReasons.CertificateNotLoaded,
-                    $"{loading.Name} has not loaded its current {side.Word()} certificate"
+                    $"{loading.Name} has not loaded its current {side.ToName()} certificate"
                 );
         }
 
-        var leftOut = diagnosis.Members.Select(member => CertificateNames.LeftOut(view, member.Name));
-        if (leftOut.OfType<string>().FirstOrDefault() is { } name)
+        var omitted = diagnosis.Members.Select(member => CertificateNames.DescribeOmittedName(view, member.Name));
+        if (omitted.OfType<string>().FirstOrDefault() is { } name)
             return ConditionValue.True(TlsReasons.CertificateNameDenied, name);
         return ConditionValue.True(TlsReasons.CertificatesIssued, "all certificates are valid");
     }

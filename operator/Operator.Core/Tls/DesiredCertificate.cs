@@ -2,11 +2,11 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>A certificate that the operator or cert-manager has to issue.</summary>
-/// <param name="Secret">Name of the Secret that holds it.</param>
-/// <param name="CommonName">Of a client it is the user, where users are known by their certificate.</param>
-/// <param name="Names">DNS names and addresses; none for who only dials.</param>
-/// <param name="Member">Null for those of the operator and of applications.</param>
+/// <summary>A certificate that the operator or cert-manager must issue.</summary>
+/// <param name="Secret">The name of the Secret that stores the certificate.</param>
+/// <param name="CommonName">The common name, which is a client's user name under certificate authentication.</param>
+/// <param name="Names">The DNS names and IP addresses; empty for a client-only certificate.</param>
+/// <param name="Member">The member, or <c>null</c> for the certificates of the operator and of applications.</param>
 public sealed record DesiredCertificate(
     TlsSide Side,
     string Secret,
@@ -15,12 +15,16 @@ public sealed record DesiredCertificate(
     MemberName? Member
 )
 {
-    /// <summary>The operator's first, for without it nobody is observed; then what applications wait for.</summary>
-    public static IEnumerable<DesiredCertificate> Of(Diagnosis diagnosis, TlsSide side) =>
-        diagnosis.View.Spec.Issuer(side) is { IsSelfSigned: true } ? OfAll(diagnosis, side) : [];
+    /// <summary>
+    /// Returns the certificates that the operator issues itself. The operator's own certificate is listed first,
+    /// because the operator cannot connect to any member without it. The applications' certificate is listed next,
+    /// because applications are waiting for it.
+    /// </summary>
+    public static IEnumerable<DesiredCertificate> IssuedByOperator(Diagnosis diagnosis, TlsSide side) =>
+        diagnosis.View.Spec.Issuer(side) is { IsSelfSigned: true } ? All(diagnosis, side) : [];
 
-    /// <summary>Whoever signs them.</summary>
-    public static IEnumerable<DesiredCertificate> OfAll(Diagnosis diagnosis, TlsSide side)
+    /// <summary>Returns all client-side or all peer-side certificates, regardless of the issuer.</summary>
+    public static IEnumerable<DesiredCertificate> All(Diagnosis diagnosis, TlsSide side)
     {
         var cluster = diagnosis.View.Cluster;
         if (side == TlsSide.Client)
@@ -28,7 +32,8 @@ public sealed record DesiredCertificate(
             yield return new DesiredCertificate(
                 side,
                 SecretNames.Operator(cluster.Metadata.Name),
-                // Not the name of the operator's user: restored data would admit it although spec.auth is absent.
+                // This common name must differ from the operator's user name. Otherwise, restoring data that contains
+                // the operator's user would grant access to this certificate even if spec.auth is not set.
                 CertificateNames.User(cluster, "store-operator-tls", isOperator: true),
                 [],
                 Member: null
@@ -47,7 +52,7 @@ public sealed record DesiredCertificate(
                 side,
                 SecretNames.Member(member.Name, side),
                 member.Name.ToString(),
-                CertificateNames.Of(diagnosis.View, member.Name, side),
+                CertificateNames.ForMember(diagnosis.View, member.Name, side),
                 member.Name
             );
     }

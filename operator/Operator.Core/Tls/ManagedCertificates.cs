@@ -6,98 +6,112 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Certificates that cert-manager signs: the operator makes Certificate objects, and reads the Secrets that
-/// come of them.</summary>
+/// <summary>
+/// Manages certificates that cert-manager issues. The operator creates Certificate objects and reads the resulting
+/// Secrets.
+/// </summary>
 public static class ManagedCertificates
 {
-    /// <summary>On a Secret: the Certificate that cert-manager keeps it for.</summary>
+    /// <summary>The Secret annotation that names the Certificate for which cert-manager maintains the Secret.</summary>
     public const string NameAnnotation = "cert-manager.io/certificate-name";
 
-    /// <summary>One object a pass. Those that are missing at once; those that have to change one after the other: the
-    /// next when each before it is signed and its member was seen to show it.</summary>
+    /// <summary>
+    /// Applies at most one Certificate per reconcile. Missing Certificates are created without waiting. Changed
+    /// Certificates are updated one at a time. Each update waits until all previous certificates have been issued and
+    /// their members present them.
+    /// </summary>
     internal static Decision? Next(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
         if (view.Tls.CertificatesError is not null)
             return null;
-        // Left by a selfSigned issuer. cert-manager would write into it, and it would still count as the operator's.
+        // Delete Secrets that were left by a selfSigned issuer. Otherwise, cert-manager would write to Secrets that the
+        // operator still considers its own.
         var former = DesiredCertificate
-            .OfAll(diagnosis, side)
-            .Select(wanted => view.Secret(wanted.Secret)?.Metadata)
+            .All(diagnosis, side)
+            .Select(desired => view.Secret(desired.Secret)?.Metadata)
             .Where(secret => secret is { DeletionTimestamp: null })
             .Select(secret => new DeleteSecret(secret!.Name, secret.Uid));
-        if (view.First(former) is { } delete)
+        if (view.NextStep(former) is { } delete)
             return delete;
         string? waiting = null;
         var missing = DesiredCertificate
-            .OfAll(diagnosis, side)
-            .Where(wanted => view.Tls.Certificates.All(item => item.Metadata.Name != wanted.Secret))
-            .Select(wanted => new Step.Apply(Build(view.Cluster, wanted)));
-        if (view.First(missing) is { } make)
-            return make;
-        foreach (var wanted in DesiredCertificate.OfAll(diagnosis, side))
+            .All(diagnosis, side)
+            .Where(desired => view.Tls.Certificates.All(item => item.Metadata.Name != desired.Secret))
+            .Select(desired => new Step.Apply(Build(view.Cluster, desired)));
+        if (view.NextStep(missing) is { } create)
+            return create;
+        foreach (var desired in DesiredCertificate.All(diagnosis, side))
         {
-            var rendered = Build(view.Cluster, wanted);
-            var there = view.Tls.Certificates.First(item => item.Metadata.Name == rendered.Metadata.Name);
-            if (ChildObject.Keep(rendered, [there]) is { } apply)
-                return waiting is null || Drift.IsOn(there)
+            var rendered = Build(view.Cluster, desired);
+            var existing = view.Tls.Certificates.First(item => item.Metadata.Name == rendered.Metadata.Name);
+            if (ChildObject.Ensure(rendered, [existing]) is { } apply)
+                return waiting is null || Drift.HasDrifted(existing)
                     ? apply
                     : new Decision.Decline(
                         TlsReasons.CertificateNotLoaded,
-                        $"{waiting}; Certificate {wanted.Secret} changes after it"
+                        $"{waiting}; Certificate {desired.Secret} will be updated afterwards"
                     );
-            waiting ??= Pending(wanted, there, view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret))
-                ?? NotLoaded(diagnosis, wanted);
+            waiting ??= Pending(desired, existing, view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret))
+                ?? NotLoaded(diagnosis, desired);
         }
 
         return null;
     }
 
-    static string? NotLoaded(Diagnosis diagnosis, DesiredCertificate wanted) =>
-        wanted.Member is { } name
+    static string? NotLoaded(Diagnosis diagnosis, DesiredCertificate desired) =>
+        desired.Member is { } name
         && diagnosis.Find(name.ToString()) is { Pod: not null }
-        && !CertificateReport.Loaded(diagnosis.View, name, wanted.Side)
-            ? $"{name} has yet to show its {wanted.Side.Word()} certificate of Secret {wanted.Secret}"
+        && !CertificateReport.IsLoaded(diagnosis.View, name, desired.Side)
+            ? $"{name} does not present the {desired.Side.ToName()} certificate from Secret {desired.Secret} yet"
             : null;
 
-    /// <summary>Why cert-manager has not signed it as it is wanted now; null when it has.</summary>
-    static string? Pending(DesiredCertificate wanted, ManagedCertificate? managed, V1Secret? secret)
+    /// <summary>
+    /// Returns why cert-manager has not issued the current version of a Certificate, or <c>null</c> if it has.
+    /// </summary>
+    static string? Pending(DesiredCertificate desired, ManagedCertificate? managed, V1Secret? secret)
     {
         var ready = Conditions.Find(managed?.Status?.Conditions, "Ready");
         var behind =
             ready is not null && (ready.Status != "True" || ready.ObservedGeneration < managed!.Metadata.Generation);
         if (!behind && CertificateSecret.Leaf(secret) is not null)
             return null;
-        var says = ready is { Status: not "True" }
-            ? $"it says {ready.Reason}: {ready.Message}"
-            : "it has said nothing yet";
-        return $"cert-manager has yet to sign Certificate {wanted.Secret}; {says}";
+        var detail = ready is { Status: not "True" }
+            ? $"it reports {ready.Reason}: {ready.Message}"
+            : "it has not reported a status yet";
+        return $"waiting for cert-manager to issue Certificate {desired.Secret}; {detail}";
     }
 
-    /// <summary>What is not there yet, or holds no more; null when all is well.</summary>
-    public static (Reason Reason, string Message)? Flaw(Diagnosis diagnosis, TlsSide side)
+    /// <summary>
+    /// Returns the reason and message for a certificate that is pending or invalid, or <c>null</c> if all certificates
+    /// are valid.
+    /// </summary>
+    public static (Reason Reason, string Message)? FindProblem(Diagnosis diagnosis, TlsSide side)
     {
         var view = diagnosis.View;
-        if (view.Tls.CertificatesError is { } refused)
-            return (refused.Reason, $"spec.tls.{side.Word()}.issuer.certManager: {refused.Message}");
-        foreach (var wanted in DesiredCertificate.OfAll(diagnosis, side))
+        if (view.Tls.CertificatesError is { } rejected)
+            return (rejected.Reason, $"spec.tls.{side.ToName()}.issuer.certManager: {rejected.Message}");
+        foreach (var desired in DesiredCertificate.All(diagnosis, side))
         {
-            var secret = view.Tls.ExternalSecrets.GetValueOrDefault(wanted.Secret);
+            var secret = view.Tls.ExternalSecrets.GetValueOrDefault(desired.Secret);
             var pending = Pending(
-                wanted,
-                view.Tls.Certificates.FirstOrDefault(item => item.Metadata.Name == wanted.Secret),
+                desired,
+                view.Tls.Certificates.FirstOrDefault(item => item.Metadata.Name == desired.Secret),
                 secret
             );
             if (pending is not null && CertificateSecret.Leaf(secret) is null)
                 return (TlsReasons.CertificatePending, pending);
-            if (OwnedSecret.Text(secret, CertificateSecret.AuthorityEntry) is null)
+            if (OwnedSecret.Text(secret, CertificateSecret.CAEntry) is null)
                 return (
                     Reason.SecretInvalid,
-                    $"Secret {wanted.Secret} has no ca.crt: its issuer does not tell whom to trust, so it"
-                        + " cannot serve here"
+                    $"Secret {desired.Secret} has no ca.crt; its issuer does not provide a CA certificate and cannot be"
+                        + $" used for a StoreCluster"
                 );
-            if (CertificateValidation.Of(secret!, view.ObservedAt, serves: wanted.Member is not null) is { } flaw)
-                return (flaw.Reason, pending is null ? flaw.Message : $"{flaw.Message}; {pending}");
+            if (
+                CertificateValidation.Validate(secret!, view.ObservedAt, isServer: desired.Member is not null) is
+                { } problem
+            )
+                return (problem.Reason, pending is null ? problem.Message : $"{problem.Message}; {pending}");
             if (pending is not null)
                 return (TlsReasons.CertificatePending, pending);
         }
@@ -105,34 +119,34 @@ public static class ManagedCertificates
         return null;
     }
 
-    /// <summary>Whether cert-manager keeps this Secret for the Certificate of that name.</summary>
-    internal static bool IsOf(V1Secret secret, string certificate) =>
+    /// <summary>Returns whether cert-manager maintains this Secret for the named Certificate.</summary>
+    internal static bool IsManagedFor(V1Secret secret, string certificate) =>
         secret.GetAnnotation(NameAnnotation) == certificate;
 
-    public static ManagedCertificate Build(StoreCluster cluster, DesiredCertificate wanted)
+    public static ManagedCertificate Build(StoreCluster cluster, DesiredCertificate desired)
     {
-        var spec = cluster.Spec.Issuer(wanted.Side).CertManager!;
-        var addresses = wanted.Names.Where(Names.IsAddress).ToList();
+        var spec = cluster.Spec.Issuer(desired.Side).CertManager!;
+        var addresses = desired.Names.Where(Names.IsAddress).ToList();
         return ChildObject.Complete(
             cluster,
             new ManagedCertificate
             {
-                Metadata = new V1ObjectMeta { Name = wanted.Secret },
+                Metadata = new V1ObjectMeta { Name = desired.Secret },
                 Spec = new ManagedCertificateSpec
                 {
-                    SecretName = wanted.Secret,
+                    SecretName = desired.Secret,
                     SecretTemplate = new ManagedSecretTemplate
                     {
-                        Labels = UserLabels.Under(
+                        Labels = UserLabels.Merge(
                             Labels.Selector(cluster.Metadata.Name),
                             cluster.Spec.InheritedMetadata?.Labels
                         ),
                     },
-                    CommonName = wanted.CommonName,
-                    DnsNames = wanted.Names.Count > addresses.Count ? [.. wanted.Names.Except(addresses)] : null,
+                    CommonName = desired.CommonName,
+                    DnsNames = desired.Names.Count > addresses.Count ? [.. desired.Names.Except(addresses)] : null,
                     IpAddresses = addresses.Count > 0 ? addresses : null,
                     Duration = $"{spec.ValidityHours}h",
-                    // Members are both servers and clients of their peers.
+                    // A member acts as both a server and a client in connections with its peers.
                     Usages = ["digital signature", "server auth", "client auth"],
                     PrivateKey = new()
                     {
@@ -152,7 +166,7 @@ public static class ManagedCertificates
     }
 }
 
-/// <summary>cert-manager's Certificate, as far as the operator writes it.</summary>
+/// <summary>The subset of cert-manager's Certificate resource that the operator uses.</summary>
 [Resource("cert-manager.io", "v1", "Certificate", "certificates")]
 public sealed record ManagedCertificate : IKubernetesObject<V1ObjectMeta>
 {
@@ -164,7 +178,7 @@ public sealed record ManagedCertificate : IKubernetesObject<V1ObjectMeta>
 
     public required ManagedCertificateSpec Spec { get; init; }
 
-    /// <summary>cert-manager's to write.</summary>
+    /// <summary>The status, which cert-manager writes.</summary>
     public ManagedCertificateStatus? Status { get; init; }
 }
 
@@ -173,7 +187,7 @@ public sealed record ManagedCertificateStatus
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
 }
 
-public sealed record ManagedCertificateSpec : OpenSpec
+public sealed record ManagedCertificateSpec : ExtensibleSpec
 {
     public required string SecretName { get; init; }
 
@@ -194,13 +208,16 @@ public sealed record ManagedCertificateSpec : OpenSpec
     public required ManagedCertificateIssuer IssuerRef { get; init; }
 }
 
-/// <summary>By its label the operator finds the Secret that comes of it.</summary>
-public sealed record ManagedSecretTemplate : OpenSpec
+/// <summary>
+/// The template for the Secret that cert-manager creates. The template sets the label that the operator uses to find
+/// the Secret.
+/// </summary>
+public sealed record ManagedSecretTemplate : ExtensibleSpec
 {
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }
 
-public sealed record ManagedCertificateKey : OpenSpec
+public sealed record ManagedCertificateKey : ExtensibleSpec
 {
     public string? Algorithm { get; init; }
 

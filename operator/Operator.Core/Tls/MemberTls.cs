@@ -4,37 +4,48 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>TLS as a member's pod says it: Secrets mounted as folders, and the store's flags. The store reads the files
-/// at every handshake, so what the kubelet brings later needs no restart.</summary>
+/// <summary>
+/// Provides the TLS configuration of a member's pod: the mounted Secrets and the store's flags. The store reads the
+/// files at every handshake, so updated certificates require no restart.
+/// </summary>
 static class MemberTls
 {
     public static IEnumerable<string> Arguments(StoreCluster cluster)
     {
         foreach (var argument in ClientModes.Arguments(cluster.Spec.Tls.Client.Mode))
             yield return argument;
-        var directory = Folder(TlsSide.Peer);
+        var directory = DirectoryPath(TlsSide.Peer);
         yield return $"--peer-cert-file={directory}/{CertificateSecret.CertificateEntry}";
         yield return $"--peer-key-file={directory}/{CertificateSecret.KeyEntry}";
-        yield return $"--peer-trusted-ca-file={directory}/{CertificateSecret.AuthorityEntry}";
+        yield return $"--peer-trusted-ca-file={directory}/{CertificateSecret.CAEntry}";
         yield return "--peer-client-cert-auth";
-        // The peer CA signs only for this cluster's members. A check of the source address would add nothing, and
-        // would fail until DNS has a restarted pod's new address.
+        // The peer CA signs certificates only for this cluster's members, so checking the source address would add no
+        // security. The check would also fail after a pod restart until DNS returns the pod's new address.
         yield return "--peer-skip-client-san-verification";
-        // A cert-manager issuer may also sign for other workloads.
+        // A cert-manager issuer may also sign certificates for other workloads.
         if (cluster.Spec.Issuer(TlsSide.Peer).CertManager is not null)
-            yield return $"--peer-cert-allowed-hostname={CertificateNames.OfPeers(cluster)}";
+            yield return $"--peer-cert-allowed-hostname={CertificateNames.SharedPeerName(cluster)}";
     }
 
-    /// <summary>In every client mode: the backup agent needs the client side's certificate even in Plaintext.</summary>
-    public static V1VolumeMount Mount(TlsSide side) => PodVolumes.ReadOnly(Volume(side), Folder(side));
+    /// <summary>
+    /// Returns the volume mount for the client or peer certificate. The mount is present in every client TLS mode,
+    /// because the backup agent needs the client-side certificate even in Plaintext mode.
+    /// </summary>
+    public static V1VolumeMount Mount(TlsSide side) => PodVolumes.ReadOnly(Volume(side), DirectoryPath(side));
 
-    /// <summary>Of this member alone: where the operator signs, each has keys of its own.</summary>
+    /// <summary>
+    /// Returns the volumes that are specific to one member. Unless the user provides the certificates, each member has
+    /// its own keys.
+    /// </summary>
     public static IEnumerable<V1Volume> Volumes(StoreClusterSpec spec, MemberName member) =>
         TlsSides
             .All.Where(side => spec.Issuer(side).Provided is null)
             .Select(side => Mounted(side, SecretNames.Member(member, side)));
 
-    /// <summary>The same for all members. Another Secret's name is another template; other contents are not.</summary>
+    /// <summary>
+    /// Returns the volumes of user-provided certificates, which all members share. Changing a Secret's name changes the
+    /// pod template, but changing its contents does not.
+    /// </summary>
     public static IEnumerable<V1Volume> SharedVolumes(StoreClusterSpec spec) =>
         from side in TlsSides.All
         where spec.Issuer(side).Provided is not null
@@ -44,10 +55,10 @@ static class MemberTls
         PodVolumes.Secret(
             Volume(side),
             secret,
-            [CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry, CertificateSecret.AuthorityEntry]
+            [CertificateSecret.CertificateEntry, CertificateSecret.KeyEntry, CertificateSecret.CAEntry]
         );
 
-    static string Volume(TlsSide side) => $"tls-{side.Word()}";
+    static string Volume(TlsSide side) => $"tls-{side.ToName()}";
 
-    public static string Folder(TlsSide side) => $"/etc/store/tls/{side.Word()}";
+    public static string DirectoryPath(TlsSide side) => $"/etc/store/tls/{side.ToName()}";
 }

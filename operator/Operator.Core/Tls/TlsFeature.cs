@@ -10,7 +10,7 @@ sealed class TlsFeature : Feature
 {
     public override IEnumerable<Rule> Rules { get; } =
     [
-        new("Certificates", Stage.Prerequisites + 40, CertificateRules.Keep)
+        new("Certificates", Stage.Prerequisites + 40, CertificateRules.Reconcile)
         {
             Blocking = Blocking.UntilBootstrapped,
             RunsWhilePaused = true,
@@ -36,7 +36,7 @@ sealed class TlsFeature : Feature
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
         Diagnosis diagnosis,
         Plan plan
-    ) => [(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Judge(diagnosis))];
+    ) => [(ConditionTypes.CertificatesReady, CertificatesReadyCondition.Evaluate(diagnosis))];
 
     public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
         status with

@@ -4,23 +4,31 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Tls;
 
-/// <summary>Certificates that others issue, and what members present.</summary>
+/// <summary>
+/// The observed state of externally issued certificates, and of the certificates that members present.
+/// </summary>
 public sealed record TlsObservation
 {
-    /// <summary>cert-manager's Certificates with the cluster's label; read only where it signs.</summary>
+    /// <summary>
+    /// The cert-manager Certificates that have the cluster's label. They are read only if cert-manager is an issuer.
+    /// </summary>
     public IReadOnlyList<ManagedCertificate> Certificates { get; init; } = [];
 
-    /// <summary>Why they could not be read: CertManagerMissing, CertManagerForbidden or CertManagerUnreadable, and a
-    /// sentence; null when they were.</summary>
+    /// <summary>
+    /// The reason and message of the error from reading the Certificates, or <c>null</c> if no error occurred. The
+    /// reason is CertManagerMissing, CertManagerForbidden or CertManagerUnreadable.
+    /// </summary>
     public (Reason Reason, string Message)? CertificatesError { get; init; }
 
-    /// <summary>The Secrets that somebody else keeps, people or cert-manager, as far as they exist.</summary>
+    /// <summary>The existing Secrets that users or cert-manager maintain, keyed by name.</summary>
     public IReadOnlyDictionary<string, V1Secret> ExternalSecrets { get; init; } = new Dictionary<string, V1Secret>();
 
-    /// <summary>Why they could not be read; null when they were.</summary>
+    /// <summary>The error from reading the Secrets, or <c>null</c> if the read succeeded.</summary>
     public string? SecretsError { get; init; }
 
-    /// <summary>Those that were wanted (<see cref="HandshakeRequest"/>) and came about.</summary>
+    /// <summary>
+    /// The results of the handshakes that the operator performed (see <see cref="HandshakeRequest"/>).
+    /// </summary>
     public IReadOnlyDictionary<(MemberName Member, TlsSide Side), Handshake> Handshakes { get; init; } =
         new Dictionary<(MemberName, TlsSide), Handshake>();
 }
@@ -31,20 +39,27 @@ public static class TlsView
     {
         public TlsObservation Tls => view.Observed<TlsObservation>() ?? new();
 
-        /// <summary>The Secret that a member shows on a side; null when it is not there.</summary>
-        public V1Secret? Shown(MemberName member, TlsSide side) =>
+        /// <summary>
+        /// Returns the Secret with the certificate that a member presents on its client or peer port, or <c>null</c> if
+        /// the Secret does not exist.
+        /// </summary>
+        public V1Secret? MemberCertificate(MemberName member, TlsSide side) =>
             view.Spec.Issuer(side).Provided is { } refs
                 ? view.Tls.ExternalSecrets.GetValueOrDefault(refs.Member.Name)
                 : view.Issued(side, SecretNames.Member(member, side));
 
-        /// <summary>The Secret that the operator shows to members; null when it is not there.</summary>
-        public V1Secret? ShownByOperator =>
+        /// <summary>
+        /// The Secret with the certificate that the operator presents to members, or <c>null</c> if it does not exist.
+        /// </summary>
+        public V1Secret? OperatorCertificate =>
             view.Spec.Issuer(TlsSide.Client).Provided is { } refs
-                ? view.Tls.ExternalSecrets.GetValueOrDefault(ProvidedCertificates.OfOperator(refs))
+                ? view.Tls.ExternalSecrets.GetValueOrDefault(ProvidedCertificates.OperatorSecretName(refs))
                 : view.Issued(TlsSide.Client, SecretNames.Operator(view.Name));
 
-        /// <summary>The Secret of a certificate that the operator signed, or had cert-manager sign; null when it is not
-        /// there.</summary>
+        /// <summary>
+        /// Returns the Secret of a certificate that the operator or cert-manager issued, or <c>null</c> if it does not
+        /// exist.
+        /// </summary>
         public V1Secret? Issued(TlsSide side, string name) =>
             view.Spec.Issuer(side) is { CertManager: not null }
                 ? view.Tls.ExternalSecrets.GetValueOrDefault(name)

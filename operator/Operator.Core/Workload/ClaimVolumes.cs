@@ -2,11 +2,16 @@ using k8s.Models;
 
 namespace Operator.Core.Workload;
 
-/// <summary>A kubelet mounts a claim for one volume of a pod, and waits for ever for a second one. Backups on a volume
-/// are restored from where the next ones go.</summary>
+/// <summary>
+/// Deduplicates volumes that reference the same PVC. If two volumes of a pod reference one PVC, the kubelet mounts the
+/// first volume and waits forever for the second. Duplicates occur when a cluster is restored from the PVC that is also
+/// its backup target.
+/// </summary>
 static class ClaimVolumes
 {
-    /// <summary>Whoever mounts a second volume of a claim mounts the first.</summary>
+    /// <summary>
+    /// Removes duplicate volumes that reference the same PVC, and redirects their mounts to the first such volume.
+    /// </summary>
     public static void MountOnce(V1PodSpec pod)
     {
         var (first, second) = (

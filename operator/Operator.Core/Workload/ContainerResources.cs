@@ -5,10 +5,13 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Workload;
 
-/// <summary>Requests and limits of the operator's containers.</summary>
-/// <remarks>The defaults include limits, because a ResourceQuota on limits rejects containers without them, and fit a
-/// LimitRange of 512Mi. A resource gets defaults only if the spec sets neither its request nor its limit. So a default
-/// never conflicts with a user's value, and a request alone means no limit, as elsewhere in Kubernetes.</remarks>
+/// <summary>Computes the resource requests and limits of the containers that the operator adds.</summary>
+/// <remarks>
+/// The defaults include limits, because a ResourceQuota on limits rejects containers that have no limits. The defaults
+/// also fit within a LimitRange of 512Mi. They apply to a resource only if the spec sets neither a request nor a limit
+/// for it, so a default never conflicts with a user's value. As elsewhere in Kubernetes, a container that sets only a
+/// request has no limit.
+/// </remarks>
 public static class ContainerResources
 {
     const string Cpu = "cpu",
@@ -17,17 +20,23 @@ public static class ContainerResources
     const decimal MiB = 1 << 20,
         DefaultMemoryLimit = 512 * MiB;
 
-    /// <summary>Also for the restore and migrate init containers, which then add nothing to the pod's total.</summary>
+    /// <summary>
+    /// Returns the resources of the store container. The restore and migrate init containers use the same values, so
+    /// they add nothing to the pod's total.
+    /// </summary>
     public static V1ResourceRequirements Store(StoreClusterSpec spec, string container = ContainerNames.Store) =>
         Build(
             spec.Resources,
-            OfTemplate(spec, container) ?? OfTemplate(spec, ContainerNames.Store),
+            FromTemplate(spec, container) ?? FromTemplate(spec, ContainerNames.Store),
             (Cpu, new("100m"), new("1")),
             (Memory, new("256Mi"), Bytes(DefaultMemoryLimit))
         );
 
-    /// <summary>The agent follows the store. A CPU request keeps backups going on a busy node. It needs the store's
-    /// memory limit to verify a restore, and always has one so that it cannot exhaust the node.</summary>
+    /// <summary>
+    /// Returns the resources of the backup agent. The defaults are derived from the store's resources. A CPU request
+    /// keeps backups running on a busy node. Restore verification needs as much memory as the store, so the agent gets
+    /// the store's memory limit. The agent always has a memory limit, so that it cannot exhaust the node's memory.
+    /// </summary>
     public static V1ResourceRequirements Agent(StoreClusterSpec spec)
     {
         var store = Store(spec);
@@ -37,23 +46,28 @@ public static class ContainerResources
             ?? Math.Max(Quantity.Amount(store.Requests, Memory) ?? 0, DefaultMemoryLimit);
         return Build(
             spec.Backup!.Resources,
-            OfTemplate(spec, ContainerNames.Agent),
+            FromTemplate(spec, ContainerNames.Agent),
             (Cpu, Cores((Quantity.Amount(store.Requests, Cpu) ?? cpuLimit) / 10)!, Cores(cpuLimit / 4)),
             (Memory, Bytes(Math.Min(64 * MiB, memoryLimit)), Bytes(memoryLimit))
         );
     }
 
-    /// <summary>Null if a member can start with its memory limit. The CRD checks only spec.resources, which
-    /// spec.podTemplate overrides.</summary>
+    /// <summary>
+    /// Returns an error if the memory limit is too low for a member to start. The CRD validates only spec.resources,
+    /// but spec.podTemplate can override those values.
+    /// </summary>
     internal static string? CheckMemoryLimit(StoreClusterSpec spec) =>
-        OfTemplate(spec, ContainerNames.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
+        FromTemplate(spec, ContainerNames.Store)?.Limits?.TryGetValue(Memory, out var limit) == true
         && limit?.ToDouble() < new ResourceQuantity(MemberMemoryAttribute.Min).ToDouble()
             ? $"spec.podTemplate: resources.limits.memory of container {ContainerNames.Store} must be at least"
                 + $" {MemberMemoryAttribute.Min}, the minimum for a member"
             : null;
 
-    /// <summary>These also displace defaults: a request in spec.podTemplate may exceed a default limit.</summary>
-    static V1ResourceRequirements? OfTemplate(StoreClusterSpec spec, string container) =>
+    /// <summary>
+    /// Returns a container's resources from spec.podTemplate. These resources also replace the defaults, because a
+    /// request in the pod template may exceed a default limit.
+    /// </summary>
+    static V1ResourceRequirements? FromTemplate(StoreClusterSpec spec, string container) =>
         (spec.PodTemplate?.Spec?.Containers ?? [])
             .Concat(spec.PodTemplate?.Spec?.InitContainers ?? [])
             .FirstOrDefault(entry => entry.Name == container)
@@ -96,5 +110,5 @@ public static class ContainerResources
     static ResourceQuantity Bytes(decimal bytes) => new($"{(long)(bytes / 1024)}Ki");
 
     static ResourceQuantity? Cores(decimal? cores) =>
-        cores is { } some ? new($"{(long)Math.Ceiling(some * 1000)}m") : null;
+        cores is { } value ? new($"{(long)Math.Ceiling(value * 1000)}m") : null;
 }

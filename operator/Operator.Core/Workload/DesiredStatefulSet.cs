@@ -21,8 +21,13 @@ static class DesiredStatefulSet
         );
     }
 
-    /// <summary>From the template from which all served last.</summary>
-    public static V1StatefulSet Former(ClusterView view, MemberName name, BootstrapMode mode, V1StatefulSet? set)
+    /// <summary>Renders a member's StatefulSet from the last spec with which all members were ready.</summary>
+    public static V1StatefulSet FromStableSpec(
+        ClusterView view,
+        MemberName name,
+        BootstrapMode mode,
+        V1StatefulSet? set
+    )
     {
         var (cluster, image) = EffectiveSpec.Stable(view);
         return MemberStatefulSet.Build(
@@ -37,12 +42,15 @@ static class DesiredStatefulSet
         );
     }
 
-    /// <summary>The mode of a member that has a StatefulSet: it only ever moves towards existing.</summary>
+    /// <summary>
+    /// Returns the bootstrap mode of a member that has a StatefulSet. The only possible change is to
+    /// <see cref="BootstrapMode.Existing"/>.
+    /// </summary>
     public static BootstrapMode BootstrapModeOf(ClusterView view, MemberHealth member)
     {
-        var held = member.Set is null ? null : BootstrapMode.Of(member.Set);
-        return held is { Kind: BootstrapKind.Join } && member.Listed is not { Started: true }
-            ? held
+        var current = member.StatefulSet is null ? null : BootstrapMode.FromAnnotations(member.StatefulSet);
+        return current is { Kind: BootstrapKind.Join } && member.Listed is not { Started: true }
+            ? current
             : BootstrapMode.Existing(member.Name, view.Namespace);
     }
 }

@@ -5,67 +5,82 @@ using Operator.Core.Tls;
 
 namespace Operator.Core.Workload;
 
-/// <summary>The spec that pods are rendered from: the current one, or the last stable one during a rollback.</summary>
+/// <summary>
+/// Selects the spec that pods are rendered from. This is the current spec or, during a rollback, the last stable spec.
+/// </summary>
 static class EffectiveSpec
 {
-    /// <summary>What members are made from: the wanted spec, or the last one from which all served after an update to
-    /// the wanted one has failed.</summary>
+    /// <summary>
+    /// Returns the spec and image that the members should run. If the update has been rolled back, returns the last
+    /// stable spec and image.
+    /// </summary>
     public static (StoreCluster Cluster, string Image) Effective(ClusterView view)
     {
-        var wanted = (Sized(view), view.Image);
-        return IsRolledBack(view) ? Stable(view) : wanted;
+        var desired = (WithEffectiveSettings(view), view.Image);
+        return IsRolledBack(view) ? Stable(view) : desired;
     }
 
-    /// <summary>With the size of volumes that is in force. Members keep theirs when the spec asks for less, and the
-    /// quota follows them. Also with a client mode that the running members are compatible with.</summary>
-    static StoreCluster Sized(ClusterView view) =>
+    /// <summary>
+    /// Returns the StoreCluster with the effective volume size and a client TLS mode that is compatible with the
+    /// running members. If the spec requests a smaller volume, members keep their current volume size, and the quota is
+    /// based on the current size.
+    /// </summary>
+    static StoreCluster WithEffectiveSettings(ClusterView view) =>
         view.Cluster with
         {
             SmallestVolume = VolumeSizes.Smallest(view),
             Spec = ClientModes.Compatible(view.Spec, view) with
             {
-                Storage = view.Spec.Storage with { Size = VolumeSizes.SizeOfNext(view) },
+                Storage = view.Spec.Storage with { Size = VolumeSizes.SizeForNewMember(view) },
             },
         };
 
-    /// <summary>The wanted StoreCluster with everything that a pod is made from as it was when all served last. Only
-    /// where <see cref="IsKnown"/>.</summary>
+    /// <summary>
+    /// Returns the StoreCluster with all pod-related fields taken from the stable spec. Requires
+    /// <see cref="HasStableSpec"/>.
+    /// </summary>
     public static (StoreCluster Cluster, string Image) Stable(ClusterView view)
     {
-        var sized = Sized(view);
-        var spec = ClientModes.Compatible(PodsOf(StableSpec(view)!, sized.Spec), view);
+        var sized = WithEffectiveSettings(view);
+        var spec = ClientModes.Compatible(MergePodFields(StableSpec(view)!, sized.Spec), view);
         return (sized with { Spec = spec }, view.Status.Update!.StableImage!);
     }
 
-    /// <summary>Whether the current spec asks for the same pods as the stable one.</summary>
+    /// <summary>Returns whether the current spec produces the same pods as the stable spec.</summary>
     public static bool IsStable(ClusterView view) =>
-        StableSpec(view) is { } stable && Fingerprint.Of(PodsOf(stable, view.Spec)) == Fingerprint.Of(view.Spec);
+        StableSpec(view) is { } stable
+        && Fingerprint.Of(MergePodFields(stable, view.Spec)) == Fingerprint.Of(view.Spec);
 
     static StoreClusterSpec? StableSpec(ClusterView view) =>
         SpecRevisions.Read(view, view.Status.Update?.StableRevision);
 
-    /// <summary>Whether all members have ever been ready, and the spec of that time is still available.</summary>
-    public static bool IsKnown(ClusterView view) =>
+    /// <summary>
+    /// Returns whether a stable spec is available. A spec becomes stable once all members have been ready with it.
+    /// </summary>
+    public static bool HasStableSpec(ClusterView view) =>
         view.Status.Update?.StableImage is not null && StableSpec(view) is not null;
 
-    /// <summary>Names the template from which all served last, where that is not the wanted one.</summary>
-    public static string? Former(ClusterView view, string? wanted) =>
-        view.Status.Update?.Stable is { } stable && stable != wanted && IsKnown(view) ? stable : null;
+    /// <summary>
+    /// Returns the fingerprint of the stable template, or <c>null</c> if it is unavailable or equals the desired
+    /// template.
+    /// </summary>
+    public static string? StableFingerprint(ClusterView view, string? desired) =>
+        view.Status.Update?.Stable is { } stable && stable != desired && HasStableSpec(view) ? stable : null;
 
-    /// <summary>Names the template that members are made from.</summary>
-    public static string Render(ClusterView view)
+    /// <summary>Returns the fingerprint of the effective pod template.</summary>
+    public static string EffectiveFingerprint(ClusterView view)
     {
         var (cluster, image) = Effective(view);
         return MemberStatefulSet.TemplateFingerprint(view.Features, cluster, image, view.Platform);
     }
 
-    /// <summary>Whether larger volumes, as the spec wants them, make another template.</summary>
-    public static bool FollowsVolumes(ClusterView view) =>
+    /// <summary>Returns whether expanding the volumes to the size in the spec would change the pod template.</summary>
+    public static bool DependsOnVolumeSize(ClusterView view) =>
         !IsRolledBack(view)
-        && Wanted(view)
+        && DesiredFingerprint(view)
             != MemberStatefulSet.TemplateFingerprint(
                 view.Features,
-                Sized(view) with
+                WithEffectiveSettings(view) with
                 {
                     SmallestVolume = null,
                 },
@@ -73,18 +88,22 @@ static class EffectiveSpec
                 view.Platform
             );
 
-    /// <summary>Whether the spec as it is now has failed and members are made from the stable one.</summary>
+    /// <summary>
+    /// Returns whether the update to the current spec has failed and the members use the stable spec.
+    /// </summary>
     public static bool IsRolledBack(ClusterView view) =>
         view.Spec.Update.OnFailure == UpdateSpec.Rollback
         && view.Status.Update?.Failed is { } failed
-        && IsKnown(view)
-        && failed == Wanted(view);
+        && HasStableSpec(view)
+        && failed == DesiredFingerprint(view);
 
-    public static string Wanted(ClusterView view) =>
-        MemberStatefulSet.TemplateFingerprint(view.Features, Sized(view), view.Image, view.Platform);
+    public static string DesiredFingerprint(ClusterView view) =>
+        MemberStatefulSet.TemplateFingerprint(view.Features, WithEffectiveSettings(view), view.Image, view.Platform);
 
-    /// <summary>What pods are made from as the first has it, and all else as the second.</summary>
-    static StoreClusterSpec PodsOf(StoreClusterSpec pods, StoreClusterSpec others) =>
+    /// <summary>
+    /// Combines the pod-related fields of <paramref name="pods"/> with all other fields of <paramref name="others"/>.
+    /// </summary>
+    static StoreClusterSpec MergePodFields(StoreClusterSpec pods, StoreClusterSpec others) =>
         others with
         {
             Version = pods.Version,
@@ -93,8 +112,12 @@ static class EffectiveSpec
             Resources = pods.Resources,
             Server = pods.Server,
             Backup = pods.Backup,
-            // A removed spec.auth is not rolled back, so neither is the client mode that was to replace it.
-            Tls = pods.WantsAuth && !others.WantsAuth ? pods.WithClientMode(others.Tls.Client.Mode).Tls : pods.Tls,
+            // A rollback does not undo the removal of spec.auth. It therefore also keeps the current client TLS mode,
+            // which protects the cluster in place of authentication.
+            Tls =
+                pods.IsAuthRequested && !others.IsAuthRequested
+                    ? pods.WithClientMode(others.Tls.Client.Mode).Tls
+                    : pods.Tls,
             Spread = pods.Spread,
             Monitoring = pods.Monitoring,
             PodTemplate = pods.PodTemplate,

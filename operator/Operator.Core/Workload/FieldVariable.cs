@@ -2,10 +2,10 @@ using k8s.Models;
 
 namespace Operator.Core.Workload;
 
-/// <summary>A container's variable that has the value of a field of its pod.</summary>
+/// <summary>Builds an environment variable that exposes a pod field through the downward API.</summary>
 static class FieldVariable
 {
-    public static V1EnvVar Of(string name, string field) =>
+    public static V1EnvVar Create(string name, string field) =>
         new()
         {
             Name = name,

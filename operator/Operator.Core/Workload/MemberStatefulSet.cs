@@ -5,15 +5,20 @@ using Operator.Core.Tls;
 
 namespace Operator.Core.Workload;
 
-/// <summary>One member: a StatefulSet of one pod, so that this member can be repaired, rolled or moved while the others
-/// are left alone, and so that its pod still comes back while no operator runs.</summary>
+/// <summary>
+/// Builds the single-replica StatefulSet of one member. A separate StatefulSet per member lets the operator repair,
+/// update or move each member independently. The StatefulSet also recreates the pod while the operator is not running.
+/// </summary>
 public static class MemberStatefulSet
 {
-    /// <summary>The user of .NET's chiseled images; written as a number because the kubelet cannot check a name against
-    /// runAsNonRoot.</summary>
+    /// <summary>
+    /// The user ID of .NET's chiseled images. It is numeric because the kubelet cannot verify runAsNonRoot for a user
+    /// name.
+    /// </summary>
     const long User = 1654;
 
-    /// <param name="made">The StatefulSet that is there: nobody may change its claim template.</param>
+    /// <summary>Builds a member's StatefulSet.</summary>
+    /// <param name="live">The existing StatefulSet, if any, whose volumeClaimTemplates are immutable.</param>
     public static V1StatefulSet Build(
         IReadOnlyList<Feature> features,
         StoreCluster cluster,
@@ -21,29 +26,33 @@ public static class MemberStatefulSet
         BootstrapMode mode,
         string clusterToken,
         string image,
-        V1StatefulSet? made = null,
+        V1StatefulSet? live = null,
         PlatformPolicy? platform = null
     )
     {
-        var labels = Labels.OfMember(member);
+        var labels = Labels.ForMember(member);
         var builder = Template(features, cluster, image, platform);
-        var added = InheritedMetadata.OfPods(cluster.Spec);
-        var podAnnotations = new Dictionary<string, string> { [Annotations.Render] = TemplateFingerprint(builder) };
+        var added = InheritedMetadata.ForPods(cluster.Spec);
+        var podAnnotations = new Dictionary<string, string>
+        {
+            [Annotations.TemplateHash] = TemplateFingerprint(builder),
+        };
         if (cluster.GetAnnotation(Annotations.RestartedAt) is { } restart)
             podAnnotations[Annotations.ClusterRestartedAt] = restart;
         builder.Store.Args = [.. Arguments(cluster, member, mode, clusterToken), .. builder.Store.Args];
         // Velero can restore members into another namespace, where they start before the operator reconciles them.
-        // Their logs contain the old peer URLs, so the pod supplies its own namespace.
+        // Their Raft logs still contain peer URLs with the old namespace, so the store reads the current namespace from
+        // the pod.
         builder.Store.Env =
         [
-            FieldVariable.Of("STORE_PEER_NAMESPACE", "metadata.namespace"),
+            FieldVariable.Create("STORE_PEER_NAMESPACE", "metadata.namespace"),
             .. builder.Store.Env ?? [],
         ];
         foreach (var feature in features)
             feature.ConfigureMember(builder, new MemberIdentity(member, mode, clusterToken));
         foreach (var (key, value) in builder.Annotations)
             podAnnotations[key] = value;
-        var pod = PodMerge.Of(builder.Spec, cluster.Spec.PodTemplate?.Spec);
+        var pod = PodMerge.Apply(builder.Spec, cluster.Spec.PodTemplate?.Spec);
         PodMerge.RemoveUnused(pod);
         ClaimVolumes.MountOnce(pod);
         var annotations = new Dictionary<string, string>
@@ -69,8 +78,8 @@ public static class MemberStatefulSet
                     Replicas = 1,
                     ServiceName = Names.PeerService(cluster.Metadata.Name),
                     PodManagementPolicy = "Parallel",
-                    // The operator deletes the pod when its turn comes: then changing the mode or changing a label
-                    // restarts nothing.
+                    // The operator decides when to delete the pod, so changing the bootstrap mode or a label causes no
+                    // restart.
                     UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
                     RevisionHistoryLimit = 2,
                     Selector = new V1LabelSelector
@@ -81,19 +90,18 @@ public static class MemberStatefulSet
                     {
                         Metadata = new V1ObjectMeta
                         {
-                            Labels = UserLabels.Under(labels, added?.Labels),
-                            Annotations = UserLabels.Under(podAnnotations, added?.Annotations),
+                            Labels = UserLabels.Merge(labels, added?.Labels),
+                            Annotations = UserLabels.Merge(podAnnotations, added?.Annotations),
                         },
                         Spec = pod,
                     },
-                    VolumeClaimTemplates = [Claim(cluster, member, clusterToken, made)],
+                    VolumeClaimTemplates = [Claim(cluster, member, clusterToken, live)],
                 },
             }
         );
     }
 
-    /// <summary>Names what a cluster's pods are made from: everything that needs a restart to take effect, and nothing
-    /// else.</summary>
+    /// <summary>Returns a fingerprint of exactly those pod settings that require a restart to take effect.</summary>
     public static string TemplateFingerprint(
         IReadOnlyList<Feature> features,
         StoreCluster cluster,
@@ -103,21 +111,22 @@ public static class MemberStatefulSet
 
     static string TemplateFingerprint(PodBuilder pod)
     {
-        var (spec, added) = (pod.Cluster.Spec, InheritedMetadata.OfPods(pod.Cluster.Spec));
+        var (spec, added) = (pod.Cluster.Spec, InheritedMetadata.ForPods(pod.Cluster.Spec));
         var metadata = new V1ObjectMeta
         {
-            Labels = UserLabels.Of(added?.Labels),
-            Annotations = UserLabels.Under(pod.Annotations, added?.Annotations),
+            Labels = UserLabels.Normalize(added?.Labels),
+            Annotations = UserLabels.Merge(pod.Annotations, added?.Annotations),
         };
-        // The external address differs by member, but all members restart when they get or lose one.
+        // The external address differs per member, but all members must restart when external addresses are enabled or
+        // disabled.
         if (spec.Services.Members is not null)
             metadata.Annotations["advertises"] = "";
         return Fingerprint.Of(
-            new V1PodTemplateSpec { Metadata = metadata, Spec = PodMerge.Of(pod.Spec, spec.PodTemplate?.Spec) }
+            new V1PodTemplateSpec { Metadata = metadata, Spec = PodMerge.Apply(pod.Spec, spec.PodTemplate?.Spec) }
         );
     }
 
-    /// <summary>The pod without spec.podTemplate, and without what differs between members.</summary>
+    /// <summary>Builds the pod without spec.podTemplate and without member-specific settings.</summary>
     static PodBuilder Template(
         IReadOnlyList<Feature> features,
         StoreCluster cluster,
@@ -137,7 +146,7 @@ public static class MemberStatefulSet
         long? user = platform?.PlatformUsers == true ? null : User;
         return new V1PodSpec
         {
-            // The store never talks to Kubernetes: a pod that is broken into holds no token.
+            // The store never calls the Kubernetes API, so a compromised pod should not expose a service account token.
             AutomountServiceAccountToken = false,
             EnableServiceLinks = false,
             TerminationGracePeriodSeconds = 60,
@@ -151,44 +160,46 @@ public static class MemberStatefulSet
                 SeccompProfile = new V1SeccompProfile { Type = "RuntimeDefault" },
             },
             Affinity = Placement.Affinity(cluster),
-            TopologySpreadConstraints = Placement.OverZones(cluster),
+            TopologySpreadConstraints = Placement.SpreadConstraints(cluster),
         };
     }
 
     static V1Container StoreContainer(PodBuilder pod)
     {
         var store = pod.NewContainer(ContainerNames.Store);
-        store.Args = ServerArguments.Of(pod.Cluster.Spec, pod.Cluster.SmallestVolume);
+        store.Args = ServerArguments.Build(pod.Cluster.Spec, pod.Cluster.SmallestVolume);
         store.Ports =
         [
-            Ports.OfContainer("client", Ports.Client),
-            Ports.OfContainer("peer", Ports.Peer),
-            Ports.OfContainer("metrics", Ports.Metrics),
+            Ports.ContainerPort("client", Ports.Client),
+            Ports.ContainerPort("peer", Ports.Peer),
+            Ports.ContainerPort("metrics", Ports.Metrics),
         ];
         store.Resources = ContainerResources.Store(pod.Cluster.Spec);
         store.VolumeMounts = [PodVolumes.Data()];
-        // Startup: five minutes, for a log to be replayed. Liveness fails only if the replica loop is blocked, and
-        // tolerates that for a minute. Restarts would make a lost quorum or a slow disk worse.
-        // The initial delays cover a normal start, for which each failed probe would be a Warning event.
+        // The startup probe allows five minutes for WAL replay. The liveness probe fails only if the replica loop is
+        // blocked for a minute, because restarts would make a quorum loss or a slow disk worse. The initial delays are
+        // long enough for a normal startup, because each failed probe would create a Warning event.
         store.StartupProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 2, failureThreshold: 150);
         store.LivenessProbe = Probe("/livez", delaySeconds: 2, periodSeconds: 10, failureThreshold: 6);
-        // If all members are corrupt, each serves what it can read, and the Service must keep its endpoints.
+        // If all members are corrupt, each member still serves the data that it can read. The members must then stay
+        // ready, so that the Service keeps its endpoints.
         store.ReadinessProbe = Probe("/readyz?degraded=true", delaySeconds: 4, periodSeconds: 3, failureThreshold: 3);
         return store;
     }
 
     static List<string> Arguments(StoreCluster cluster, MemberName member, BootstrapMode mode, string clusterToken)
     {
-        var (space, client) = (cluster.Metadata.NamespaceProperty, ClientModes.Scheme(cluster.Spec.Tls.Client.Mode));
+        var (ns, client) = (cluster.Metadata.NamespaceProperty, ClientModes.Scheme(cluster.Spec.Tls.Client.Mode));
         return
         [
             $"--name={member}",
-            // A folder below the mount point, because the volume's own root may hold lost+found and belongs to root.
+            // The data directory is a subdirectory of the mount point, because the top-level directory of the volume is
+            // owned by root and may contain lost+found.
             $"--data-dir=/data/{member}",
-            $"--advertise-client-urls={member.ClientUrl(space, client)}{Outside(cluster, member, client)}",
+            $"--advertise-client-urls={member.ClientUrl(ns, client)}{ExternalUrlSuffix(cluster, member, client)}",
             $"--listen-peer-urls=https://0.0.0.0:{Ports.Peer}",
-            $"{MemberName.PeerUrlFlag}{member.PeerUrl(space)}",
-            // Probes and Prometheus have no certificates; what is told here is no secret.
+            $"{MemberName.PeerUrlFlag}{member.PeerUrl(ns)}",
+            // The kubelet's probes and Prometheus have no client certificates, and this port exposes no sensitive data.
             $"--listen-metrics-urls=http://0.0.0.0:{Ports.Metrics}",
             $"--initial-cluster={mode.InitialCluster}",
             $"--initial-cluster-state={mode.InitialClusterState}",
@@ -197,7 +208,7 @@ public static class MemberStatefulSet
         ];
     }
 
-    static string Outside(StoreCluster cluster, MemberName member, string scheme)
+    static string ExternalUrlSuffix(StoreCluster cluster, MemberName member, string scheme)
     {
         if (member.ExternalAddress(cluster) is not { } address)
             return "";
@@ -230,14 +241,14 @@ public static class MemberStatefulSet
         StoreCluster cluster,
         MemberName member,
         string clusterToken,
-        V1StatefulSet? made
+        V1StatefulSet? live
     )
     {
-        var (storage, existing) = (cluster.Spec.Storage, made?.Spec.VolumeClaimTemplates is [var only] ? only : null);
+        var (storage, existing) = (cluster.Spec.Storage, live?.Spec.VolumeClaimTemplates is [var only] ? only : null);
         var identity = VolumeIdentity.Of(cluster, clusterToken).ToAnnotations().Where(entry => entry.Value is not null);
-        // An equal size keeps the spec's notation, because another one would change the fingerprint.
-        var (wanted, held) = (storage.Size.ToResourceQuantity(), existing?.Spec.Resources.Requests["storage"]);
-        var size = held is null || held.ToDecimal() == wanted.ToDecimal() ? wanted : held;
+        // If the sizes are equal, use the spec's notation, because a different notation would change the fingerprint.
+        var (desired, current) = (storage.Size.ToResourceQuantity(), existing?.Spec.Resources.Requests["storage"]);
+        var size = current is null || current.ToDecimal() == desired.ToDecimal() ? desired : current;
         return new()
         {
             ApiVersion = "v1",
@@ -245,7 +256,7 @@ public static class MemberStatefulSet
             Metadata = new V1ObjectMeta
             {
                 Name = "data",
-                Labels = existing is null ? Labels.OfClaim(member) : existing.Metadata.Labels,
+                Labels = existing is null ? Labels.ForClaim(member) : existing.Metadata.Labels,
                 Annotations = existing is null
                     ? identity.ToDictionary(entry => entry.Key, entry => entry.Value!)
                     : existing.Metadata.Annotations,

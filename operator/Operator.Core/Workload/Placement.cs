@@ -4,19 +4,25 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Workload;
 
-/// <summary>spec.spread as the scheduling constraints of a pod.</summary>
+/// <summary>Translates spec.spread into the scheduling constraints of a pod.</summary>
 static class Placement
 {
     public static V1Affinity? Affinity(StoreCluster cluster)
     {
-        var apart = SpreadSpec.Of(cluster.Spec).FirstOrDefault(spread => spread.Key == SpreadSpec.Node);
-        return apart is null
+        var nodeSpread = SpreadSpec.Effective(cluster.Spec).FirstOrDefault(spread => spread.Key == SpreadSpec.Node);
+        return nodeSpread is null
             ? null
-            : new V1Affinity { PodAntiAffinity = Apart(cluster, required: apart.Mode == SpreadSpec.Required) };
+            : new V1Affinity
+            {
+                PodAntiAffinity = AntiAffinity(cluster, required: nodeSpread.Mode == SpreadSpec.Required),
+            };
     }
 
-    /// <summary>Preferred by default, so that a cluster of three still starts where there is one node.</summary>
-    static V1PodAntiAffinity Apart(StoreCluster cluster, bool required)
+    /// <summary>
+    /// Builds the pod anti-affinity. By default, it is a preferred rule rather than a required rule, so that a
+    /// three-member cluster can start on a single node.
+    /// </summary>
+    static V1PodAntiAffinity AntiAffinity(StoreCluster cluster, bool required)
     {
         var term = new V1PodAffinityTerm
         {
@@ -34,11 +40,14 @@ static class Placement
             };
     }
 
-    /// <summary>At most one member more in one zone than in another.</summary>
-    public static List<V1TopologySpreadConstraint>? OverZones(StoreCluster cluster)
+    /// <summary>
+    /// Builds the topology spread constraints, which ensure that the number of members differs by at most one between
+    /// zones.
+    /// </summary>
+    public static List<V1TopologySpreadConstraint>? SpreadConstraints(StoreCluster cluster)
     {
         var constraints = SpreadSpec
-            .Of(cluster.Spec)
+            .Effective(cluster.Spec)
             .Where(spread => spread.Key != SpreadSpec.Node)
             .Select(spread => new V1TopologySpreadConstraint
             {

@@ -4,39 +4,52 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Workload;
 
-/// <summary>Whether Kubernetes would admit a member's new pod. A StatefulSet accepts any template, so this is checked
-/// before the old pod is deleted.</summary>
-/// <param name="Template">As in <see cref="Annotations.Render"/>.</param>
-/// <param name="Refusal">Null if the pod would be admitted.</param>
-public sealed record PodDryRun(string Template, Decision.Decline? Refusal, DateTime At)
+/// <summary>
+/// The result of checking whether Kubernetes would admit a member's new pod. A StatefulSet accepts any template, so the
+/// check runs before the old pod is deleted.
+/// </summary>
+/// <param name="Template">The template fingerprint, as in <see cref="Annotations.TemplateHash"/>.</param>
+/// <param name="Rejection">The rejection, or <c>null</c> if the pod would be admitted.</param>
+public sealed record PodDryRun(string Template, Decision.Decline? Rejection, DateTime At)
 {
-    /// <summary>A missing ServiceAccount may have been created since, or a quota raised.</summary>
+    /// <summary>
+    /// How long a result stays valid. Results expire because a user may create a missing ServiceAccount or raise a
+    /// quota at any time.
+    /// </summary>
     static readonly TimeSpan Validity = TimeSpan.FromSeconds(30);
 
-    /// <summary>The uid of the old pod where a quota makes the result depend on it; null otherwise.</summary>
-    public string? Replaces { get; init; }
+    /// <summary>
+    /// The UID of the old pod if the result depends on that pod's quota usage, or <c>null</c> otherwise.
+    /// </summary>
+    public string? ReplacedPodUid { get; init; }
 
-    /// <summary>Null if the member's pod may be replaced by one of this StatefulSet.</summary>
-    internal static Decision? Of(ClusterView view, MemberHealth member, V1StatefulSet rendered)
+    /// <summary>
+    /// Returns the dry run step, or the cached rejection from an earlier dry run. Returns <c>null</c> if the member's
+    /// pod can be recreated from this StatefulSet.
+    /// </summary>
+    internal static Decision? Check(ClusterView view, MemberHealth member, V1StatefulSet rendered)
     {
-        var (template, old) = (rendered.Spec.Template.Metadata.Annotations[Annotations.Render], member.Pod!);
+        var (template, old) = (rendered.Spec.Template.Metadata.Annotations[Annotations.TemplateHash], member.Pod!);
         return
-            view.Observed<PodDryRun>() is { } trial
-            && trial.Template == template
-            // A refusal holds for all members. Otherwise their trials would displace each other without end.
-            && (trial.Refusal is not null || (trial.Replaces ?? old.Uid()) == old.Uid())
-            && view.ObservedAt - trial.At < Validity
-            ? trial.Refusal
-            : new TryPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old);
+            view.Observed<PodDryRun>() is { } result
+            && result.Template == template
+            // A rejection applies to all members. Otherwise, the dry runs of different members would overwrite each
+            // other's results indefinitely.
+            && (result.Rejection is not null || (result.ReplacedPodUid ?? old.Uid()) == old.Uid())
+            && view.ObservedAt - result.At < Validity
+            ? result.Rejection
+            : new DryRunPod(Pod(rendered), template, Admitted(member, Pod(rendered).Spec), old);
     }
 
-    /// <summary>Adds what admission added to the old pod: injected containers, the default priority class and the
-    /// runtime's overhead. Injected containers can be identified only while the old template exists.</summary>
+    /// <summary>
+    /// Copies the fields that admission controllers added to the old pod: injected containers, the default priority
+    /// class and the runtime overhead. Injected containers can be identified only while the old template exists.
+    /// </summary>
     static V1PodSpec Admitted(MemberHealth member, V1PodSpec spec)
     {
-        var (old, template) = (member.Pod!.Spec, member.Set!.Spec.Template.Spec);
+        var (old, template) = (member.Pod!.Spec, member.StatefulSet!.Spec.Template.Spec);
         IEnumerable<V1Container> Injected(Func<V1PodSpec, IList<V1Container>?> list) =>
-            member.Held == member.Running
+            member.CurrentTemplate == member.RunningTemplate
                 ? (list(old) ?? []).ExceptBy(
                     (list(template) ?? []).Concat(list(spec) ?? []).Select(own => own.Name),
                     one => one.Name
@@ -49,7 +62,7 @@ public sealed record PodDryRun(string Template, Decision.Decline? Refusal, DateT
         return spec;
     }
 
-    /// <summary>As the StatefulSet's controller would make it.</summary>
+    /// <summary>Builds the pod as the StatefulSet controller would create it.</summary>
     internal static V1Pod Pod(V1StatefulSet rendered)
     {
         var (name, template) = ($"{rendered.Metadata.Name}-0", rendered.Spec.Template);

@@ -6,8 +6,10 @@ using Operator.Api;
 
 namespace Operator.Core.Workload;
 
-/// <summary>Merges spec.podTemplate.spec over the operator's pod, with the semantics of a strategic merge patch:
-/// objects merge by field, the lists below merge by key, and all other values are replaced.</summary>
+/// <summary>
+/// Merges spec.podTemplate.spec into the operator's pod with the semantics of a strategic merge patch. Objects are
+/// merged field by field, the lists in <see cref="MergeKeys"/> are merged by key, and all other values are replaced.
+/// </summary>
 static class PodMerge
 {
     static readonly Dictionary<string, string> MergeKeys = new(StringComparer.Ordinal)
@@ -21,26 +23,33 @@ static class PodMerge
         ["topologySpreadConstraints"] = "topologyKey",
     };
 
-    /// <summary>Fields whose value, or whose entries, would be invalid or mean something else as a mixture.</summary>
+    /// <summary>
+    /// The fields whose value or entries are replaced as a whole, because a merged result would be invalid or have a
+    /// different meaning.
+    /// </summary>
     static readonly string[] Atomic = ["volumes", "env", "volumeMounts", "labelSelector"];
 
-    /// <summary>Unlike in a strategic merge patch, affinity terms are added: spec.spread must stay in effect.</summary>
+    /// <summary>
+    /// The lists that are concatenated. Unlike in a strategic merge patch, affinity terms are appended so that
+    /// spec.spread stays in effect.
+    /// </summary>
     static readonly string[] Appended =
     [
         "requiredDuringSchedulingIgnoredDuringExecution",
         "preferredDuringSchedulingIgnoredDuringExecution",
     ];
 
-    /// <summary>A probe has exactly one of these.</summary>
+    /// <summary>The probe handler fields. A probe has exactly one handler.</summary>
     static readonly string[] Handlers = ["exec", "grpc", "httpGet", "tcpSocket"];
 
-    /// <summary>Changes neither argument.</summary>
-    public static V1PodSpec Of(V1PodSpec own, V1PodSpec? template)
+    /// <summary>Returns the merged pod spec without modifying either argument.</summary>
+    public static V1PodSpec Apply(V1PodSpec own, V1PodSpec? template)
     {
         if (template is null)
             return own;
         var pod = Merge("spec", Json(own), Json(template)).Deserialize<V1PodSpec>(GuardedJson.Options)!;
-        // The restricted Pod Security Standard requires these of every container; they have no pod-level field.
+        // The restricted Pod Security Standard requires these settings on every container, and they have no pod-level
+        // equivalent.
         if (pod.SecurityContext.RunAsNonRoot == true)
             foreach (var container in pod.Containers.Concat(pod.InitContainers ?? []))
                 container.SecurityContext ??= new V1SecurityContext
@@ -51,7 +60,9 @@ static class PodMerge
         return pod;
     }
 
-    /// <summary>Removes entries for containers that this pod does not run, such as restore after bootstrap.</summary>
+    /// <summary>
+    /// Removes entries for containers that this pod does not run, such as the restore container after the bootstrap.
+    /// </summary>
     public static void RemoveUnused(V1PodSpec pod)
     {
         pod.Containers = [.. pod.Containers.Where(container => container.Image is not null)];
@@ -64,9 +75,18 @@ static class PodMerge
     static JsonNode? Merge(string field, JsonNode? own, JsonNode? patch) =>
         (own, patch) switch
         {
-            (JsonObject ours, JsonObject theirs) when !Atomic.Contains(field) => MergeFields(ours, theirs),
-            (JsonArray ours, JsonArray theirs) when MergeKeys.ContainsKey(field) => MergeEntries(field, ours, theirs),
-            (JsonArray ours, JsonArray theirs) when Appended.Contains(field) => List(ours.Concat(theirs)),
+            (JsonObject baseValue, JsonObject overrideValue) when !Atomic.Contains(field) => MergeFields(
+                baseValue,
+                overrideValue
+            ),
+            (JsonArray baseValue, JsonArray overrideValue) when MergeKeys.ContainsKey(field) => MergeEntries(
+                field,
+                baseValue,
+                overrideValue
+            ),
+            (JsonArray baseValue, JsonArray overrideValue) when Appended.Contains(field) => List(
+                baseValue.Concat(overrideValue)
+            ),
             (_, JsonArray { Count: 0 }) => null,
             _ => patch?.DeepClone(),
         };
@@ -82,8 +102,11 @@ static class PodMerge
         return merged;
     }
 
-    /// <summary>The operator's entries come first. Init containers run in order, so there the template decides the
-    /// position of those that it names: a proxy can start before restore.</summary>
+    /// <summary>
+    /// Merges two lists by key, with the operator's entries first. Init containers are an exception, because they run
+    /// in order. The user's template determines the position of every init container that it lists, which allows a
+    /// proxy to start before the restore container.
+    /// </summary>
     static JsonArray MergeEntries(string field, JsonArray own, JsonArray patch)
     {
         var key = MergeKeys[field];

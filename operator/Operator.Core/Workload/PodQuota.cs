@@ -4,11 +4,16 @@ using Operator.Api;
 
 namespace Operator.Core.Workload;
 
-/// <summary>Predicts whether ResourceQuotas admit the pod that replaces a running one. A dry run cannot: it counts both
-/// pods, so a full quota would forbid every restart.</summary>
+/// <summary>
+/// Predicts whether ResourceQuotas will admit the replacement for a running pod. A dry run cannot predict this, because
+/// it counts both the old pod and the new pod. With a dry run alone, a fully used quota would prevent every restart.
+/// </summary>
 public static class PodQuota
 {
-    /// <summary>Null if every quota has room for the successor once the old pod is gone.</summary>
+    /// <summary>
+    /// Describes the first quota that the new pod would exceed after the old pod is deleted, or returns <c>null</c> if
+    /// it fits all quotas.
+    /// </summary>
     public static string? Shortfall(
         V1PodSpec successor,
         V1Pod old,
@@ -26,8 +31,8 @@ public static class PodQuota
             let used = Quantity.Amount(quota.Status?.Used, hard.Key) ?? 0
             where needed > 0 && hard.Value.ToDecimal() - used + freed < needed
             select $"ResourceQuota {quota.Metadata.Name} limits {hard.Key} to {hard.Value}, of which {Text(used)} is"
-                + $" used and {Text(freed)} would be freed, but the new pod needs {Text(needed)}. Raise the quota or"
-                + " lower spec.resources"
+                + $" used and {Text(freed)} would be freed, but the new pod needs {Text(needed)}. Increase the quota or"
+                + $" reduce spec.resources"
         ).FirstOrDefault();
 
     static bool Applies(V1ResourceQuota quota, V1PodSpec pod, IReadOnlyList<V1LimitRange> ranges)
@@ -62,8 +67,9 @@ public static class PodQuota
                 .Select(weighted => weighted.PodAffinityTerm),
         ];
 
-    /// <param name="key">An entry of a quota: pods, cpu, requests.cpu, limits.memory and so on.</param>
-    /// <param name="ranges">Supply the values that containers leave out.</param>
+    /// <summary>Returns a pod's usage of one quota entry.</summary>
+    /// <param name="key">The quota entry, such as pods, cpu, requests.cpu or limits.memory.</param>
+    /// <param name="ranges">The LimitRanges that provide defaults for values that containers omit.</param>
     static decimal Usage(V1PodSpec pod, string key, IReadOnlyList<V1LimitRange> ranges)
     {
         if (key is "pods" or "count/pods")
@@ -75,20 +81,20 @@ public static class PodQuota
             .SelectMany(range => range.Spec.Limits ?? [])
             .Where(item => item.Type == "Container")
             .Max(item => Quantity.Amount(isLimit ? item.DefaultProperty : item.DefaultRequest, resource));
-        decimal? Own(V1ResourceRequirements? resources) =>
+        decimal? DeclaredAmount(V1ResourceRequirements? resources) =>
             (isLimit ? null : Quantity.Amount(resources?.Requests, resource))
             ?? Quantity.Amount(resources?.Limits, resource);
-        decimal Of(V1Container container) => Own(container.Resources) ?? fallback ?? 0;
+        decimal EffectiveAmount(V1Container container) => DeclaredAmount(container.Resources) ?? fallback ?? 0;
 
-        // Init containers run one at a time, next to the native sidecars that precede them.
+        // Init containers run one at a time, alongside the native sidecars that precede them.
         var (sidecars, peak) = (0m, 0m);
         foreach (var init in pod.InitContainers ?? [])
         {
-            peak = Math.Max(peak, sidecars + Of(init));
-            sidecars += init.RestartPolicy == "Always" ? Of(init) : 0;
+            peak = Math.Max(peak, sidecars + EffectiveAmount(init));
+            sidecars += init.RestartPolicy == "Always" ? EffectiveAmount(init) : 0;
         }
 
-        var total = Own(pod.Resources) ?? Math.Max(peak, sidecars + pod.Containers.Sum(Of));
+        var total = DeclaredAmount(pod.Resources) ?? Math.Max(peak, sidecars + pod.Containers.Sum(EffectiveAmount));
         return total + (Quantity.Amount(pod.Overhead, resource) ?? 0);
     }
 

@@ -3,18 +3,27 @@ using Operator.Core.Model;
 
 namespace Operator.Core.Workload;
 
-/// <summary>spec.server as flags of the store. What the spec leaves out is left out here, so that a store's new default
-/// reaches clusters with its image and no operator restarts members by learning a new option.</summary>
+/// <summary>
+/// Translates spec.server into the store's flags. Unset fields produce no flag. As a result, a changed default in the
+/// store takes effect when the image is updated, and upgrading to an operator that supports a new option does not
+/// restart members.
+/// </summary>
 static class ServerArguments
 {
-    /// <summary>The store's own quota.</summary>
+    /// <summary>The store's default quota, in bytes.</summary>
     const long DefaultQuota = 2L << 30;
 
-    /// <summary>The log and the files that compaction is about to free need room beside the live bytes.</summary>
-    public static decimal QuotaMost(decimal size) => size * 4 / 5;
+    /// <summary>
+    /// Returns the largest quota that fits a volume. The WAL and files that are awaiting compaction need space in
+    /// addition to the live data.
+    /// </summary>
+    public static decimal MaxQuota(decimal size) => size * 4 / 5;
 
-    /// <param name="held">Bytes of the smallest volume that a member has; null when there is none yet.</param>
-    public static List<string> Of(StoreClusterSpec spec, decimal? held = null)
+    /// <summary>Returns the flags for a spec.</summary>
+    /// <param name="smallestVolume">
+    /// The size in bytes of the smallest member volume, or <c>null</c> if no volume exists yet.
+    /// </param>
+    public static List<string> Build(StoreClusterSpec spec, decimal? smallestVolume = null)
     {
         var arguments = new List<string>();
         void Add(string flag, object? value)
@@ -23,7 +32,7 @@ static class ServerArguments
                 arguments.Add($"--{flag}={value}");
         }
 
-        Add("quota-backend-bytes", Quota(spec, held));
+        Add("quota-backend-bytes", Quota(spec, smallestVolume));
         var server = spec.Server ?? new();
         Add("heartbeat-interval", server.HeartbeatIntervalMs);
         Add("election-timeout", server.ElectionTimeoutMs);
@@ -35,7 +44,7 @@ static class ServerArguments
         else if (server.AutoCompaction is not { Disabled: true })
         {
             Add("auto-compaction-mode", "periodic");
-            Add("auto-compaction-retention", Lifetime.Words(server.AutoCompaction?.RetainSeconds ?? Retention(spec)));
+            Add("auto-compaction-retention", Lifetime.Format(server.AutoCompaction?.RetainSeconds ?? Retention(spec)));
         }
 
         Add("snapshot-catchup-entries", server.SnapshotCatchUpEntries);
@@ -46,18 +55,23 @@ static class ServerArguments
         return arguments;
     }
 
-    /// <summary>An hour is far behind kube-apiserver, which compacts every five minutes. History must also outlast the
-    /// interval of incremental backups, or point-in-time recovery would have gaps.</summary>
-    static int Retention(StoreClusterSpec spec) => Math.Max(3600, 2 * (spec.Backup?.DeltaIntervalSeconds ?? 0));
+    /// <summary>
+    /// Returns the default history retention in seconds. The minimum is one hour, which is far longer than the
+    /// five-minute compaction interval of kube-apiserver. The retention must also exceed the incremental backup
+    /// interval, or point-in-time recovery would have gaps.
+    /// </summary>
+    static int Retention(StoreClusterSpec spec) => Math.Max(3600, 2 * (spec.Backup?.IncrementalIntervalSeconds ?? 0));
 
-    /// <summary>As the spec says, as far as it fits into the volumes that are there: they may have yet to grow, or
-    /// cannot. Else half of a volume that is too small for the store's own quota: its disk would be full before the
-    /// quota speaks.</summary>
-    static long? Quota(StoreClusterSpec spec, decimal? held)
+    /// <summary>
+    /// Returns the quota from the spec, capped to fit the current volumes. The cap is needed because the volumes may
+    /// not have been expanded yet or may not be expandable. If the spec sets no quota and the default quota does not
+    /// fit, returns half of the volume size, so that the quota is reached before the disk is full.
+    /// </summary>
+    static long? Quota(StoreClusterSpec spec, decimal? smallestVolume)
     {
-        var wanted = spec.Storage.Size.ToResourceQuantity().ToDecimal();
-        var size = Math.Min(wanted, held ?? wanted);
-        return Bytes(spec.Server?.Quota) is { } quota ? (long)Math.Min(quota, QuotaMost(size))
+        var desired = spec.Storage.Size.ToResourceQuantity().ToDecimal();
+        var size = Math.Min(desired, smallestVolume ?? desired);
+        return Bytes(spec.Server?.Quota) is { } quota ? (long)Math.Min(quota, MaxQuota(size))
             : (long)size / 2 is var half and < DefaultQuota ? half
             : null;
     }

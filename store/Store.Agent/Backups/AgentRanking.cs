@@ -3,20 +3,23 @@ using Store.Agent.Members;
 namespace Store.Agent.Backups;
 
 /// <summary>
-/// Ranks the agents without coordination: followers by member ID, then the leader. The first one takes the backups. If
-/// two do so at once, they store the same changes twice, which is harmless.
+/// Ranks the backup agents without any coordination between them. The agents of followers rank first, in order of
+/// member ID, and the leader's agent ranks last. The first agent is active and takes the backups. If two agents are
+/// active at once, they store the same changes twice, which is harmless.
 /// </summary>
 public static class AgentRanking
 {
-    /// <summary>For how long those in front may let a backup wait before the next one takes the turn: an agent may be
-    /// down while its member is well.</summary>
+    /// <summary>
+    /// How long a backup may be overdue before the next agent in the ranking takes over. An agent can be down while its
+    /// member is healthy.
+    /// </summary>
     public static readonly TimeSpan TakeoverDelay = TimeSpan.FromSeconds(15);
 
-    /// <summary>A full one is not there soon after it was begun.</summary>
+    /// <summary>The takeover delay for full backups, which take longer to appear at the backup target.</summary>
     public static readonly TimeSpan FullTakeoverDelay = TimeSpan.FromMinutes(2);
 
-    /// <summary>The ids of those that can take backups.</summary>
-    /// <param name="members">Those that answered.</param>
+    /// <summary>Returns the IDs of the members whose agents can take backups, in rank order.</summary>
+    /// <param name="members">The members that responded.</param>
     public static IReadOnlyList<ulong> Order(IEnumerable<MemberStatus> members) =>
         [
             .. members
@@ -25,23 +28,27 @@ public static class AgentRanking
                 .Select(member => member.MemberId),
         ];
 
-    /// <summary>How many are in front of a member; null when it cannot take backups.</summary>
+    /// <summary>
+    /// Returns the number of members that rank ahead of the given member, or <c>null</c> if that member's agent cannot
+    /// take backups.
+    /// </summary>
     public static int? RankOf(ulong self, IReadOnlyList<ulong> order) =>
         order.ToList().IndexOf(self) is >= 0 and var rank ? rank : null;
 
-    /// <summary>For whoever looks into the log of an agent that takes none.</summary>
+    /// <summary>Describes the agent's role for the log, including why a standby agent takes no backups.</summary>
     public static string Describe(int? rank, IReadOnlyList<ulong> order) =>
         rank switch
         {
-            null => "not this agent's: its member has no leader, or is a learner",
-            0 => "this agent's",
-            var place => $"that of the agent beside member {order[0]:x}; this one takes over when a backup is"
-                + $" {place * TakeoverDelay.TotalSeconds} s late",
+            null => "inactive: the member has no leader or is a learner",
+            0 => "active",
+            var place => $"standby: the agent of member {order[0]:x} is active; this agent takes over when a backup is"
+                + $" {place * TakeoverDelay.TotalSeconds} s overdue",
         };
 
-    /// <param name="rank">As <see cref="RankOf"/> tells it.</param>
-    /// <param name="overdueFor">For how long a backup has been due that nobody took; null while none is.</param>
-    public static bool IsMine(int? rank, TimeSpan? overdueFor, NextBackup next) =>
+    /// <summary>Returns whether this agent should take the next backup.</summary>
+    /// <param name="rank">The result of <see cref="RankOf"/>.</param>
+    /// <param name="overdueFor">How long the backup has been due, or <c>null</c> if no backup is due.</param>
+    public static bool ShouldTakeBackup(int? rank, TimeSpan? overdueFor, NextBackup next) =>
         rank is { } place
         && (place == 0 || overdueFor >= place * (next is NextBackup.Full ? FullTakeoverDelay : TakeoverDelay));
 }

@@ -10,10 +10,10 @@ using Store.Telemetry.Throttling;
 namespace Store.Agent.Backups;
 
 /// <summary>
-/// Takes one backup. It copies the member's snapshot into scratch space and uploads it from there, so a slow target
+/// Takes a backup. The member's snapshot is copied to scratch space and uploaded from there, so a slow backup target
 /// never keeps a view of the member's state open.
 /// </summary>
-/// <param name="fullRateLimit">Bytes a second for full backups; 0 for no limit.</param>
+/// <param name="fullRateLimit">The rate limit for full backups in bytes per second, or 0 for no limit.</param>
 public sealed class BackupCreator(
     MemberClient member,
     BackupWriter writer,
@@ -23,50 +23,71 @@ public sealed class BackupCreator(
 )
 {
     /// <summary>
-    /// Bytes a second that the member reads a delta at, and that it is brought, stored and verified at, at least: what
-    /// 2,000 writes a second leave every two seconds takes an eighth of a second on each way, and not a processor for
-    /// the moments in which requests would wait for it. On the agent's ways a longer one takes no longer, so that
-    /// backups keep up.
+    /// The rate limit, in bytes per second, for reading, transferring, storing and verifying an incremental backup. At
+    /// 2,000 writes per second and a two-second interval, each stage takes 125 ms and does not monopolize a CPU that
+    /// client requests need. For larger backups, the agent raises the limit for the stages that it runs. Those stages
+    /// then take the same time, so backups keep up with the write rate.
     /// </summary>
-    const long DeltaRate = 32 << 20;
+    const long IncrementalRateLimit = 32 << 20;
     const int StagesPerSecond = 8;
 
-    /// <param name="newest">What the backups end with; the new one belongs to the same history if it goes on from
-    /// there.</param>
+    /// <summary>Takes a full backup.</summary>
+    /// <param name="newest">
+    /// The latest backup. If the member's state continues from that backup, the new backup becomes part of the same
+    /// history.
+    /// </param>
     /// <param name="sequence">See <see cref="Manifest.Sequence"/>.</param>
-    /// <param name="begun">Is told what it will be as soon as that is known, long before it is there: deltas can go on
-    /// from it.</param>
-    public async Task<Manifest> FullAsync(
+    /// <param name="onStarted">
+    /// A callback that receives the draft manifest long before the backup is published, so that incremental backups can
+    /// build on the draft.
+    /// </param>
+    public async Task<Manifest> CreateFullAsync(
         Manifest? newest,
         long sequence,
-        Action<Manifest> begun,
+        Action<Manifest> onStarted,
         CancellationToken cancellationToken
     )
     {
         using var copy = await member.CopyAsync(
             newest?.To ?? 0,
-            whole: true,
+            full: true,
             withHash: false,
             fullRateLimit,
             cancellationToken
-        ) ?? throw new BackupException(BackupFailure.Member, "the member refused a whole copy");
-        var draft = Draft(copy.Head) with { Sequence = sequence };
-        if (newest is not null && Continues(copy.Head, newest))
+        ) ?? throw new BackupException(BackupFailure.Member, "the member rejected the request for a full snapshot");
+        var draft = CreateDraft(copy.Header) with { Sequence = sequence };
+        if (newest is not null && ContinuesFrom(copy.Header, newest))
             draft = draft with { History = newest.History };
-        begun(draft);
+        onStarted(draft);
         return await StoreAsync(copy, draft, fullRateLimit, cancellationToken);
     }
 
-    /// <param name="withHash">For a drill that is to compare it.</param>
-    /// <returns>Null when the member's history does not go on from there; a full backup does.</returns>
-    public async Task<Manifest?> DeltaAsync(Manifest after, bool withHash, CancellationToken cancellationToken)
+    /// <summary>Takes an incremental backup.</summary>
+    /// <param name="withHash">
+    /// Whether to include the member's KV hash, which restore verification compares with the restored data.
+    /// </param>
+    /// <returns>
+    /// The manifest, or <c>null</c> if a full backup is required because the member's history does not continue from
+    /// the backup in <paramref name="after"/>.
+    /// </returns>
+    public async Task<Manifest?> CreateIncrementalAsync(
+        Manifest after,
+        bool withHash,
+        CancellationToken cancellationToken
+    )
     {
-        using var copy = await member.CopyAsync(after.To, whole: false, withHash, DeltaRate, cancellationToken);
-        if (copy is null || !Continues(copy.Head, after))
+        using var copy = await member.CopyAsync(
+            after.To,
+            full: false,
+            withHash,
+            IncrementalRateLimit,
+            cancellationToken
+        );
+        if (copy is null || !ContinuesFrom(copy.Header, after))
             return null;
-        var draft = Draft(copy.Head) with
+        var draft = CreateDraft(copy.Header) with
         {
-            Kind = BackupKind.Delta,
+            Kind = BackupKind.Incremental,
             From = after.To,
             History = after.History,
             Sequence = after.Sequence,
@@ -74,7 +95,7 @@ public sealed class BackupCreator(
         return await StoreAsync(
             copy,
             draft,
-            Math.Max(DeltaRate, StagesPerSecond * draft.PlainBytes),
+            Math.Max(IncrementalRateLimit, StagesPerSecond * draft.PlainBytes),
             cancellationToken
         );
     }
@@ -83,18 +104,20 @@ public sealed class BackupCreator(
         BackupName.NewId(now, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))));
 
     /// <summary>
-    /// A cluster that was put back to a snapshot may have the same id and, in time, the same revisions with other
-    /// content. Each revision takes an entry of the log at least, and what the shared revision changed must be the
-    /// same.
+    /// Returns whether the member's history continues from a backup. The cluster ID and revision are not sufficient,
+    /// because a cluster that was restored from a snapshot may have the same ID and reach the same revisions with
+    /// different content. The member must therefore have applied at least one log entry for each revision since the
+    /// backup. It must also have the same changes in the backup's last revision.
     /// </summary>
-    static bool Continues(CopyHead head, Manifest after) =>
-        BackupName.FolderOf(BackupName.Number(head.ClusterId), BackupName.Number(head.Incarnation)) == after.Folder
-        && head.HasAfterMark
-        && head.AfterMark == after.Mark
+    static bool ContinuesFrom(CopyHeader head, Manifest after) =>
+        BackupName.DirectoryOf(BackupName.FormatId(head.ClusterId), BackupName.FormatId(head.Incarnation))
+            == after.DirectoryPath
+        && head.HasAfterChecksum
+        && head.AfterChecksum == after.RevisionChecksum
         && head.AppliedIndex >= after.AppliedIndex + (ulong)(head.Revision - after.To);
 
     async Task<Manifest> StoreAsync(
-        MemberCopy copy,
+        SnapshotStream copy,
         Manifest draft,
         long bytesPerSecond,
         CancellationToken cancellationToken
@@ -103,11 +126,16 @@ public sealed class BackupCreator(
         var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromSeconds(1), time);
         using var file = new ScratchFile(scratch, draft.Id + ".copy", draft.PlainBytes);
         await SaveAsync(copy, file.Path, throttle, cancellationToken);
-        return await writer.WriteAsync(draft, PiecesOf(file.Path, cancellationToken), throttle, cancellationToken);
+        return await writer.WriteAsync(
+            draft,
+            ReadChunksAsync(file.Path, cancellationToken),
+            throttle,
+            cancellationToken
+        );
     }
 
-    /// <summary>A full one, and the first of its history.</summary>
-    Manifest Draft(CopyHead head)
+    /// <summary>Creates the draft manifest of a full backup that starts a new history.</summary>
+    Manifest CreateDraft(CopyHeader head)
     {
         var id = NewId(time.GetUtcNow());
         return new()
@@ -116,14 +144,14 @@ public sealed class BackupCreator(
             Id = id,
             History = id,
             Kind = BackupKind.Full,
-            ClusterId = BackupName.Number(head.ClusterId),
-            Incarnation = BackupName.Number(head.Incarnation),
-            MemberId = BackupName.Number(head.MemberId),
+            ClusterId = BackupName.FormatId(head.ClusterId),
+            Incarnation = BackupName.FormatId(head.Incarnation),
+            MemberId = BackupName.FormatId(head.MemberId),
             From = 0,
             To = head.Revision,
             Compacted = head.CompactRevision,
             AppliedIndex = head.AppliedIndex,
-            Mark = head.Mark,
+            RevisionChecksum = head.Checksum,
             KvHash = head.HasKvHash ? head.KvHash : null,
             Points =
             [
@@ -139,11 +167,16 @@ public sealed class BackupCreator(
         };
     }
 
-    static async Task SaveAsync(MemberCopy copy, string path, TokenBucket throttle, CancellationToken cancellationToken)
+    static async Task SaveAsync(
+        SnapshotStream copy,
+        string path,
+        TokenBucket throttle,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
+            await using var file = PrivateFile.Create(path, Disk.MaxCallBytes);
             await foreach (var blob in copy.ReadAsync(cancellationToken))
             {
                 await file.WriteAsync(blob, cancellationToken);
@@ -154,14 +187,14 @@ public sealed class BackupCreator(
         {
             throw new BackupException(
                 BackupFailure.Full,
-                $"{path}: the member's copy cannot be kept: {e.Message}; give --scratch-dir more space than"
-                    + " the store takes",
+                $"{path}: cannot save the member's snapshot: {e.Message}; the free space in --scratch-dir must exceed"
+                    + $" the size of the database",
                 e
             );
         }
     }
 
-    static async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesOf(
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(
         string path,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
@@ -174,7 +207,7 @@ public sealed class BackupCreator(
             bufferSize: 0,
             FileOptions.SequentialScan
         );
-        var piece = new byte[Disk.CallBytesMax];
+        var piece = new byte[Disk.MaxCallBytes];
         while (await file.ReadAsync(piece, cancellationToken) is > 0 and var count)
             yield return piece.AsMemory(0, count);
     }

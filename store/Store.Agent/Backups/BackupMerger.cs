@@ -7,8 +7,8 @@ using Store.Telemetry.Throttling;
 namespace Store.Agent.Backups;
 
 /// <summary>
-/// Merges incremental backups. It publishes the merged backup before it removes the originals, so a restore works at
-/// every step.
+/// Merges incremental backups. The merged backup is published before the originals are removed, so a restore is
+/// possible at any time during the merge.
 /// </summary>
 sealed class BackupMerger(
     BackupCatalog catalog,
@@ -18,7 +18,8 @@ sealed class BackupMerger(
     string version
 )
 {
-    /// <param name="run">As <see cref="MergePolicy.Next"/> gives it.</param>
+    /// <summary>Merges a batch of incremental backups and removes the originals.</summary>
+    /// <param name="run">A batch returned by <see cref="MergePolicy.Next"/>.</param>
     public async Task<Manifest> RunAsync(
         MergeBatch run,
         string id,
@@ -26,12 +27,12 @@ sealed class BackupMerger(
         CancellationToken cancellationToken
     )
     {
-        var (deltas, last) = (run.Deltas, run.Deltas[^1]);
+        var (incrementals, last) = (run.Incrementals, run.Incrementals[^1]);
         var draft = last with
         {
             Id = id,
-            From = deltas[0].From,
-            Points = MergePolicy.Points(deltas),
+            From = incrementals[0].From,
+            Points = MergePolicy.Points(incrementals),
             Level = last.Level + 1,
             PlainBytes = run.PlainBytes,
             Version = version,
@@ -39,22 +40,27 @@ sealed class BackupMerger(
         var merged = run.Merged
             ?? (
                 run.IsRewritten
-                    ? await RewriteAsync(deltas, draft, throttle, cancellationToken)
-                    : await writer.PackAsync(draft, deltas, throttle, cancellationToken)
+                    ? await RewriteAsync(incrementals, draft, throttle, cancellationToken)
+                    : await writer.PackAsync(draft, incrementals, throttle, cancellationToken)
             );
-        foreach (var delta in deltas)
-            await catalog.RemoveAsync(delta, cancellationToken);
+        foreach (var incremental in incrementals)
+            await catalog.RemoveAsync(incremental, cancellationToken);
         return merged;
     }
 
     async Task<Manifest> RewriteAsync(
-        IReadOnlyList<Manifest> deltas,
+        IReadOnlyList<Manifest> incrementals,
         Manifest draft,
         TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
-        using var unpacked = await UnpackedBackups.OpenAsync(new(deltas, draft.To), reader, scratch, cancellationToken);
+        using var unpacked = await UnpackedBackups.OpenAsync(
+            new(incrementals, draft.To),
+            reader,
+            scratch,
+            cancellationToken
+        );
         using var image = await Task.Run(
             () => new SnapshotImage(unpacked.Backend.Buckets, cancellationToken),
             cancellationToken

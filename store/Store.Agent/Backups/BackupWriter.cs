@@ -11,15 +11,15 @@ using Store.Telemetry.Throttling;
 namespace Store.Agent.Backups;
 
 /// <summary>
-/// Stores a backup: its content in parts, then everything read back and opened, then the manifest. Whatever ends it
-/// before leaves objects that belong to nothing.
+/// Stores a backup. The writer uploads the content in parts, reads the parts back to verify them, and then publishes
+/// the manifest. An interruption before the manifest is published leaves only orphaned objects.
 /// </summary>
-/// <param name="scratch">A folder for the content as it was read back, which is opened before it counts as a
-/// backup.</param>
+/// <param name="scratch">Scratch space for the content that is read back and verified.</param>
 public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, BackupKey? key, ScratchSpace scratch)
 {
-    /// <param name="draft">Without parts; with the length that the content is to have.</param>
-    /// <returns>What was published.</returns>
+    /// <summary>Uploads, verifies and publishes a backup.</summary>
+    /// <param name="draft">A manifest without parts that specifies the expected length of the content.</param>
+    /// <returns>The published manifest.</returns>
     public async Task<Manifest> WriteAsync(
         Manifest draft,
         IAsyncEnumerable<ReadOnlyMemory<byte>> content,
@@ -38,41 +38,46 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         await VerifyAsync(manifest, dataKey, throttle, cancellationToken);
         await catalog.PublishAsync(manifest, cancellationToken);
         if (dataKey is not null)
-            key!.DataKeys.Remember(dataKey);
+            key!.DataKeys.Cache(dataKey);
         return manifest;
     }
 
-    /// <summary>Deltas in one backup, their parts as they are: these were opened and gone through when they were taken,
-    /// and are the same as long as their SHA-256 is.</summary>
-    /// <param name="draft">Without parts.</param>
+    /// <summary>
+    /// Concatenates incremental backups into one backup by copying their parts unchanged. The parts were fully verified
+    /// when they were created, so comparing their SHA-256 hashes is sufficient.
+    /// </summary>
+    /// <param name="draft">A manifest without parts.</param>
     public async Task<Manifest> PackAsync(
         Manifest draft,
-        IReadOnlyList<Manifest> deltas,
+        IReadOnlyList<Manifest> incrementals,
         TokenBucket throttle,
         CancellationToken cancellationToken
     )
     {
         var reader = new BackupReader(target, key);
         var (parts, contents) = (ImmutableArray.CreateBuilder<Part>(), ImmutableArray.CreateBuilder<BackupContent>());
-        foreach (var delta in deltas)
+        foreach (var incremental in incrementals)
         {
             contents.AddRange(
-                delta.Contents.Select(content => content with { FirstPart = parts.Count + content.FirstPart })
+                incremental.Contents.Select(content => content with { FirstPart = parts.Count + content.FirstPart })
             );
-            for (var number = 0; number < delta.Parts.Length; number++)
+            for (var number = 0; number < incremental.Parts.Length; number++)
             {
-                var stored = await reader.GetAsync(delta, number, cancellationToken);
+                var stored = await reader.GetAsync(incremental, number, cancellationToken);
                 await target.PutAsync(
-                    BackupName.OfPart(draft.Folder, draft.Id, parts.Count),
+                    BackupName.ForPart(draft.DirectoryPath, draft.Id, parts.Count),
                     stored,
                     cancellationToken
                 );
-                parts.Add(delta.Parts[number]);
+                parts.Add(incremental.Parts[number]);
                 await throttle.WaitAsync(stored.Length, cancellationToken);
             }
         }
 
-        var dataKeys = deltas.SelectMany(delta => delta.DataKeys ?? []).DistinctBy(each => each.Id).ToImmutableArray();
+        var dataKeys = incrementals
+            .SelectMany(incremental => incremental.DataKeys ?? [])
+            .DistinctBy(each => each.Id)
+            .ToImmutableArray();
         var manifest = draft with
         {
             Parts = parts.ToImmutable(),
@@ -89,7 +94,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         return manifest;
     }
 
-    /// <summary>One part is stored while the next one is filled.</summary>
+    /// <summary>Uploads the content in parts. Each part is uploaded while the next part is encoded.</summary>
     async Task<ImmutableArray<Part>> StoreAsync(
         Manifest draft,
         DataKey? dataKey,
@@ -106,7 +111,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         {
             total += piece.Length;
             if (total > draft.PlainBytes)
-                throw Wrong($"more than the {draft.PlainBytes} bytes that were announced came");
+                throw InvalidBackup($"the stream is longer than the announced {draft.PlainBytes} bytes");
             for (var rest = piece; !rest.IsEmpty; )
             {
                 rest = encoder.Add(rest);
@@ -117,7 +122,7 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
         }
 
         if (total != draft.PlainBytes)
-            throw Wrong($"the stream ended after {total} of {draft.PlainBytes} bytes");
+            throw InvalidBackup($"the stream ended after {total} of {draft.PlainBytes} bytes");
         if (encoder.PlainBytes > 0)
             await FlushAsync();
         await storing;
@@ -128,7 +133,11 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
             var plainBytes = encoder.PlainBytes;
             var part = encoder.Finish(parts.Count);
             await storing;
-            storing = target.PutAsync(BackupName.OfPart(draft.Folder, draft.Id, parts.Count), part, cancellationToken);
+            storing = target.PutAsync(
+                BackupName.ForPart(draft.DirectoryPath, draft.Id, parts.Count),
+                part,
+                cancellationToken
+            );
             parts.Add(new(plainBytes, part.Length, Convert.ToHexStringLower(SHA256.HashData(part))));
         }
     }
@@ -151,25 +160,25 @@ public sealed class BackupWriter(IBackupTarget target, BackupCatalog catalog, Ba
                 throttle,
                 cancellationToken
             );
-            var revision = await Task.Run(() => NewestRow(file.Path), cancellationToken);
+            var revision = await Task.Run(() => ReadLatestRevision(file.Path), cancellationToken);
             if (revision > manifest.To || (revision != 0 && revision <= manifest.From))
-                throw Wrong(
-                    $"it holds revision {revision}, and should hold those from {manifest.From} to {manifest.To}"
+                throw InvalidBackup(
+                    $"it contains revision {revision}, but the expected range is {manifest.From} to {manifest.To}"
                 );
         }
         catch (StorageException e)
         {
-            throw Wrong(e.Message);
+            throw InvalidBackup(e.Message);
         }
     }
 
-    /// <summary>Goes through everything that a restore would read.</summary>
-    static long NewestRow(string path)
+    /// <summary>Scans all data that a restore would read, and returns the highest revision.</summary>
+    static long ReadLatestRevision(string path)
     {
         using var archive = SnapshotArchive.Open(path, HashCheck.Required);
         return archive.Status().Revision;
     }
 
-    static BackupException Wrong(string what) =>
-        new(BackupFailure.Member, $"the backup is not what it should be: {what}; it is taken again");
+    static BackupException InvalidBackup(string reason) =>
+        new(BackupFailure.Member, $"the new backup is invalid and will be retaken: {reason}");
 }

@@ -4,30 +4,39 @@ using Store.Agent.Members;
 
 namespace Store.Agent.Backups;
 
-/// <param name="FullInterval">From the beginning of one to the next.</param>
-/// <param name="DeltaInterval">How far behind the newest recoverable moment may be, while there are writes.</param>
-public sealed record BackupSchedule(TimeSpan FullInterval, TimeSpan DeltaInterval)
+/// <summary>The intervals at which backups are taken.</summary>
+/// <param name="FullInterval">The time from the start of one full backup to the start of the next.</param>
+/// <param name="IncrementalInterval">
+/// The maximum age of the latest recovery point while the cluster receives writes.
+/// </param>
+public sealed record BackupSchedule(TimeSpan FullInterval, TimeSpan IncrementalInterval)
 {
     public static readonly BackupSchedule Default = new(TimeSpan.FromHours(6), TimeSpan.FromSeconds(2));
 
-    /// <summary>Leases and users change without a revision, and the log moves on for reasons that no backup
-    /// shows.</summary>
-    public static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// The minimum interval between incremental backups while the revision is unchanged. Such backups are needed
+    /// because leases and users can change without a new revision. They are less frequent because the Raft log also
+    /// advances for reasons that do not affect backups.
+    /// </summary>
+    public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(30);
 }
 
-/// <summary>A request for a full backup that is newer than a given one.</summary>
-/// <param name="After">The id of that one; empty when there was none.</param>
-/// <param name="Since">When it was asked for first.</param>
+/// <summary>A request for a full backup that is newer than a given backup.</summary>
+/// <param name="After">The ID of the given backup, or an empty string if no full backup existed.</param>
+/// <param name="Since">The time when the request was first received.</param>
 public sealed record FullBackupRequest(string After, DateTimeOffset Since)
 {
-    /// <summary>Older ones are not it, should that of <see cref="After"/> be gone. It may be of a time still to come,
-    /// where a clock was ahead: then what was taken since is newer.</summary>
-    /// <param name="newest">Of the full backups that are there.</param>
-    public bool IsMetBy(Manifest newest) =>
+    /// <summary>
+    /// Returns whether a backup satisfies the request. A backup that is older than the one named by <see cref="After"/>
+    /// never does, even if the named backup has been deleted. If the named backup has a future timestamp because of
+    /// clock skew, any backup taken since the request was received counts as newer.
+    /// </summary>
+    /// <param name="newest">The latest existing full backup.</param>
+    public bool IsSatisfiedBy(Manifest newest) =>
         newest.Id != After
         && string.CompareOrdinal(
-            BackupName.SecondOf(newest.Id),
-            new[] { BackupName.SecondOf(After), BackupName.SecondOf(BackupName.NewId(Since, 0)) }.Min(
+            BackupName.TimestampOf(newest.Id),
+            new[] { BackupName.TimestampOf(After), BackupName.TimestampOf(BackupName.NewId(Since, 0)) }.Min(
                 StringComparer.Ordinal
             )
         ) >= 0;
@@ -40,70 +49,87 @@ public abstract record NextBackup
 
     public sealed record Nothing : NextBackup;
 
-    public sealed record Full(string Why) : NextBackup;
+    public sealed record Full(string Reason) : NextBackup;
 
-    /// <param name="After">The end of the chain that it goes on from.</param>
-    public sealed record Delta(Manifest After) : NextBackup;
+    /// <summary>An incremental backup is due.</summary>
+    /// <param name="After">The last backup of the chain that the new backup extends.</param>
+    public sealed record Incremental(Manifest After) : NextBackup;
 
-    /// <param name="backups">Of this cluster.</param>
-    /// <param name="isFullUnderWay">Or has just failed: no other one is begun then.</param>
-    /// <param name="begun">The one that is under way, as soon as it is known what it will be.</param>
+    /// <summary>Returns the backup that is due.</summary>
+    /// <param name="backups">The backups of this cluster.</param>
+    /// <param name="isFullInProgress">
+    /// Whether a full backup is in progress or has just failed, in which case no other full backup is started.
+    /// </param>
+    /// <param name="inProgress">The draft manifest of the full backup in progress, once it is known.</param>
     public static NextBackup Decide(
         IReadOnlyCollection<Manifest> backups,
         MemberStatus member,
         BackupSchedule schedule,
         DateTimeOffset now,
-        bool isFullUnderWay,
-        Manifest? begun = null,
-        FullBackupRequest? wanted = null
+        bool isFullInProgress,
+        Manifest? inProgress = null,
+        FullBackupRequest? request = null
     )
     {
-        if (EndOf(backups, begun) is not { } end)
-            return isFullUnderWay ? new Nothing() : new Full("there is none");
-        if (!isFullUnderWay && wanted is not null && NewestFull(backups) is { } newest && !wanted.IsMetBy(newest))
-            return new Full("it was asked for");
-        if (!isFullUnderWay && !backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
-            return new Full("it is due");
+        if (FindChainEnd(backups, inProgress) is not { } end)
+            return isFullInProgress ? new Nothing() : new Full("no full backup exists");
+        if (
+            !isFullInProgress
+            && request is not null
+            && NewestFull(backups) is { } newest
+            && !request.IsSatisfiedBy(newest)
+        )
+            return new Full("a full backup was requested");
+        if (!isFullInProgress && !backups.Any(backup => backup.IsFull && IsRecent(backup, schedule.FullInterval, now)))
+            return new Full("the full backup interval has elapsed");
         var quiet =
-            schedule.DeltaInterval > BackupSchedule.QuietInterval
-                ? schedule.DeltaInterval
-                : BackupSchedule.QuietInterval;
-        var interval = member.Revision > end.To ? schedule.DeltaInterval : quiet;
-        // How long ago a time still to come was, nobody knows.
-        return HasMoved(member, end) && (now < end.Time || now - end.Time >= interval) ? new Delta(end) : new Nothing();
+            schedule.IncrementalInterval > BackupSchedule.IdleInterval
+                ? schedule.IncrementalInterval
+                : BackupSchedule.IdleInterval;
+        var interval = member.Revision > end.To ? schedule.IncrementalInterval : quiet;
+        // A backup with a future timestamp has an unknown age, so it does not delay the next backup.
+        return HasChanged(member, end) && (now < end.Time || now - end.Time >= interval)
+            ? new Incremental(end)
+            : new Nothing();
     }
 
-    /// <summary>The one that was started last, whatever the clocks showed.</summary>
+    /// <summary>Returns the full backup that was started last, regardless of clock errors.</summary>
     public static Manifest? NewestFull(IEnumerable<Manifest> backups) =>
         backups.Where(backup => backup.IsFull).MaxBy(backup => (backup.Sequence, backup.Time, backup.Id));
 
     /// <summary>
-    /// A backup that is dated in the future does not postpone the next one. Its id counts if the member's clock differs
-    /// from the agent's: otherwise each new backup would be due again at once.
+    /// Returns whether a full backup is recent enough to postpone the next full backup. A backup with a future
+    /// timestamp is not considered recent. If the member's clock differs from the agent's clock, the time in the backup
+    /// ID is used. Otherwise, another full backup would be due immediately after each one.
     /// </summary>
     static bool IsRecent(Manifest full, TimeSpan interval, DateTimeOffset now)
     {
-        var skew = TimeSpan.FromMilliseconds(State.Timeline.SkewMaxMs);
+        var skew = TimeSpan.FromMilliseconds(State.Timeline.MaxSkewMs);
         var taken =
             BackupName.TimeOf(full.Id) is { } named && (named - full.Time).Duration() > skew ? named : full.Time;
         return now - taken < interval && taken - now <= skew;
     }
 
     /// <summary>
-    /// What a delta goes on from. While the first full backup of a history is stored and verified, deltas already go on
-    /// from where it ends: the moment that it is there, they are, too. While a later one is, they go on from what is
-    /// there, or there would be a hole should it fail.
+    /// Returns the backup that the next incremental backup builds on. Incremental backups build on the first full
+    /// backup of a history while it is still being stored and verified, so they are usable as soon as it is published.
+    /// While a later full backup is in progress, incremental backups extend the existing chain, so that a failed full
+    /// backup leaves no gap.
     /// </summary>
-    static Manifest? EndOf(IReadOnlyCollection<Manifest> backups, Manifest? begun)
+    static Manifest? FindChainEnd(IReadOnlyCollection<Manifest> backups, Manifest? inProgress)
     {
         var newest = RecoveryPlan.Newest(backups);
-        return begun is null || newest?.Chain[^1].History == begun.History
+        return inProgress is null || newest?.Chain[^1].History == inProgress.History
             ? newest?.Chain[^1]
-            : RecoveryPlan.Newest([.. backups.Where(backup => backup.History == begun.History), begun])!.Chain[^1];
+            : RecoveryPlan
+                .Newest([.. backups.Where(backup => backup.History == inProgress.History), inProgress])!
+                .Chain[^1];
     }
 
-    /// <summary>A member that stands elsewhere than the chain's end, in either direction: one that is behind it may
-    /// have been put back.</summary>
-    public static bool HasMoved(MemberStatus member, Manifest end) =>
+    /// <summary>
+    /// Returns whether the member's state is ahead of or behind the last backup in the chain. A member that is behind
+    /// may have been restored.
+    /// </summary>
+    public static bool HasChanged(MemberStatus member, Manifest end) =>
         member.Revision != end.To || member.AppliedIndex != end.AppliedIndex;
 }

@@ -4,9 +4,13 @@ using Store.Storage;
 
 namespace Store.Agent.Backups;
 
-/// <summary>Buckets as the content of a backup: the file that a member would send of them, with its SHA-256 behind
-/// it.</summary>
-/// <remarks>Construction goes through the buckets once; their content once more, unless it is short.</remarks>
+/// <summary>
+/// Serializes the backend's buckets as the content of a backup. The content is the snapshot file that a member would
+/// send, followed by the SHA-256 hash of that file.
+/// </summary>
+/// <remarks>
+/// The constructor scans the buckets once. Unless the content is small, reading it scans the buckets a second time.
+/// </remarks>
 sealed class SnapshotImage(IReadOnlyList<BackendBucket> buckets, CancellationToken cancellationToken) : IDisposable
 {
     readonly BoltLayout layout = BoltImage.Measure(buckets, cancellationToken);

@@ -4,32 +4,36 @@ using Store.State;
 namespace Store.Agent.Catalog;
 
 /// <summary>
-/// Times that may not identify one revision, because a clock was wrong. The operator rejects a restore to such a time
-/// before it stops the cluster.
+/// A period in which a timestamp may match more than one revision, because a clock was wrong. The operator rejects a
+/// restore to a time in such a period before it stops the cluster.
 /// </summary>
-/// <param name="FirstRevision">The lowest candidate.</param>
-/// <param name="LastRevision">The highest candidate.</param>
+/// <param name="FirstRevision">The lowest candidate revision.</param>
+/// <param name="LastRevision">The highest candidate revision.</param>
 public sealed record AmbiguousPeriod(DateTimeOffset From, DateTimeOffset Until, long FirstRevision, long LastRevision)
 {
-    /// <summary>Further ones are reported as one.</summary>
-    const int CountMax = 20;
+    /// <summary>
+    /// The maximum number of periods to report. If there are more periods, the oldest are combined into a single
+    /// period.
+    /// </summary>
+    const int MaxCount = 20;
 
-    /// <summary>Oldest first.</summary>
-    /// <param name="backups">Of one cluster.</param>
-    public static IReadOnlyList<AmbiguousPeriod> Of(IReadOnlyCollection<Manifest> backups, DateTimeOffset now)
+    /// <summary>Returns the ambiguous periods, oldest first.</summary>
+    /// <param name="backups">The backups of one cluster.</param>
+    public static IReadOnlyList<AmbiguousPeriod> FindAll(IReadOnlyCollection<Manifest> backups, DateTimeOffset now)
     {
-        var points = BackupTimeline.Points(backups, Corners);
-        var timeline = BackupTimeline.Of(points, now);
-        var periods = timeline.DoubtfulPeriods();
-        if (periods.Count > CountMax)
-            periods = [(periods[0].FromMs, periods[^CountMax].UntilMs), .. periods[^(CountMax - 1)..]];
+        var points = BackupTimeline.Points(backups, BoundaryPoints);
+        var timeline = BackupTimeline.Build(points, now);
+        var periods = timeline.AmbiguousPeriods();
+        if (periods.Count > MaxCount)
+            periods = [(periods[0].FromMs, periods[^MaxCount].UntilMs), .. periods[^(MaxCount - 1)..]];
         return periods.ConvertAll(period =>
         {
             var found = new[] { period.FromMs, period.UntilMs }
                 .SelectMany(time => timeline.Resolve(time, isAge: false, static (index, _) => index + 1))
                 .ToList();
             long RevisionAt(long position) => points[(int)Math.Clamp(position - 1, 0, points.Count - 1)].Point.Revision;
-            // The points between two corners were left out.
+            // Extend the range to the next boundary point, because the recovery points between two boundary points were
+            // omitted and may also match.
             return new AmbiguousPeriod(
                 BackupTimeline.TimeOf(period.FromMs),
                 BackupTimeline.TimeOf(period.UntilMs),
@@ -39,8 +43,11 @@ public sealed record AmbiguousPeriod(DateTimeOffset From, DateTimeOffset Until, 
         });
     }
 
-    /// <summary>The first and last points, and those next to an irregularity. The others add no ambiguity.</summary>
-    static IEnumerable<RecoveryPoint> Corners(Manifest backup)
+    /// <summary>
+    /// Returns a backup's first and last recovery points, and any points that are adjacent to a clock irregularity. The
+    /// other points cannot make a timestamp ambiguous.
+    /// </summary>
+    static IEnumerable<RecoveryPoint> BoundaryPoints(Manifest backup)
     {
         var points = backup.Points;
         return points.Where(

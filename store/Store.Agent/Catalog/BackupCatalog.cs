@@ -5,44 +5,51 @@ using Store.Agent.Targets;
 namespace Store.Agent.Catalog;
 
 /// <summary>
-/// The backups at a target, which are the ones that have a manifest; there is no other index. Manifests are immutable,
-/// so each is read once unless the listing shows a change. Thread-safe.
+/// Tracks the backups at a backup target. The manifests are the only index, so a backup exists only if it has a
+/// manifest. Manifests are immutable, so each manifest is read only once unless a listing shows that it has changed.
+/// This class is thread-safe.
 /// </summary>
 public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
 {
-    const int ListingsMax = 5;
+    const int MaxListings = 5;
 
-    /// <summary>With what the list told of each when it was read. Of those that were written here it has no time until
-    /// they are listed.</summary>
-    readonly ConcurrentDictionary<string, (Manifest Manifest, StoredObject Stored)> known = new(StringComparer.Ordinal);
+    /// <summary>
+    /// The cached manifests, each with the listing entry that it had when it was read. A manifest that this agent wrote
+    /// has no modification time until it appears in a listing.
+    /// </summary>
+    readonly ConcurrentDictionary<string, (Manifest Manifest, StoredObject Stored)> cache = new(StringComparer.Ordinal);
 
-    /// <summary>Of those, the ones whose parts were found missing or cut off, and what is wrong with them.</summary>
+    /// <summary>The errors of the cached manifests whose parts are missing or truncated.</summary>
     readonly ConcurrentDictionary<string, BackupException> incomplete = new(StringComparer.Ordinal);
 
-    /// <summary>Manifests that were read and cannot be used, as they were then. They are not read again at every look,
-    /// but when garbage is collected: the fault may have been one of the way here.</summary>
-    readonly ConcurrentDictionary<string, (StoredObject Stored, BackupException Why)> refused = new(
+    /// <summary>
+    /// The manifests that were read and found to be unusable, each with its listing entry. Because they may have been
+    /// corrupted in transit, they are read again after the next garbage collection.
+    /// </summary>
+    readonly ConcurrentDictionary<string, (StoredObject Stored, BackupException Error)> rejected = new(
         StringComparer.Ordinal
     );
 
-    /// <param name="folder">Of one cluster; empty for all.</param>
-    public async Task<CatalogContent> ReadAsync(string folder, CancellationToken cancellationToken)
+    /// <summary>Lists the backup target and returns its backups.</summary>
+    /// <param name="directory">The directory of one cluster, or an empty string for all clusters.</param>
+    public async Task<CatalogContent> ReadAsync(string directory, CancellationToken cancellationToken)
     {
-        var prefix = folder.Length == 0 ? "" : BackupName.ManifestsOf(folder);
+        var prefix = directory.Length == 0 ? "" : BackupName.ManifestsOf(directory);
         List<string> before = [];
-        for (var look = 1; ; look++)
+        for (var attempt = 1; ; attempt++)
         {
             List<BackupException> unusable = [];
-            var gone = await RefreshAsync(prefix, unusable, cancellationToken);
-            // Deltas that are merged disappear after the list was made, and what was made of them is only in the next.
-            // Some servers go on listing what they have lost.
-            if (gone.Count == 0 || gone.SequenceEqual(before) || look == ListingsMax)
-                return BuildContent(prefix, unusable, [.. gone.Intersect(before)]);
-            before = gone;
+            var missingNames = await RefreshAsync(prefix, unusable, cancellationToken);
+            // A merge can remove incremental backups after they were listed, and the merged backup appears only in the
+            // next listing. Some servers also keep listing objects that they have lost.
+            if (missingNames.Count == 0 || missingNames.SequenceEqual(before) || attempt == MaxListings)
+                return BuildContent(prefix, unusable, [.. missingNames.Intersect(before)]);
+            before = missingNames;
         }
     }
 
-    /// <returns>What was listed and is not there.</returns>
+    /// <summary>Updates the cache from a new listing.</summary>
+    /// <returns>The names of manifests that are listed but do not exist.</returns>
     async Task<List<string>> RefreshAsync(
         string prefix,
         List<BackupException> unusable,
@@ -54,107 +61,111 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
             .Where(stored => BackupName.IsManifest(stored.Name))
             .ToDictionary(stored => stored.Name, StringComparer.Ordinal);
         foreach (
-            var gone in known
-                .Keys.Concat(refused.Keys)
+            var missingNames in cache
+                .Keys.Concat(rejected.Keys)
                 .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && !names.ContainsKey(name))
         )
-            Forget(gone);
+            Evict(missingNames);
         foreach (var changed in names.Values.Where(WasChanged))
-            Forget(changed.Name);
-        var held = names.Where(stored => known.ContainsKey(stored.Key)).Sum(stored => stored.Value.Bytes);
-        // The newest first: should there be more than can be held, people miss the oldest.
+            Evict(changed.Name);
+        var totalBytes = names.Where(stored => cache.ContainsKey(stored.Key)).Sum(stored => stored.Value.Bytes);
+        // Read the newest manifests first, so that only the oldest are dropped if the memory limit is reached.
         foreach (
             var name in names
-                .Keys.Where(name => !known.ContainsKey(name))
+                .Keys.Where(name => !cache.ContainsKey(name))
                 .OrderByDescending(BackupName.IdOf, StringComparer.Ordinal)
         )
         {
             var stored = names[name];
-            if (refused.TryGetValue(name, out var earlier) && earlier.Stored == stored)
+            if (rejected.TryGetValue(name, out var earlier) && earlier.Stored == stored)
             {
-                unusable.Add(earlier.Why);
+                unusable.Add(earlier.Error);
                 continue;
             }
-            held += stored.Bytes;
-            if (FindDefect(stored, held) is { } wrong)
+            totalBytes += stored.Bytes;
+            if (FindDefect(stored, totalBytes) is { } defect)
             {
-                held -= stored.Bytes;
+                totalBytes -= stored.Bytes;
                 unusable.Add(
                     Unusable(
                         name,
-                        new(BackupFailure.Damaged, $"{UntrustedText.Name(name)}: {wrong}; its backup cannot be used")
+                        new(BackupFailure.Damaged, $"{UntrustedText.Name(name)}: {defect}; the backup is unusable")
                     )
                 );
                 continue;
             }
             try
             {
-                // Removed since the list was made: retention is at work.
-                if (await ContentAsync(name, cancellationToken) is { } content)
-                    known[name] = (Read(name, content), stored);
+                // Retention may have removed the manifest after it was listed.
+                if (await DownloadManifestAsync(name, cancellationToken) is { } content)
+                    cache[name] = (Read(name, content), stored);
                 else
                     missing.Add(name);
             }
             catch (BackupException e) when (e.Failure is BackupFailure.Damaged or BackupFailure.Misconfigured)
             {
-                held -= stored.Bytes;
-                var why = Unusable(name, e);
-                refused[name] = (stored, why);
-                unusable.Add(why);
+                totalBytes -= stored.Bytes;
+                var error = Unusable(name, e);
+                rejected[name] = (stored, error);
+                unusable.Add(error);
             }
         }
         return missing;
     }
 
-    /// <summary>Whether a manifest is another one than was read: only the list shows that.</summary>
+    /// <summary>Returns whether the listing shows that a manifest has changed since it was read.</summary>
     bool WasChanged(StoredObject stored)
     {
-        if (!known.TryGetValue(stored.Name, out var read) || read.Stored == stored)
+        if (!cache.TryGetValue(stored.Name, out var read) || read.Stored == stored)
             return false;
         if (read.Stored.Modified != default || read.Stored.Bytes != stored.Bytes)
             return true;
-        known.TryUpdate(stored.Name, (read.Manifest, stored), read);
+        cache.TryUpdate(stored.Name, (read.Manifest, stored), read);
         return false;
     }
 
-    /// <summary>Other files at the location are no backups, and none is missed for them.</summary>
-    static BackupException Unusable(string name, BackupException why) =>
-        new(why.Failure, why.Message, why)
+    /// <summary>
+    /// Creates the error for an unusable manifest. If the object is an unrelated file at the backup location, the error
+    /// has no manifest name, so the file is not reported as a missing backup.
+    /// </summary>
+    static BackupException Unusable(string name, BackupException error) =>
+        new(error.Failure, error.Message, error)
         {
-            ManifestName = BackupName.IsOfBackup(name) ? name : null,
-            BelongsTo = why.BelongsTo,
-            MayReturn = why.MayReturn,
+            ManifestName = BackupName.IsValidManifestName(name) ? name : null,
+            ActualLocation = error.ActualLocation,
+            IsTemporarilyUnreadable = error.IsTemporarilyUnreadable,
         };
 
-    async Task<byte[]?> ContentAsync(string name, CancellationToken cancellationToken)
+    async Task<byte[]?> DownloadManifestAsync(string name, CancellationToken cancellationToken)
     {
         try
         {
-            return await target.GetAsync(name, ManifestValidator.BytesMax, cancellationToken);
+            return await target.GetAsync(name, ManifestValidator.MaxBytes, cancellationToken);
         }
         catch (BackupException e) when (e.Failure is BackupFailure.Damaged or BackupFailure.Misconfigured)
         {
-            throw new BackupException(e.Failure, e.Message, e) { MayReturn = true };
+            throw new BackupException(e.Failure, e.Message, e) { IsTemporarilyUnreadable = true };
         }
     }
 
-    /// <param name="unusable">Those that are known to be.</param>
-    /// <param name="lost">What was listed again after it was not there.</param>
+    /// <summary>Builds the result from the cache.</summary>
+    /// <param name="unusable">The errors of the manifests that are already known to be unusable.</param>
+    /// <param name="lost">The manifests that do not exist but still appeared in a repeated listing.</param>
     CatalogContent BuildContent(string prefix, List<BackupException> unusable, List<string> lost)
     {
         List<Manifest> backups = [];
         foreach (
-            var (name, (manifest, _)) in known.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal))
+            var (name, (manifest, _)) in cache.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal))
         )
-            if (incomplete.TryGetValue(name, out var lacks))
-                unusable.Add(lacks);
+            if (incomplete.TryGetValue(name, out var error))
+                unusable.Add(error);
             else
                 backups.Add(manifest);
         unusable.AddRange(
             lost.Where(name => !backups.Any(backup => Covers(backup, name)))
                 .Select(name => new BackupException(
                     BackupFailure.Damaged,
-                    $"{UntrustedText.Name(name)}: it is listed, but it is not there;" + " its backup cannot be used"
+                    $"{UntrustedText.Name(name)}: the manifest is listed but does not exist; the backup is unusable"
                 )
                 {
                     ManifestName = name,
@@ -163,86 +174,100 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         return new(backups, unusable);
     }
 
-    /// <summary>Whether a delta was made later that has what a listed one had. That one was removed then, and some
-    /// servers list it for longer.</summary>
-    static bool Covers(Manifest delta, string removed)
+    /// <summary>
+    /// Returns whether a later incremental backup covers the revisions of a missing backup. In that case, a merge
+    /// removed the missing backup, and the server's listing is stale.
+    /// </summary>
+    static bool Covers(Manifest incremental, string removed)
     {
         var (from, to) = BackupName.RevisionsOf(removed);
-        return !delta.IsFull
-            && (ulong)delta.To >= to
-            && (ulong)delta.From <= from
-            && string.CompareOrdinal(delta.Id, BackupName.IdOf(removed)) > 0
-            && removed.StartsWith(BackupName.ManifestsOf(delta.Folder), StringComparison.Ordinal);
+        return !incremental.IsFull
+            && (ulong)incremental.To >= to
+            && (ulong)incremental.From <= from
+            && string.CompareOrdinal(incremental.Id, BackupName.IdOf(removed)) > 0
+            && removed.StartsWith(BackupName.ManifestsOf(incremental.DirectoryPath), StringComparison.Ordinal);
     }
 
-    /// <summary>As far as it shows without reading it.</summary>
-    /// <param name="held">By all manifests with this one.</param>
-    static string? FindDefect(StoredObject stored, long held) =>
-        !BackupName.IsOfBackup(stored.Name) ? "no manifest has such a name"
-        : stored.Bytes > ManifestValidator.BytesMax ? $"it has {stored.Bytes} bytes, which no manifest has"
-        : held > ManifestValidator.TotalBytesMax
-            ? $"there are more than {ManifestValidator.TotalBytesMax >> 20} MiB of manifests; keep every moment of"
-                + " fewer days, or remove the folders of clusters that are gone"
+    /// <summary>
+    /// Returns a defect that can be detected without reading the manifest, or <c>null</c> if no such defect is found.
+    /// </summary>
+    /// <param name="totalBytes">The total size in bytes of all manifests, including this manifest.</param>
+    static string? FindDefect(StoredObject stored, long totalBytes) =>
+        !BackupName.IsValidManifestName(stored.Name) ? "not a valid manifest name"
+        : stored.Bytes > ManifestValidator.MaxBytes ? $"{stored.Bytes} bytes is too large for a manifest"
+        : totalBytes > ManifestValidator.MaxTotalBytes
+            ? $"the manifests exceed {ManifestValidator.MaxTotalBytes >> 20} MiB in total; reduce --pitr-retention-days"
+                + $" or remove the directories of deleted clusters"
         : null;
 
-    void Forget(string name)
+    void Evict(string name)
     {
-        known.TryRemove(name, out _);
+        cache.TryRemove(name, out _);
         incomplete.TryRemove(name, out _);
-        refused.TryRemove(name, out _);
+        rejected.TryRemove(name, out _);
     }
 
-    /// <summary>A manifest only counts in its own place.</summary>
+    /// <summary>Parses a manifest and checks that it is stored under the name that its content implies.</summary>
     Manifest Read(string name, byte[] content)
     {
-        var shown = UntrustedText.Name(name);
-        var manifest = ManifestSerializer.Read(shown, content, key);
-        var own = BackupName.Of(manifest);
-        if (own == name)
+        var displayName = UntrustedText.Name(name);
+        var manifest = ManifestSerializer.Read(displayName, content, key);
+        var expectedName = BackupName.ForManifest(manifest);
+        if (expectedName == name)
             return manifest;
-        if (name.EndsWith("/" + own, StringComparison.Ordinal))
+        if (name.EndsWith("/" + expectedName, StringComparison.Ordinal))
         {
-            var place = $"{target.Location.TrimEnd('/')}/{UntrustedText.Name(name[..^(own.Length + 1)])}";
-            throw new BackupException(BackupFailure.Misconfigured, $"{shown}: the backup is one of {place}")
+            var actualLocation =
+                $"{target.Location.TrimEnd('/')}/{UntrustedText.Name(name[..^(expectedName.Length + 1)])}";
+            throw new BackupException(
+                BackupFailure.Misconfigured,
+                $"{displayName}: the backup belongs to a different backup location, {actualLocation}"
+            )
             {
-                BelongsTo = place,
+                ActualLocation = actualLocation,
             };
         }
         throw new BackupException(
             BackupFailure.Damaged,
-            $"{shown}: the manifest is that of {own}; its backup cannot be used"
+            $"{displayName}: the manifest is stored under the wrong name (expected {expectedName}); the backup is"
+                + $" unusable"
         );
     }
 
-    /// <summary>Makes the backup exist. That there is such an object already can only mean that an earlier try was done
-    /// although it failed.</summary>
+    /// <summary>
+    /// Publishes a backup by writing its manifest. If an identical object already exists, an earlier attempt succeeded
+    /// even though it reported an error.
+    /// </summary>
     internal async Task PublishAsync(Manifest manifest, CancellationToken cancellationToken)
     {
-        var (name, content) = (BackupName.Of(manifest), ManifestSerializer.Write(manifest, key));
+        var (name, content) = (BackupName.ForManifest(manifest), ManifestSerializer.Write(manifest, key));
         if (
             !await target.PutNewAsync(name, content, cancellationToken)
-            && (await target.GetAsync(name, ManifestValidator.BytesMax, cancellationToken))
+            && (await target.GetAsync(name, ManifestValidator.MaxBytes, cancellationToken))
                 .AsSpan()
                 .SequenceEqual(content)
                 is false
         )
             throw new BackupException(
                 BackupFailure.Damaged,
-                $"{target.Location}: another object stands at {name}; the backup was not published"
+                $"{target.Location}: a different object already exists at {name}; the backup was not published"
             );
-        known[name] = (manifest, new(name, content.Length, default));
+        cache[name] = (manifest, new(name, content.Length, default));
     }
 
-    /// <summary>The manifest first: a backup that is listed is whole at every moment.</summary>
+    /// <summary>Removes a backup. The manifest is deleted first, so a listed backup is always complete.</summary>
     internal async Task RemoveAsync(Manifest manifest, CancellationToken cancellationToken)
     {
-        await DeleteAsync(BackupName.Of(manifest), cancellationToken);
-        Forget(BackupName.Of(manifest));
+        await DeleteAsync(BackupName.ForManifest(manifest), cancellationToken);
+        Evict(BackupName.ForManifest(manifest));
         for (var number = 0; number < manifest.Parts.Length; number++)
-            await DeleteAsync(BackupName.OfPart(manifest.Folder, manifest.Id, number), cancellationToken);
+            await DeleteAsync(BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number), cancellationToken);
     }
 
-    /// <summary>Backups go on meanwhile, so that "access denied" alone would puzzle people.</summary>
+    /// <summary>
+    /// Deletes an object. An explanation is added to permission errors, because a plain "access denied" is confusing
+    /// when new backups can still be written.
+    /// </summary>
     async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
         try
@@ -253,66 +278,72 @@ public sealed class BackupCatalog(IBackupTarget target, BackupKey? key)
         {
             throw new BackupException(
                 e.Failure,
-                $"{e.Message}; old backups cannot be removed: allow deleting there, too. Versioning or Object Lock of a"
-                    + " bucket keeps what is deleted",
+                $"{e.Message}; cannot remove old backups: grant the permission to delete objects. To protect deleted"
+                    + $" objects, enable versioning or Object Lock on the bucket",
                 e
             );
         }
     }
 
     /// <summary>
-    /// Removes what belongs to no backup: what a crash left behind. It is given time, since another member's backup may
-    /// be under way. The other way round, a backup that has lost a part counts as one no longer.
+    /// Removes orphaned objects, such as those left by a crash, and marks backups with missing parts as unusable.
+    /// Objects are removed only after a grace period, which protects a backup that another agent is still writing.
     /// </summary>
     internal async Task<int> CollectGarbageAsync(
-        string folder,
+        string directory,
         OrphanTracker grace,
         CancellationToken cancellationToken
     )
     {
-        refused.Clear();
-        // Before the list is made: parts are there before their manifest, so those of these must be in it. One whose
-        // backup is removed meanwhile is forgotten at the next look.
-        var manifests = known.Where(each => each.Value.Manifest.Folder == folder).ToList();
-        var objects = await target.ListAsync(folder + "/", cancellationToken);
+        rejected.Clear();
+        // Copy the cached manifests before listing the objects. Parts are written before their manifest, so the listing
+        // must contain every part of the copied manifests. A backup that is removed in the meantime is dropped at the
+        // next refresh.
+        var manifests = cache.Where(each => each.Value.Manifest.DirectoryPath == directory).ToList();
+        var objects = await target.ListAsync(directory + "/", cancellationToken);
         var sizes = objects.ToDictionary(stored => stored.Name, stored => stored.Bytes, StringComparer.Ordinal);
         foreach (var (name, (manifest, _)) in manifests)
         {
-            if (FindDefect(manifest, sizes) is { } wrong)
-                incomplete[name] = new(BackupFailure.Damaged, $"{name}: {wrong}; its backup cannot be used")
+            if (FindDefect(manifest, sizes) is { } defect)
+                incomplete[name] = new(BackupFailure.Damaged, $"{name}: {defect}; the backup is unusable")
                 {
                     ManifestName = name,
                 };
             else
                 incomplete.TryRemove(name, out _);
         }
-        var orphans = grace.Expired(Orphans(objects));
+        var orphans = grace.Expired(FindOrphans(objects));
         foreach (var name in orphans)
             await DeleteAsync(name, cancellationToken);
         return orphans.Count;
     }
 
-    /// <summary>What a list of the objects tells; whether their content is right is for verification, drills and
-    /// restores.</summary>
+    /// <summary>
+    /// Checks the existence and size of a backup's parts against a listing. The content of the parts is checked
+    /// separately: after the upload, during restore verification and during a restore.
+    /// </summary>
     static string? FindDefect(Manifest manifest, Dictionary<string, long> sizes)
     {
         for (var number = 0; number < manifest.Parts.Length; number++)
         {
             var (part, expected) = (
-                BackupName.OfPart(manifest.Folder, manifest.Id, number),
+                BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number),
                 manifest.Parts[number].StoredBytes
             );
             if (!sizes.TryGetValue(part, out var size))
                 return $"the object {part} is missing";
             if (size != expected)
-                return $"the object {part} has {size} of {expected} bytes";
+                return $"the object {part} has {size} bytes instead of {expected}";
         }
         return null;
     }
 
-    /// <summary>A list is not of one moment, but a manifest that is missed in it was published after it began, and its
-    /// parts are within their grace period.</summary>
-    internal static IReadOnlyList<string> Orphans(IReadOnlyList<StoredObject> objects)
+    /// <summary>
+    /// Returns the objects that belong to no manifest. A listing is not atomic, so it can miss a manifest that was
+    /// published after the listing started. That is harmless, because the parts of such a manifest are still within
+    /// their grace period.
+    /// </summary>
+    internal static IReadOnlyList<string> FindOrphans(IReadOnlyList<StoredObject> objects)
     {
         var listed = objects
             .Where(stored => BackupName.IsManifest(stored.Name))

@@ -3,7 +3,7 @@ using Store.State;
 
 namespace Store.Agent.Catalog;
 
-/// <summary>A recovery point, and the backup that holds it.</summary>
+/// <summary>A recovery point and the backup that contains it.</summary>
 readonly record struct BackupPoint(Manifest Backup, RecoveryPoint Point)
 {
     public long TimeMs => Point.Time.ToUnixTimeMilliseconds();
@@ -11,12 +11,14 @@ readonly record struct BackupPoint(Manifest Backup, RecoveryPoint Point)
     public bool IsLast => Point == Backup.Points[^1];
 }
 
-/// <summary>The recovery points of one cluster in the order in which they happened, whatever their times are.</summary>
+/// <summary>
+/// Orders the recovery points of one cluster in the sequence in which they occurred, regardless of their timestamps.
+/// </summary>
 static class BackupTimeline
 {
     static readonly long LatestMs = new DateTimeOffset(8999, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
-    /// <summary>In the order in which they began.</summary>
+    /// <summary>Groups backups by history, in the order in which the histories started.</summary>
     static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IEnumerable<Manifest> backups) =>
         backups
             .GroupBy(backup => backup.History)
@@ -24,8 +26,10 @@ static class BackupTimeline
             .ThenBy(history => history.Min(backup => backup.Time))
             .Select(history => history.ToList());
 
-    /// <summary>Oldest first.</summary>
-    /// <param name="pointsOf">Selects some of a merged backup's points; null for all.</param>
+    /// <summary>Returns the recovery points, oldest first.</summary>
+    /// <param name="pointsOf">
+    /// A function that selects a subset of a merged backup's recovery points, or <c>null</c> to use all points.
+    /// </param>
     public static List<BackupPoint> Points(
         IEnumerable<Manifest> backups,
         Func<Manifest, IEnumerable<RecoveryPoint>>? pointsOf = null
@@ -41,14 +45,15 @@ static class BackupTimeline
                 ),
         ];
 
-    /// <summary>The position of a point is its index plus one.</summary>
-    public static Timeline Of(IReadOnlyList<BackupPoint> points, DateTimeOffset now)
+    /// <summary>Builds a timeline in which the position of each point is its index plus one.</summary>
+    public static Timeline Build(IReadOnlyList<BackupPoint> points, DateTimeOffset now)
     {
         List<ClockRun> runs = [];
         foreach (var each in points)
         {
             var time = each.TimeMs;
-            // Agents take turns, and the clocks of their members differ slightly.
+            // Ignore small backward steps in time. Consecutive backups may come from different members, whose clocks
+            // differ slightly.
             if (runs is [.., var last] && last.LastMs - time is > 0 and <= Timeline.ToleranceMs)
                 time = last.LastMs;
             runs.Add(new(time, time, runs.Count + 1, each.Point.Epoch, each.Point.OffsetMs));
@@ -56,22 +61,25 @@ static class BackupTimeline
         return new(runs, now.ToUnixTimeMilliseconds());
     }
 
-    /// <summary>Copies that are dated by the current clock, for the recovery window. A backup whose time is known to be
-    /// wrong has that of its neighbor.</summary>
-    public static IReadOnlyCollection<Manifest> Corrected(IEnumerable<Manifest> backups, DateTimeOffset now)
+    /// <summary>
+    /// Returns copies of the backups with their timestamps adjusted to the current clock. The copies are used to
+    /// compute the recovery window. A backup whose timestamp is known to be wrong gets the timestamp of an adjacent
+    /// backup.
+    /// </summary>
+    public static IReadOnlyCollection<Manifest> WithCorrectedTimes(IEnumerable<Manifest> backups, DateTimeOffset now)
     {
         var points = Points(backups, static backup => [backup.Points[^1]]);
-        var times = Of(points, now).CorrectedTimes();
+        var times = Build(points, now).CorrectedTimes();
         var time = times.FirstOrDefault(known => known is not null) ?? 0;
-        return [.. points.Select((each, i) => Dated(each.Backup, time = times[i] ?? time))];
+        return [.. points.Select((each, i) => WithTime(each.Backup, time = times[i] ?? time))];
     }
 
-    /// <summary>Limited to the years that a manifest may have.</summary>
+    /// <summary>Converts Unix milliseconds to a time, clamped to the years that are valid in a manifest.</summary>
     public static DateTimeOffset TimeOf(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timeMs, 0, LatestMs));
 
-    /// <summary>A copy with a single recovery point.</summary>
-    public static Manifest Dated(Manifest backup, long timeMs) =>
+    /// <summary>Returns a copy of a backup with a single recovery point at the given time.</summary>
+    public static Manifest WithTime(Manifest backup, long timeMs) =>
         backup with
         {
             Points = [new(backup.To, TimeOf(timeMs))],

@@ -3,21 +3,28 @@ using Store.Agent.Format;
 namespace Store.Agent.Catalog;
 
 /// <summary>The result of reading a <see cref="BackupCatalog"/>.</summary>
-/// <param name="Backups">Of all clusters whose backups are here.</param>
-/// <param name="Unusable">Manifests that could not be used, and why; their backups are not among the others.</param>
+/// <param name="Backups">The usable backups of all clusters that were read.</param>
+/// <param name="Unusable">
+/// The errors of unusable manifests. The corresponding backups are not included in the <paramref name="Backups"/> list.
+/// </param>
 public sealed record CatalogContent(IReadOnlyList<Manifest> Backups, IReadOnlyList<BackupException> Unusable)
 {
-    public const int ReportedMax = 10,
-        ReportedLengthMax = 400;
+    public const int MaxReportedProblems = 10,
+        MaxReportedLength = 400;
 
-    /// <summary>For logs and reports, why the first of them cannot be used, and how many more there are. Whoever can
-    /// write to the location can put any number there, under long names.</summary>
+    /// <summary>
+    /// A summary of the unusable manifests for logs and status reports. It contains the first few errors and the number
+    /// of remaining errors. The size is limited because anyone with write access to the backup location can create any
+    /// number of manifests with long names.
+    /// </summary>
     public IReadOnlyList<string> UnusableSummary =>
         [
             .. Unusable
-                .Take(ReportedMax)
+                .Take(MaxReportedProblems)
                 .Select(problem => problem.Message)
-                .Select(why => why.Length <= ReportedLengthMax ? why : why[..ReportedLengthMax] + "..."),
-            .. Unusable.Count <= ReportedMax ? [] : new[] { $"and {Unusable.Count - ReportedMax} more" },
+                .Select(reason => reason.Length <= MaxReportedLength ? reason : reason[..MaxReportedLength] + "..."),
+            .. Unusable.Count <= MaxReportedProblems
+                ? []
+                : new[] { $"and {Unusable.Count - MaxReportedProblems} more" },
         ];
 }

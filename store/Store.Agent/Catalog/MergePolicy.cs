@@ -4,66 +4,78 @@ using Store.Agent.Scratch;
 
 namespace Store.Agent.Catalog;
 
-/// <summary>The incremental backups that are merged into one.</summary>
-/// <param name="Deltas">Oldest first, without a gap.</param>
-/// <param name="IsRewritten">As one content. Others are put together as they are: long ones, since what is gained by
-/// one file instead of 32 is little and going through their rows costs, and those that the agent cannot
-/// decrypt.</param>
-sealed record MergeBatch(IReadOnlyList<Manifest> Deltas, bool IsRewritten)
+/// <summary>A batch of incremental backups to merge into a single backup.</summary>
+/// <param name="Incrementals">The consecutive backups, oldest first.</param>
+/// <param name="IsRewritten">
+/// Whether the backups are rewritten as a single snapshot file instead of being concatenated unchanged. Backups that
+/// the agent cannot decrypt are concatenated. Large backups are also concatenated, because reducing 32 files to one is
+/// not worth the cost of scanning their rows.
+/// </param>
+sealed record MergeBatch(IReadOnlyList<Manifest> Incrementals, bool IsRewritten)
 {
-    public long PlainBytes => Deltas.Sum(delta => delta.PlainBytes);
+    public long PlainBytes => Incrementals.Sum(incremental => incremental.PlainBytes);
 
-    /// <summary>What was made of them before, where they could not be removed then; null where nothing was.</summary>
+    /// <summary>
+    /// The merged backup from an earlier attempt that failed to remove the original backups, or <c>null</c> if there
+    /// was no such attempt.
+    /// </summary>
     public Manifest? Merged { get; init; }
 }
 
 /// <summary>
-/// Selects the incremental backups to merge. A gapless run of one level becomes one backup of the next level, so their
-/// number grows logarithmically and each change is copied only a few times. Large ones are concatenated once.
+/// Selects the incremental backups to merge. A sequence of consecutive backups at one merge level is merged into a
+/// single backup at the next level. As a result, the number of backups grows logarithmically, and each change is copied
+/// only a few times. Large backups are concatenated only once.
 /// </summary>
 /// <example>
-/// A delta every 2 s makes 43,200 a day. At 10 writes a second they become 42, each rewritten twice; at 2,000 a second
-/// 1,350 of 32 contents, each copied once.
+/// An incremental backup every 2 s yields 43,200 backups per day. At 10 writes per second, they are merged into 42
+/// backups, and the data is rewritten twice. At 2,000 writes per second, they are merged into 1,350 backups of 32 files
+/// each, and the data is copied once.
 /// </example>
 static class MergePolicy
 {
     public const int RunLength = 32;
 
-    /// <summary>Of a run that is rewritten, which takes place in memory.</summary>
-    public const long ShortBytesMax = ScratchFile.MemoryBytesMax;
+    /// <summary>The maximum total size, in bytes, of a batch that is rewritten. Rewriting is done in memory.</summary>
+    public const long MaxRewriteBytes = ScratchFile.MaxMemoryBytes;
 
-    /// <summary>More would make the manifests of months large; times in between are then rounded to earlier
-    /// ones.</summary>
-    const int PointsMax = 4096;
+    /// <summary>
+    /// The maximum number of recovery points in a merged backup. The limit keeps a manifest small even if the backup
+    /// spans months. A requested time between two retained recovery points resolves to the earlier point.
+    /// </summary>
+    const int MaxPoints = 4096;
 
-    /// <summary>The oldest run; null when there is none.</summary>
-    /// <param name="opens">Whether a delta can be decrypted; null where all can.</param>
+    /// <summary>Returns the oldest batch of backups to merge, or <c>null</c> if there is nothing to merge.</summary>
+    /// <param name="canDecrypt">
+    /// A function that returns whether an incremental backup can be decrypted, or <c>null</c> if all backups can be
+    /// decrypted.
+    /// </param>
     public static MergeBatch? Next(
         IEnumerable<Manifest> backups,
-        Func<Manifest, bool>? opens = null,
-        long shortBytesMax = ShortBytesMax
+        Func<Manifest, bool>? canDecrypt = null,
+        long maxRewriteBytes = MaxRewriteBytes
     )
     {
-        var deltas = backups.Where(backup => !backup.IsFull).ToList();
+        var incrementals = backups.Where(backup => !backup.IsFull).ToList();
         foreach (
-            var level in deltas
-                .GroupBy(delta => (delta.History, delta.Level))
+            var level in incrementals
+                .GroupBy(incremental => (incremental.History, incremental.Level))
                 .OrderBy(level => (level.Key.Level, level.Key.History))
         )
         {
             List<Manifest> run = [];
-            foreach (var delta in level.OrderBy(delta => (delta.To, delta.AppliedIndex)))
+            foreach (var incremental in level.OrderBy(incremental => (incremental.To, incremental.AppliedIndex)))
             {
-                if (run.Count > 0 && delta.From != run[^1].To)
+                if (run.Count > 0 && incremental.From != run[^1].To)
                     run.Clear();
-                run.Add(delta);
+                run.Add(incremental);
                 if (run.Count < RunLength)
                     continue;
-                var isShort = run.Sum(each => each.PlainBytes) <= shortBytesMax;
-                if (isShort || delta.Level == 0)
-                    return new(run, isShort && (opens is null || run.All(opens)))
+                var isSmall = run.Sum(each => each.PlainBytes) <= maxRewriteBytes;
+                if (isSmall || incremental.Level == 0)
+                    return new(run, isSmall && (canDecrypt is null || run.All(canDecrypt)))
                     {
-                        Merged = deltas.Find(other => IsOf(other, run)),
+                        Merged = incrementals.Find(other => IsMergeOf(other, run)),
                     };
                 run.RemoveAt(0);
             }
@@ -71,8 +83,11 @@ static class MergePolicy
         return null;
     }
 
-    /// <summary>Where nothing may be deleted, each try would else leave one more copy.</summary>
-    static bool IsOf(Manifest merged, List<Manifest> run) =>
+    /// <summary>
+    /// Returns whether a backup is the result of merging the given backups. If the backup target denies deletion, every
+    /// merge attempt would leave another copy without this check.
+    /// </summary>
+    static bool IsMergeOf(Manifest merged, List<Manifest> run) =>
         merged.History == run[^1].History
         && merged.Level == run[^1].Level + 1
         && merged.From == run[0].From
@@ -81,8 +96,8 @@ static class MergePolicy
 
     public static ImmutableArray<RecoveryPoint> Points(IReadOnlyList<Manifest> run)
     {
-        var points = run.SelectMany(delta => delta.Points).ToList();
-        var every = (points.Count + PointsMax - 1) / PointsMax;
-        return [.. points.Where((_, i) => (points.Count - 1 - i) % every == 0)];
+        var points = run.SelectMany(incremental => incremental.Points).ToList();
+        var stride = (points.Count + MaxPoints - 1) / MaxPoints;
+        return [.. points.Where((_, i) => (points.Count - 1 - i) % stride == 0)];
     }
 }

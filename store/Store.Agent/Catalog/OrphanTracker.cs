@@ -1,9 +1,9 @@
 namespace Store.Agent.Catalog;
 
 /// <summary>
-/// Protects the parts of a backup that is still being written. An object is garbage once this agent has seen it without
-/// a manifest for the grace period, by the monotonic clock. Modification times would make every part look old to an
-/// agent whose clock is ahead.
+/// Protects the parts of a backup that is still being written. An object is considered garbage only after this agent
+/// has seen it without a manifest for the whole grace period. The period is measured with the monotonic clock.
+/// Modification times are not used, because every part would look old to an agent whose clock is ahead.
 /// </summary>
 sealed class OrphanTracker(TimeSpan period, TimeProvider time)
 {
@@ -11,7 +11,8 @@ sealed class OrphanTracker(TimeSpan period, TimeProvider time)
 
     public static OrphanTracker None => new(TimeSpan.Zero, TimeProvider.System);
 
-    /// <param name="orphans">The names of all objects that belong to no manifest now.</param>
+    /// <summary>Returns the orphaned objects whose grace period has expired.</summary>
+    /// <param name="orphans">The names of all objects that currently belong to no manifest.</param>
     public IReadOnlyList<string> Expired(IReadOnlyList<string> orphans)
     {
         var now = time.GetTimestamp();

@@ -4,14 +4,19 @@ using Store.State;
 
 namespace Store.Agent.Catalog;
 
-/// <summary>Which backups make the state of a revision: a full one, and deltas after it that leave no gap.</summary>
-/// <param name="Chain">The full one first.</param>
-/// <param name="Until">At most the end of the last.</param>
+/// <summary>
+/// The backups that reconstruct the state at a revision: a full backup followed by a gapless chain of incremental
+/// backups.
+/// </summary>
+/// <param name="Chain">The backups to apply, starting with the full backup.</param>
+/// <param name="Until">The revision to restore, which is not later than the end of the last backup.</param>
 public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
 {
-    /// <summary>When this was the newest state, as far as that is known: of a revision between two known moments, the
-    /// first of them.</summary>
-    public DateTimeOffset Moment
+    /// <summary>
+    /// The best known estimate of the time at which the restored revision was the latest revision. For a revision
+    /// between two recovery points, this is the time of the earlier point.
+    /// </summary>
+    public DateTimeOffset RecoveryTime
     {
         get =>
             field != default
@@ -25,81 +30,93 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         private init;
     }
 
-    /// <summary>Over the manifests of one cluster. A value, or why there is none, with what there is instead.</summary>
-    public static RecoveryPlan? Find(IReadOnlyCollection<Manifest> backups, RecoveryTarget target, out string why)
+    /// <summary>
+    /// Finds the plan for a recovery target among the backups of one cluster. If no plan exists, returns <c>null</c>
+    /// and sets <paramref name="reason"/> to a message that explains why and lists the available alternatives.
+    /// </summary>
+    public static RecoveryPlan? Find(IReadOnlyCollection<Manifest> backups, RecoveryTarget target, out string reason)
     {
-        why = "";
+        reason = "";
         switch (target)
         {
             case RecoveryTarget.Latest:
                 if (Newest(backups) is { } newest)
                     return newest;
-                why = "there is no full backup";
+                reason = "no full backup exists";
                 return null;
             case RecoveryTarget.Time(var at):
-                return AtTime(backups, at, out why);
+                return AtTime(backups, at, out reason);
             case RecoveryTarget.Revision(var revision):
-                if (To(backups, revision) is { } plan)
+                if (AtRevision(backups, revision) is { } plan)
                     return plan;
-                why = $"no backup holds revision {revision}{Instead(backups)}";
+                reason = $"no backup contains revision {revision}{DescribeAvailable(backups)}";
                 return null;
             default:
                 throw new System.Diagnostics.UnreachableException();
         }
     }
 
-    /// <summary>The furthest moment that can be reached.</summary>
+    /// <summary>Returns the plan for the latest recovery point, or <c>null</c> if nothing can be restored.</summary>
     public static RecoveryPlan? Newest(IReadOnlyCollection<Manifest> backups) =>
-        Histories(backups).Select(NewestOf).FirstOrDefault(plan => plan is not null);
+        Histories(backups).Select(NewestInHistory).FirstOrDefault(plan => plan is not null);
 
-    /// <summary>What holds every revision from one to another, and the state at the first; null where something is
-    /// missing. Deltas do, but for a few revisions before a full backup that no delta was needed for.</summary>
+    /// <summary>
+    /// Returns a plan that contains every revision from <paramref name="since"/> through <paramref name="until"/>, or
+    /// <c>null</c> if any of those revisions are missing. Most revisions come from incremental backups. The last few
+    /// revisions before a full backup may exist only in that full backup.
+    /// </summary>
     public static RecoveryPlan? Covering(IReadOnlyCollection<Manifest> backups, long since, long until) =>
         Histories(backups)
             .SelectMany(history =>
                 history
                     .Where(full => full.IsFull && full.Compacted <= since)
                     .OrderByDescending(full => (full.To, full.AppliedIndex))
-                    .Select(full => Extend(full, history, until) ?? Extend(full, history, until, throughFulls: true))
+                    .Select(full =>
+                        Extend(full, history, until) ?? Extend(full, history, until, allowFullBackups: true)
+                    )
             )
             .FirstOrDefault(chain => chain is not null)
             is { } found
             ? new(found, until)
             : null;
 
-    /// <summary>The newest earlier state that needs none of the damaged backups when people ask for its
-    /// revision.</summary>
+    /// <summary>
+    /// Returns the plan for the latest earlier revision that does not depend on a damaged backup when it is restored by
+    /// revision number.
+    /// </summary>
     /// <remarks>
-    /// Full 100, deltas 100-120 and 120-140, and the last is damaged: 120. The state of a revision takes all deltas
-    /// that end with it, so where one that only has leases (120-120) is the damaged one, 119 is as far as one comes.
+    /// For example, assume a full backup at revision 100 and incremental backups for revisions 100-120 and 120-140. If
+    /// the last backup is damaged, the result is revision 120. Restoring a revision requires all incremental backups
+    /// that end at that revision. If the damaged backup contains only lease changes (120-120), the result is therefore
+    /// revision 119.
     /// </remarks>
-    /// <param name="backups">Those of the cluster, the damaged among them.</param>
-    public RecoveryPlan? Avoid(IReadOnlyCollection<Manifest> damaged, IReadOnlyCollection<Manifest> backups) =>
+    /// <param name="backups">All backups of the cluster, including the damaged backups.</param>
+    public RecoveryPlan? FindFallback(IReadOnlyCollection<Manifest> damaged, IReadOnlyCollection<Manifest> backups) =>
         backups
             .SelectMany(backup => new[] { backup.To, backup.To - 1 })
             .Where(revision => revision > 0 && revision <= Until)
             .Distinct()
             .OrderDescending()
-            .Select(revision => To(backups, revision))
+            .Select(revision => AtRevision(backups, revision))
             .FirstOrDefault(other => other is not null && !other.Chain.Any(damaged.Contains));
 
-    static RecoveryPlan? NewestOf(IReadOnlyCollection<Manifest> history) =>
+    static RecoveryPlan? NewestInHistory(IReadOnlyCollection<Manifest> history) =>
         history
             .OrderByDescending(backup => (backup.To, backup.AppliedIndex))
-            .Select(end => ToIn(history, end.To))
+            .Select(end => AtRevisionInHistory(history, end.To))
             .FirstOrDefault(plan => plan is not null);
 
-    static RecoveryPlan? AtTime(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, out string why)
+    static RecoveryPlan? AtTime(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, out string reason)
     {
         var histories = backups
             .GroupBy(backup => backup.History)
             .Where(history => history.Any(backup => backup.IsFull))
             .ToDictionary(history => history.Key, history => history.ToList());
         var points = BackupTimeline.Points(histories.Values.SelectMany(history => history));
-        // The clock of the machine that restores may be wrong too. It only serves to rule out future times.
+        // The clock of the restoring host may also be wrong, so it is used only to rule out future times.
         var now = TimeProvider.System.GetUtcNow();
         var found = BackupTimeline
-            .Of(points, now)
+            .Build(points, now)
             .Resolve(at.ToUnixTimeMilliseconds(), isAge: false, static (index, _) => index + 1);
         (string History, long Revision) StateAt(long position) =>
             position == 0
@@ -111,81 +128,97 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
                 StateAt(range.First).Revision,
                 StateAt(range.Last).Revision
             ));
-            why =
-                AmbiguousTime.Explain(Text(at), [.. revisions.Distinct()])
-                + ". Request one of them by revision instead: --to-revision, or spec.revision of a StoreRestore";
+            reason =
+                AmbiguousTime.Explain(FormatTime(at), [.. revisions.Distinct()])
+                + ". Specify a revision instead of a time, using --to-revision (spec.revision in a StoreRestore)";
             return null;
         }
         var plan = points
             .Take((int)found[0].Last)
             .Reverse()
             .Select(each =>
-                ToIn(histories[each.Backup.History], each.Point.Revision) is { } chain
+                AtRevisionInHistory(histories[each.Backup.History], each.Point.Revision) is { } chain
                     ? chain with
                     {
-                        Moment = each.Point.Time,
+                        RecoveryTime = each.Point.Time,
                     }
                     : null
             )
             .FirstOrDefault(reachable => reachable is not null);
-        why = plan is null
-            ? $"no backup is from {Text(at)} or before{Instead(backups)}"
-            : GapAt(BackupTimeline.Corrected(backups, at > now ? at : now), at, plan.Moment) ?? "";
-        return why.Length == 0 ? plan : null;
+        reason = plan is null
+            ? $"no backup was taken at or before {FormatTime(at)}{DescribeAvailable(backups)}"
+            : DescribeGap(BackupTimeline.WithCorrectedTimes(backups, at > now ? at : now), at, plan.RecoveryTime) ?? "";
+        return reason.Length == 0 ? plan : null;
     }
 
-    /// <summary>What to say where a moment was asked for that is not kept; null where it is. Nobody is to get the
-    /// evening before without having asked for it.</summary>
-    /// <param name="found">The last known moment before.</param>
-    static string? GapAt(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, DateTimeOffset found)
+    /// <summary>
+    /// Returns an error message if the requested time is outside the recovery windows, and <c>null</c> otherwise. This
+    /// prevents a restore from silently falling back to a much older state.
+    /// </summary>
+    /// <param name="found">The latest recovery point before the requested time.</param>
+    static string? DescribeGap(IReadOnlyCollection<Manifest> backups, DateTimeOffset at, DateTimeOffset found)
     {
-        var kept = RecoveryWindow.Of(backups);
+        var windows = RecoveryWindow.FindAll(backups);
         return
-            (at - found).Duration() >= RecoveryWindow.GapMin
-            && !kept.Any(part => part.From <= at && at <= part.Until)
-            && kept.LastOrDefault(part => part.Until < at) is { } before
-            && kept.FirstOrDefault(part => part.From > at) is { } after
-            ? $"the state of {Text(at)} is not kept; the nearest that are, are of {Text(before.Until)} and"
-                + $" {Text(after.From)}: ask for one of these two"
+            (at - found).Duration() >= RecoveryWindow.MinGap
+            && !windows.Any(part => part.From <= at && at <= part.Until)
+            && windows.LastOrDefault(part => part.Until < at) is { } before
+            && windows.FirstOrDefault(part => part.From > at) is { } after
+            ? $"{FormatTime(at)} is outside the recovery window; the nearest recovery points are"
+                + $" {FormatTime(before.Until)} and {FormatTime(after.From)}: specify one of them"
             : null;
     }
 
-    static RecoveryPlan? To(IReadOnlyCollection<Manifest> backups, long revision) =>
-        Histories(backups).Select(history => ToIn(history, revision)).FirstOrDefault(plan => plan is not null);
+    static RecoveryPlan? AtRevision(IReadOnlyCollection<Manifest> backups, long revision) =>
+        Histories(backups)
+            .Select(history => AtRevisionInHistory(history, revision))
+            .FirstOrDefault(plan => plan is not null);
 
-    /// <summary>The one that was gone on with last is the first.</summary>
+    /// <summary>Groups backups by history, starting with the most recently extended history.</summary>
     static IEnumerable<IReadOnlyCollection<Manifest>> Histories(IReadOnlyCollection<Manifest> backups) =>
         backups
             .GroupBy(backup => backup.History)
             .OrderByDescending(history => history.Max(backup => (backup.Sequence, backup.Time)))
             .Select(history => history.ToList());
 
-    /// <summary>From the newest full one before it, or else from a later one, which holds all that compaction had
-    /// left.</summary>
-    static RecoveryPlan? ToIn(IReadOnlyCollection<Manifest> backups, long revision)
+    /// <summary>
+    /// Builds a plan for a revision within one history. The plan starts from the latest usable full backup before the
+    /// revision. If no such backup exists, the plan uses a later full backup, because a full backup contains all
+    /// revisions that had not been compacted when it was taken.
+    /// </summary>
+    static RecoveryPlan? AtRevisionInHistory(IReadOnlyCollection<Manifest> backups, long revision)
     {
-        var fulls = backups
+        var fullBackups = backups
             .Where(backup => backup.IsFull)
             .OrderByDescending(backup => (backup.To, backup.AppliedIndex))
             .ToList();
-        foreach (var full in fulls.Where(full => full.To <= revision))
+        foreach (var full in fullBackups.Where(full => full.To <= revision))
             if (Extend(full, backups, revision) is { } chain)
                 return new(chain, revision);
         return
-            fulls.Where(full => full.To > revision && full.Compacted <= revision && revision > 0).MinBy(full => full.To)
+            fullBackups
+                .Where(full => full.To > revision && full.Compacted <= revision && revision > 0)
+                .MinBy(full => full.To)
                 is { } later
             ? new([later], revision)
             : null;
     }
 
-    /// <summary>Each step takes the delta that leads furthest, up to the first that holds the revision, and what
-    /// changed without a revision only where the end is the revision. Null where nothing leads on.</summary>
-    /// <param name="throughFulls">A full backup, too, leads on from where its member was compacted.</param>
+    /// <summary>
+    /// Builds a chain of backups from a full backup to the target revision, or returns <c>null</c> if the chain has a
+    /// gap. Each step adds the incremental backup that covers the most revisions, until the chain contains the target
+    /// revision. A backup that contains only changes without a revision, such as lease changes, is added only if it
+    /// ends exactly at the target revision.
+    /// </summary>
+    /// <param name="allowFullBackups">
+    /// Whether a later full backup may also extend the chain. Such a backup provides the revisions since its compaction
+    /// revision.
+    /// </param>
     static List<Manifest>? Extend(
         Manifest full,
         IReadOnlyCollection<Manifest> backups,
         long revision,
-        bool throughFulls = false
+        bool allowFullBackups = false
     )
     {
         List<Manifest> chain = [full];
@@ -193,13 +226,15 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         {
             var (to, index) = (chain[^1].To, chain[^1].AppliedIndex);
             var next = backups
-                .Where(delta => delta.IsFull ? throughFulls && delta.Compacted <= to : delta.From <= to)
-                .Where(delta => (delta.To, delta.AppliedIndex).CompareTo((to, index)) > 0)
-                .Where(delta => to < revision || (to == revision && delta.To == to))
-                .MaxBy(delta =>
-                    delta.To < revision ? (0, delta.To, delta.AppliedIndex)
-                    : delta.To == revision ? (2, delta.To, delta.AppliedIndex)
-                    : (1, -delta.To, delta.AppliedIndex)
+                .Where(incremental =>
+                    incremental.IsFull ? allowFullBackups && incremental.Compacted <= to : incremental.From <= to
+                )
+                .Where(incremental => (incremental.To, incremental.AppliedIndex).CompareTo((to, index)) > 0)
+                .Where(incremental => to < revision || (to == revision && incremental.To == to))
+                .MaxBy(incremental =>
+                    incremental.To < revision ? (0, incremental.To, incremental.AppliedIndex)
+                    : incremental.To == revision ? (2, incremental.To, incremental.AppliedIndex)
+                    : (1, -incremental.To, incremental.AppliedIndex)
                 );
             if (next is null)
                 return to >= revision ? chain : null;
@@ -207,13 +242,13 @@ public sealed record RecoveryPlan(IReadOnlyList<Manifest> Chain, long Until)
         }
     }
 
-    static string Instead(IReadOnlyCollection<Manifest> backups) =>
+    static string DescribeAvailable(IReadOnlyCollection<Manifest> backups) =>
         Newest(backups) is not { } newest
-            ? "; there is no full backup at all"
-            : $"; the newest that can be restored is revision {newest.Until} of {Text(newest.Chain[^1].Time)},"
-                + " the oldest full one holds revision"
+            ? "; no full backup exists"
+            : $"; the latest recovery point is revision {newest.Until} at {FormatTime(newest.Chain[^1].Time)}, and the"
+                + $" oldest full backup is at revision"
                 + $" {backups.Where(backup => backup.IsFull).Min(backup => backup.To)}";
 
-    static string Text(DateTimeOffset time) =>
+    static string FormatTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
 }

@@ -1,15 +1,17 @@
 namespace Store.Agent.Catalog;
 
-/// <summary>What to go back to.</summary>
+/// <summary>The recovery point that a restore should reach.</summary>
 public abstract record RecoveryTarget
 {
     RecoveryTarget() { }
 
-    /// <summary>As far as the backups go.</summary>
+    /// <summary>The latest recovery point in the backups.</summary>
     public sealed record Latest : RecoveryTarget;
 
-    /// <summary>The last known moment not after this one: the state holds nothing that was written later. None where
-    /// what was written in between is no longer kept.</summary>
+    /// <summary>
+    /// The latest recovery point at or before the requested time. The restored state contains no writes from after that
+    /// time. The restore fails if the writes between the recovery point and the requested time are no longer retained.
+    /// </summary>
     public sealed record Time(DateTimeOffset At) : RecoveryTarget;
 
     public sealed record Revision(long At) : RecoveryTarget;

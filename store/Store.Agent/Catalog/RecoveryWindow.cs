@@ -2,97 +2,121 @@ using Store.Agent.Format;
 
 namespace Store.Agent.Catalog;
 
-/// <summary>A period in which every point in time can be restored. A lone full backup has equal bounds.</summary>
-/// <remarks>In whole seconds, and rounded up: who copies such a time finds the state that it stands for.</remarks>
+/// <summary>
+/// A period in which any point in time can be restored. For an isolated full backup, the start and end of the period
+/// are equal.
+/// </summary>
+/// <remarks>
+/// The start and end times are rounded up to whole seconds. Restoring to either time therefore selects the intended
+/// recovery point instead of an earlier one.
+/// </remarks>
 public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
 {
-    /// <summary>Less is no gap: who writes down minutes only means the backup that has seconds.</summary>
-    public static readonly TimeSpan GapMin = TimeSpan.FromMinutes(5);
+    /// <summary>
+    /// The minimum duration of a gap between recovery windows. Shorter gaps are ignored, so that a time specified in
+    /// whole minutes still matches a backup whose timestamp includes seconds.
+    /// </summary>
+    public static readonly TimeSpan MinGap = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Oldest first. Retention removes the deltas up to some time, and so leaves gaps between the full backups from
-    /// before. Where deltas are still there, what is missing between two moments is what nobody had written.
+    /// Returns the recovery windows, oldest first. Retention removes incremental backups up to a certain time, which
+    /// leaves gaps between the older full backups. In a period that incremental backups still cover, an interval
+    /// without recovery points is not a gap, because no writes occurred in that interval.
     /// </summary>
-    /// <param name="backups">Of one cluster.</param>
-    public static IReadOnlyList<RecoveryWindow> Of(IReadOnlyCollection<Manifest> backups)
+    /// <param name="backups">The backups of one cluster.</param>
+    public static IReadOnlyList<RecoveryWindow> FindAll(IReadOnlyCollection<Manifest> backups)
     {
-        List<Part> parts = [];
+        List<Segment> parts = [];
         foreach (
             var part in backups
                 .GroupBy(backup => backup.History)
-                .SelectMany(OfHistory)
-                .OrderBy(part => part.Moments.From)
+                .SelectMany(SegmentsOf)
+                .OrderBy(part => part.Window.From)
         )
         {
             if (parts is [.., var last] && part.Follows(last))
                 parts[^1] = part with
                 {
-                    Moments = last.Moments with { Until = Later(last.Moments.Until, part.Moments.Until) },
-                    HasDeltas = last.HasDeltas || part.HasDeltas,
+                    Window = last.Window with { Until = Max(last.Window.Until, part.Window.Until) },
+                    HasIncrementals = last.HasIncrementals || part.HasIncrementals,
                 };
             else
                 parts.Add(part);
         }
-        return [.. parts.Select(part => part.Moments)];
+        return [.. parts.Select(part => part.Window)];
     }
 
-    /// <param name="Compacted">Of its first backup: of what was written before, it has only what was left.</param>
-    /// <param name="Reached">The last revision in it.</param>
-    sealed record Part(RecoveryWindow Moments, string History, bool HasDeltas, long Compacted, long Reached)
+    /// <summary>A contiguous range of recovery points within one history.</summary>
+    /// <param name="Compacted">
+    /// The compaction revision of the segment's first backup. Earlier revisions are not available in that backup.
+    /// </param>
+    /// <param name="LastRevision">The last revision in the segment.</param>
+    sealed record Segment(
+        RecoveryWindow Window,
+        string History,
+        bool HasIncrementals,
+        long Compacted,
+        long LastRevision
+    )
     {
-        /// <summary>A cluster that was put back goes on with another history. So does one that was compacted past its
-        /// backups while no agent ran, and what was written meanwhile is missing.</summary>
-        public bool Follows(Part last) =>
-            Moments.From - last.Moments.Until < GapMin
-            || (last.HasDeltas && last.History != History && Compacted <= last.Reached);
+        /// <summary>
+        /// Returns whether this segment continues the previous segment without a gap. A new history starts when a
+        /// cluster is restored. A new history also starts if the cluster was compacted past its latest backup while no
+        /// agent was running. Only in that second case are writes missing between the segments.
+        /// </summary>
+        public bool Follows(Segment last) =>
+            Window.From - last.Window.Until < MinGap
+            || (last.HasIncrementals && last.History != History && Compacted <= last.LastRevision);
 
-        public Part To(Manifest backup) =>
+        public Segment ExtendTo(Manifest backup) =>
             this with
             {
-                Moments = Moments with { Until = Later(Moments.Until, Second(backup.Time)) },
-                HasDeltas = HasDeltas || !backup.IsFull,
-                Reached = Math.Max(Reached, backup.To),
+                Window = Window with { Until = Max(Window.Until, CeilingToSecond(backup.Time)) },
+                HasIncrementals = HasIncrementals || !backup.IsFull,
+                LastRevision = Math.Max(LastRevision, backup.To),
             };
     }
 
-    static IEnumerable<Part> OfHistory(IEnumerable<Manifest> history)
+    static IEnumerable<Segment> SegmentsOf(IEnumerable<Manifest> history)
     {
         var all = history.ToList();
-        var deltas = new Queue<Manifest>(all.Where(backup => !backup.IsFull).OrderBy(delta => delta.From));
-        Part? part = null;
+        var incrementals = new Queue<Manifest>(
+            all.Where(backup => !backup.IsFull).OrderBy(incremental => incremental.From)
+        );
+        Segment? part = null;
         var reached = 0L;
         foreach (var full in all.Where(backup => backup.IsFull).OrderBy(full => (full.To, full.Time)))
         {
-            // A full backup may alone have what came after the last delta.
-            if (part is not null && full.To > reached && !(part.HasDeltas && full.Compacted <= reached))
+            // The revisions after the last incremental backup may exist only in a full backup.
+            if (part is not null && full.To > reached && !(part.HasIncrementals && full.Compacted <= reached))
             {
                 yield return part;
                 part = null;
             }
-            part = part?.To(full)
+            part = part?.ExtendTo(full)
                 ?? new(
-                    new(Second(full.Time), Second(full.Time)),
+                    new(CeilingToSecond(full.Time), CeilingToSecond(full.Time)),
                     full.History,
-                    HasDeltas: false,
+                    HasIncrementals: false,
                     full.Compacted,
                     full.To
                 );
             reached = Math.Max(reached, full.To);
-            while (deltas.TryPeek(out var delta) && delta.From <= reached)
+            while (incrementals.TryPeek(out var incremental) && incremental.From <= reached)
             {
-                _ = deltas.Dequeue();
-                if (delta.To < reached)
+                _ = incrementals.Dequeue();
+                if (incremental.To < reached)
                     continue;
-                part = part.To(delta);
-                reached = delta.To;
+                part = part.ExtendTo(incremental);
+                reached = incremental.To;
             }
         }
         if (part is not null)
             yield return part;
     }
 
-    static DateTimeOffset Later(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
+    static DateTimeOffset Max(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 
-    static DateTimeOffset Second(DateTimeOffset time) =>
+    static DateTimeOffset CeilingToSecond(DateTimeOffset time) =>
         time.AddTicks((TimeSpan.TicksPerSecond - time.Ticks % TimeSpan.TicksPerSecond) % TimeSpan.TicksPerSecond);
 }

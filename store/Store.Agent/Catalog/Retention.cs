@@ -2,37 +2,53 @@ using Store.Agent.Format;
 
 namespace Store.Agent.Catalog;
 
-/// <summary>What is kept at least.</summary>
-/// <param name="EveryMomentDays">So many days before the newest backup, any moment.</param>
-/// <param name="Hourly">The newest full backup of each of so many hours that have one, and any moment since the
-/// first.</param>
-/// <param name="Daily">The newest full backup of each of so many days (UTC) that have one.</param>
-/// <param name="Weekly">The same of weeks.</param>
-/// <param name="FullMin">So many full backups, however old.</param>
-public sealed record RetentionPolicy(int EveryMomentDays, int Hourly, int Daily, int Weekly, int FullMin)
+/// <summary>The minimum set of backups to retain.</summary>
+/// <param name="PitrDays">
+/// The length of the point-in-time recovery window in days, counted back from the latest backup.
+/// </param>
+/// <param name="Hourly">
+/// The number of hours for which the latest full backup of each hour is retained. Hours without a full backup are not
+/// counted. Point-in-time recovery is possible from the earliest of these hours.
+/// </param>
+/// <param name="Daily">
+/// The number of days (UTC) for which the latest full backup of each day is retained. Days without a full backup are
+/// not counted.
+/// </param>
+/// <param name="Weekly">
+/// The number of weeks for which the latest full backup of each week is retained. Weeks without a full backup are not
+/// counted.
+/// </param>
+/// <param name="MinFullBackups">The number of full backups that are retained regardless of age.</param>
+public sealed record RetentionPolicy(int PitrDays, int Hourly, int Daily, int Weekly, int MinFullBackups)
 {
     public static readonly RetentionPolicy Default = new(6, 24, 7, 5, 2);
 }
 
-/// <summary>Which backups nothing keeps any more. Each history has a newest full one of its own, wherever one is
-/// kept.</summary>
+/// <summary>
+/// Determines which backups have expired. In each retained period, the latest full backup of every history is kept.
+/// </summary>
 /// <remarks>
-/// There is a time from which on every revision is kept; older full backups stand alone, for their own moment. It is
-/// counted in days, so that full backups that somebody takes besides do not shorten it, and in hours that have one, so
-/// that a cluster that was asleep for weeks, or an agent whose clock was wrong, does not lose what was there before.
+/// Every revision since the start of the recovery window is retained. An older full backup can restore only the point
+/// in time at which it was taken. The window is measured in days, so that on-demand full backups do not shorten it. The
+/// window also covers a minimum number of hours in which a full backup was taken. This prevents earlier backups from
+/// expiring because of weeks of downtime or a wrong agent clock.
 /// </remarks>
 public static class Retention
 {
-    /// <param name="fullInterval">Of the schedule: a gap of this length is no sign of a wrong clock.</param>
+    /// <summary>Returns the backups that the policy no longer retains.</summary>
+    /// <param name="fullInterval">
+    /// The scheduled interval between full backups. A gap of this length does not indicate a wrong clock.
+    /// </param>
     public static IReadOnlyList<Manifest> Expired(
         IReadOnlyCollection<Manifest> backups,
         RetentionPolicy policy,
         TimeSpan fullInterval = default
     )
     {
-        var originals = RetentionClock.Redate(backups, fullInterval);
-        // A long gap may also be a real outage. The backups on its two sides then belong to different days and weeks.
-        var byCalendar = DailyAndWeekly(FullsOf(backups), policy).ToHashSet();
+        var originals = RetentionClock.AdjustTimes(backups, fullInterval);
+        // A long gap between backups may indicate a real outage instead of a clock error. The daily and weekly backups
+        // are therefore also selected by their original timestamps.
+        var byCalendar = DailyAndWeekly(FullBackupsOf(backups), policy).ToHashSet();
         return
         [
             .. ExpiredByTime(originals.Keys, policy)
@@ -43,48 +59,61 @@ public static class Retention
 
     static IReadOnlyList<Manifest> ExpiredByTime(IReadOnlyCollection<Manifest> backups, RetentionPolicy policy)
     {
-        var fulls = FullsOf(backups);
-        if (fulls.Count == 0)
+        var fullBackups = FullBackupsOf(backups);
+        if (fullBackups.Count == 0)
             return [];
-        var continuous = Hourly(fulls, policy.Hourly)
-            .Concat(FirstOfDays(backups, policy.EveryMomentDays))
-            .Concat(fulls.Take(Math.Max(1, policy.FullMin)))
+        var continuous = Hourly(fullBackups, policy.Hourly)
+            .Concat(WindowBaseBackups(backups, policy.PitrDays))
+            .Concat(fullBackups.Take(Math.Max(1, policy.MinFullBackups)))
             .ToHashSet();
         var first = continuous.MinBy(full => full.Time)!;
         var kept = continuous
-            .Concat(LinksOf(backups).Where(full => full.Time > first.Time))
-            .Concat(DailyAndWeekly(fulls, policy))
+            .Concat(ChainLinkBackups(backups).Where(full => full.Time > first.Time))
+            .Concat(DailyAndWeekly(fullBackups, policy))
             .ToHashSet();
         return [.. backups.Where(backup => backup.IsFull ? !kept.Contains(backup) : IsBefore(backup, first))];
     }
 
-    /// <summary>Newest first.</summary>
-    static List<Manifest> FullsOf(IEnumerable<Manifest> backups) =>
+    /// <summary>Returns the full backups, newest first.</summary>
+    static List<Manifest> FullBackupsOf(IEnumerable<Manifest> backups) =>
         [.. backups.Where(backup => backup.IsFull).OrderByDescending(backup => (backup.Time, backup.Id))];
 
-    /// <summary>Days on which every revision is kept also keep a full backup, so that restores stay short.</summary>
-    static IEnumerable<Manifest> DailyAndWeekly(List<Manifest> fulls, RetentionPolicy policy) =>
-        Newest(fulls, Math.Max(policy.Daily, policy.EveryMomentDays), time => time.Ticks / TimeSpan.TicksPerDay)
+    /// <summary>
+    /// Returns the daily and weekly full backups. One full backup is also retained for each day in the recovery window,
+    /// so that restores stay fast.
+    /// </summary>
+    static IEnumerable<Manifest> DailyAndWeekly(List<Manifest> fullBackups, RetentionPolicy policy) =>
+        Newest(fullBackups, Math.Max(policy.Daily, policy.PitrDays), time => time.Ticks / TimeSpan.TicksPerDay)
             // Day 0 of the calendar was a Monday.
-            .Concat(Newest(fulls, policy.Weekly, time => time.Ticks / TimeSpan.TicksPerDay / 7));
+            .Concat(Newest(fullBackups, policy.Weekly, time => time.Ticks / TimeSpan.TicksPerDay / 7));
 
-    /// <summary>An incremental backup that leads beyond the first full backup is needed by all that follow.</summary>
-    static bool IsBefore(Manifest delta, Manifest first) =>
-        delta.Time <= first.Time && (delta.History != first.History || delta.To <= first.To);
+    /// <summary>
+    /// Returns whether an incremental backup precedes the first full backup of the recovery window. An incremental
+    /// backup that extends past that full backup must be retained, because all later incremental backups depend on it.
+    /// </summary>
+    static bool IsBefore(Manifest incremental, Manifest first) =>
+        incremental.Time <= first.Time && (incremental.History != first.History || incremental.To <= first.To);
 
-    /// <summary>Of the first hour the oldest, too: in a cluster's first hours nobody who takes one more backup should
-    /// lose the moments before it.</summary>
-    static IEnumerable<Manifest> Hourly(IEnumerable<Manifest> fulls, int count)
+    /// <summary>
+    /// Returns the hourly full backups. The oldest full backup of the earliest hour is included as well. Otherwise, an
+    /// additional backup during a cluster's first hours would cause the earlier recovery points to expire.
+    /// </summary>
+    static IEnumerable<Manifest> Hourly(IEnumerable<Manifest> fullBackups, int count)
     {
-        var hours = fulls.GroupBy(full => full.Time.UtcDateTime.Ticks / TimeSpan.TicksPerHour).Take(count).ToList();
+        var hours = fullBackups
+            .GroupBy(full => full.Time.UtcDateTime.Ticks / TimeSpan.TicksPerHour)
+            .Take(count)
+            .ToList();
         return hours
-            .SelectMany(OfEachHistory)
-            .Concat(hours.TakeLast(1).SelectMany(hour => OfEachHistory(hour.Reverse())));
+            .SelectMany(FirstPerHistory)
+            .Concat(hours.TakeLast(1).SelectMany(hour => FirstPerHistory(hour.Reverse())));
     }
 
-    /// <summary>The full backups that the days begin with: the last before them, of each history that went on
-    /// since.</summary>
-    static IEnumerable<Manifest> FirstOfDays(IReadOnlyCollection<Manifest> backups, int days)
+    /// <summary>
+    /// Returns the full backups that the recovery window starts from. For each history that extends into the window,
+    /// the result contains the last full backup before the window.
+    /// </summary>
+    static IEnumerable<Manifest> WindowBaseBackups(IReadOnlyCollection<Manifest> backups, int days)
     {
         if (days == 0)
             return [];
@@ -93,30 +122,44 @@ public static class Retention
             .GroupBy(backup => backup.History)
             .Where(history => history.Any(backup => backup.Time > since))
             .Select(history => history.Where(backup => backup.IsFull).OrderBy(full => full.Time).ToList())
-            .Select(fulls => fulls.LastOrDefault(full => full.Time <= since) ?? fulls.FirstOrDefault())
+            .Select(fullBackups =>
+                fullBackups.LastOrDefault(full => full.Time <= since) ?? fullBackups.FirstOrDefault()
+            )
             .OfType<Manifest>();
     }
 
-    /// <summary>Full backups that deltas go on from and that none leads over: where little was written, they alone have
-    /// the last revisions before them.</summary>
-    static IEnumerable<Manifest> LinksOf(IReadOnlyCollection<Manifest> backups) =>
+    /// <summary>
+    /// Returns the full backups that bridge a gap in a chain of incremental backups. When writes are infrequent, such a
+    /// full backup contains the only copy of the revisions just before it, and the next incremental backup builds on
+    /// it.
+    /// </summary>
+    static IEnumerable<Manifest> ChainLinkBackups(IReadOnlyCollection<Manifest> backups) =>
         backups
             .GroupBy(backup => backup.History)
             .SelectMany(history =>
             {
-                var deltas = history.Where(backup => !backup.IsFull).ToList();
+                var incrementals = history.Where(backup => !backup.IsFull).ToList();
                 return history
-                    .Where(full => full.IsFull && deltas.Any(delta => delta.From == full.To))
-                    .Where(full => !deltas.Any(delta => delta.From < full.To && delta.To >= full.To))
+                    .Where(full => full.IsFull && incrementals.Any(incremental => incremental.From == full.To))
+                    .Where(full =>
+                        !incrementals.Any(incremental => incremental.From < full.To && incremental.To >= full.To)
+                    )
                     .GroupBy(full => full.To)
                     .Select(same => same.MinBy(full => full.Time)!);
             });
 
-    /// <param name="fulls">Newest first.</param>
-    static IEnumerable<Manifest> Newest(IEnumerable<Manifest> fulls, int periods, Func<DateTime, long> periodOf) =>
-        fulls.GroupBy(full => periodOf(full.Time.UtcDateTime)).Take(periods).SelectMany(OfEachHistory);
+    /// <summary>Returns the latest full backup of each history in each of the most recent periods.</summary>
+    /// <param name="fullBackups">The full backups, newest first.</param>
+    static IEnumerable<Manifest> Newest(
+        IEnumerable<Manifest> fullBackups,
+        int periods,
+        Func<DateTime, long> periodOf
+    ) => fullBackups.GroupBy(full => periodOf(full.Time.UtcDateTime)).Take(periods).SelectMany(FirstPerHistory);
 
-    /// <summary>The first of each. Members that were parted by hand write two histories at once, and the one's deltas
-    /// are worth nothing without its own full backup.</summary>
-    static IEnumerable<Manifest> OfEachHistory(IEnumerable<Manifest> fulls) => fulls.DistinctBy(full => full.History);
+    /// <summary>
+    /// Returns the first full backup of each history. If a cluster was split manually, its members write two histories
+    /// at the same time. The incremental backups of each history require a full backup from the same history.
+    /// </summary>
+    static IEnumerable<Manifest> FirstPerHistory(IEnumerable<Manifest> fullBackups) =>
+        fullBackups.DistinctBy(full => full.History);
 }

@@ -4,13 +4,13 @@ using System.Text;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// What a key file holds: 32 bytes, as they are or in hexadecimal or base64, and perhaps an RSA key in PEM. One key
-/// derived from the 32 bytes seals manifests. Another one encrypts all else, unless there is an RSA key:
-/// <see cref="DataKeys"/>. No key does two things.
+/// The contents of an encryption key file: a 32-byte secret (raw, hexadecimal or base64) and optionally an RSA key in
+/// PEM format. One key derived from the secret signs manifests. A second derived key encrypts the data, unless the file
+/// has an RSA key (see <see cref="DataKeys"/>). No key is used for more than one purpose.
 /// <code>
-/// 32 bytes                      seals, encrypts and decrypts
-/// 32 bytes and a public key     seals and encrypts: for agents
-/// 32 bytes and a private key    decrypts: for who restores
+///   secret                   signs, encrypts and decrypts
+///   secret and public key    signs and encrypts; used by agents
+///   secret and private key   decrypts; used for restores
 /// </code>
 /// </summary>
 public sealed class BackupKey
@@ -18,47 +18,52 @@ public sealed class BackupKey
     const int KeyBytes = 32;
     const int IdBytes = 8;
 
-    /// <summary>32 random bytes have fewer different values once in 10^20 times.</summary>
-    const int DistinctBytesMin = 12;
+    /// <summary>
+    /// The minimum number of distinct byte values in a secret. The probability that 32 random bytes contain fewer
+    /// distinct values is 1 in 10^20.
+    /// </summary>
+    const int MinDistinctBytes = 12;
 
-    /// <summary>Letters of texts that samples have where a key is to be put.</summary>
+    /// <summary>Words that indicate a placeholder from a sample configuration rather than a real key.</summary>
     static readonly string[] PlaceholderWords = ["changeme", "replace", "openssl", "example", "placeholder"];
 
     readonly bool isGuessable;
     readonly byte[] digest;
 
-    /// <param name="file">All that the file holds.</param>
-    BackupKey(byte[] file, byte[] secret, RsaKey? pair, TimeProvider time)
+    /// <summary>Derives the keys from a parsed key file.</summary>
+    /// <param name="file">The complete contents of the key file.</param>
+    BackupKey(byte[] file, byte[] secret, RsaKey? rsaKey, TimeProvider time)
     {
         digest = SHA256.HashData(file);
-        isGuessable = secret.Distinct().Count() < DistinctBytesMin || IsPlaceholder(secret) || IsPlaceholder(file);
+        isGuessable = secret.Distinct().Count() < MinDistinctBytes || IsPlaceholder(secret) || IsPlaceholder(file);
         Id = Convert.ToHexStringLower(Derive(secret, "storecluster backup key id").AsSpan(0, IdBytes));
-        Sealing = Derive(secret, "storecluster backup manifests");
-        DataKeys = new(Derive(secret, "storecluster backup objects"), pair, time);
+        SigningKey = Derive(secret, "storecluster backup manifests");
+        DataKeys = new(Derive(secret, "storecluster backup objects"), rsaKey, time);
     }
 
-    /// <summary>Stands in manifests, and tells nothing of the key.</summary>
+    /// <summary>The key ID, which is stored in manifests and reveals nothing about the key.</summary>
     public string Id { get; }
 
-    internal byte[] Sealing { get; }
+    internal byte[] SigningKey { get; }
 
     internal DataKeys DataKeys { get; }
 
     /// <summary>
-    /// For agents: no key that anybody could guess, such as a sample's text, and none that decrypts what only the
-    /// owner of a private key is to read. What was encrypted with a guessable key can still be read with it.
+    /// Reads the key file for an agent. Files that contain the private key are rejected, and so are guessable keys,
+    /// such as placeholders from sample configurations. A guessable key can still be used to restore the backups that
+    /// were encrypted with it.
     /// </summary>
     public static BackupKey ReadForWriting(string path) =>
         Read(path) switch
         {
             { isGuessable: true } => throw InvalidKey(
                 path,
-                "anybody could guess this encryption key; make one with: openssl rand -hex 32"
+                "the encryption key is easy to guess; generate one with: openssl rand -hex 32"
             ),
-            { DataKeys.Decrypts: true } => throw InvalidKey(
+            { DataKeys.HasPrivateKey: true } => throw InvalidKey(
                 path,
-                "it has the private key, which is for restoring alone; give agents the public one, which"
-                    + " openssl pkey -in FILE -pubout prints"
+                "the file contains the private key, which is needed only for restores; configure agents with the public"
+                    + " key instead. To extract it, run: openssl pkey -in FILE -pubout"
             ),
             var key => key,
         };
@@ -72,20 +77,18 @@ public sealed class BackupKey
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw InvalidKey(path, "the encryption key cannot be read: there is no such file");
+            throw InvalidKey(path, "cannot read the encryption key: the file does not exist");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new BackupException(
-                BackupFailure.Misconfigured,
-                $"the encryption key cannot be read: {e.Message}",
-                e
-            );
+            throw new BackupException(BackupFailure.Misconfigured, $"cannot read the encryption key: {e.Message}", e);
         }
     }
 
-    /// <summary>Whether the file holds something else by now. One that is gone, or cannot be read, does not.</summary>
-    internal bool WasReplacedIn(string path)
+    /// <summary>
+    /// Returns whether the contents of the key file have changed. A missing or unreadable file counts as unchanged.
+    /// </summary>
+    internal bool HasFileChanged(string path)
     {
         try
         {
@@ -97,27 +100,31 @@ public sealed class BackupKey
         }
     }
 
-    /// <summary>Null when these bytes are no key.</summary>
-    internal static BackupKey? Of(byte[] file, TimeProvider? time = null) =>
+    /// <summary>Parses the contents of a key file. Returns <c>null</c> if they are not a valid key.</summary>
+    internal static BackupKey? TryParse(byte[] file, TimeProvider? time = null) =>
         Parse(file, time ?? TimeProvider.System, out _);
 
-    /// <param name="problem">What is wrong with it and what to do, when it is none.</param>
+    /// <summary>Parses the contents of a key file. Returns <c>null</c> if they are not a valid key.</summary>
+    /// <param name="problem">The error message if the key is invalid.</param>
     static BackupKey? Parse(byte[] file, TimeProvider time, out string problem)
     {
         var text = Encoding.ASCII.GetString(file);
         if (!PemEncoding.TryFind(text, out var pem))
         {
             problem =
-                "an encryption key is 32 bytes, or these in hexadecimal or base64; make one with: openssl rand -hex 32";
-            return (file.Length == KeyBytes ? file : SecretOf(text)) is { } alone ? new(file, alone, null, time) : null;
+                "the encryption key must be 32 bytes, either raw or encoded as hexadecimal or base64; generate one"
+                + " with: openssl rand -hex 32";
+            return (file.Length == KeyBytes ? file : ParseSecret(text)) is { } bareKey
+                ? new(file, bareKey, null, time)
+                : null;
         }
-        if (RsaKey.Read(text[pem.Location], out problem) is not { } pair)
+        if (RsaKey.Read(text[pem.Location], out problem) is not { } rsaKey)
             return null;
         problem =
-            "beside the RSA key it must have one line that openssl rand -hex 32 prints, and nothing else:"
-            + " backups are sealed with it";
-        return SecretOf(text[..pem.Location.Start] + text[pem.Location.End..]) is { } secret
-            ? new(file, secret, pair, time)
+            "in addition to the RSA key, the file must contain exactly one line with the secret that signs backups;"
+            + " generate it with: openssl rand -hex 32";
+        return ParseSecret(text[..pem.Location.Start] + text[pem.Location.End..]) is { } secret
+            ? new(file, secret, rsaKey, time)
             : null;
     }
 
@@ -127,7 +134,7 @@ public sealed class BackupKey
         return PlaceholderWords.Any(word => letters.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 
-    static byte[]? SecretOf(string file)
+    static byte[]? ParseSecret(string file)
     {
         var text = file.Trim();
         if (text.Length == 2 * KeyBytes && text.All(char.IsAsciiHexDigit))

@@ -4,34 +4,38 @@ using System.Text.RegularExpressions;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// Where the objects of a backup are. A list of names is enough to see what there is, and what belongs to no backup.
+/// Builds and parses the object names of backups. A listing of names is enough to identify all backups and all orphaned
+/// objects.
 /// <code>
-/// cdf818194e3a8c32-5b0e7c1d92a4f863/
-///   backups/0000000000000000130-0000000000000000100-delta-20261127T203400Z-1f2e3d4c.json
-///   parts/20261127T203400Z-1f2e3d4c/00000
-///   drill.json
+///   cdf818194e3a8c32-5b0e7c1d92a4f863/
+///     backups/0000000000000000130-0000000000000000100-incremental-20261127T203400Z-1f2e3d4c.json
+///     parts/20261127T203400Z-1f2e3d4c/00000
+///     verification.json
 /// </code>
-/// Each cluster has a folder of its own, named for its id and its incarnation. The id alone is not enough: all clusters
-/// that were started with the same flags have the same. One that was restored is another cluster, and its revisions are
-/// others'.
+/// Each cluster has its own directory, named after its ID and incarnation. The ID alone is not unique, because all
+/// clusters that were started with the same flags share it. A restored cluster is a new incarnation with different
+/// revisions.
 /// </summary>
 static partial class BackupName
 {
     const string Manifests = "/backups/",
         Parts = "/parts/",
         Extension = ".json",
-        VerificationFile = "/drill.json";
+        VerificationFile = "/verification.json";
     const string IdTime = "yyyyMMdd'T'HHmmss'Z'";
 
-    public static string NewId(DateTimeOffset now, uint chance) => $"{now.UtcDateTime.ToString(IdTime)}-{chance:x8}";
+    public static string NewId(DateTimeOffset now, uint random) => $"{now.UtcDateTime.ToString(IdTime)}-{random:x8}";
 
-    /// <summary>The time in an id, as text that sorts; empty for no id.</summary>
-    public static string SecondOf(string id) => id.Split('-')[0];
+    /// <summary>Returns the timestamp of a backup ID as sortable text, or an empty string if the ID is empty.</summary>
+    public static string TimestampOf(string id) => id.Split('-')[0];
 
-    /// <summary>When the backup was started, by the agent's clock; null for an id without a valid time.</summary>
+    /// <summary>
+    /// Returns the start time of a backup according to the agent's clock, or <c>null</c> if the ID contains no valid
+    /// time.
+    /// </summary>
     public static DateTimeOffset? TimeOf(string id) =>
         DateTimeOffset.TryParseExact(
-            SecondOf(id),
+            TimestampOf(id),
             IdTime,
             CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal,
@@ -40,38 +44,43 @@ static partial class BackupName
             ? time
             : null;
 
-    public static string Number(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
+    public static string FormatId(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
-    public static string FolderOf(string clusterId, string incarnation) => $"{clusterId}-{incarnation}";
+    public static string DirectoryOf(string clusterId, string incarnation) => $"{clusterId}-{incarnation}";
 
-    public static string ManifestsOf(string folder) => folder + Manifests;
+    public static string ManifestsOf(string directory) => directory + Manifests;
 
-    public static string Of(Manifest manifest) =>
-        $"{manifest.Folder}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
-        + $"{(manifest.IsFull ? "full" : "delta")}-{manifest.Id}{Extension}";
+    public static string ForManifest(Manifest manifest) =>
+        $"{manifest.DirectoryPath}{Manifests}{manifest.To:D19}-{manifest.From:D19}-"
+        + $"{(manifest.IsFull ? "full" : "incremental")}-{manifest.Id}{Extension}";
 
-    public static string OfPart(string folder, string id, int number) => $"{folder}{Parts}{id}/{number:D5}";
+    public static string ForPart(string directory, string id, int number) => $"{directory}{Parts}{id}/{number:D5}";
 
-    /// <summary>Of the last one.</summary>
-    public static string VerificationOf(string folder) => folder + VerificationFile;
+    /// <summary>Returns the name of the object that stores a cluster's last restore verification result.</summary>
+    public static string VerificationOf(string directory) => directory + VerificationFile;
 
     public static bool IsVerification(string name) => name.EndsWith(VerificationFile, StringComparison.Ordinal);
 
     public static bool IsManifest(string name) =>
         name.Contains(Manifests, StringComparison.Ordinal) && name.EndsWith(Extension, StringComparison.Ordinal);
 
-    /// <summary>Whether <see cref="Of"/> gives such names: under another no manifest counts.</summary>
-    public static bool IsOfBackup(string manifest) => FileName().IsMatch(manifest);
+    /// <summary>
+    /// Returns whether a name has the format that <see cref="ForManifest"/> produces. Manifests with other names are
+    /// not used.
+    /// </summary>
+    public static bool IsValidManifestName(string manifest) => FileName().IsMatch(manifest);
 
     [GeneratedRegex(
-        @"/backups/[0-9]{19}-[0-9]{19}-(full|delta)-[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}\.json\z",
+        @"/backups/[0-9]{19}-[0-9]{19}-(full|incremental)-[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}\.json\z",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000
     )]
     private static partial Regex FileName();
 
-    /// <summary>For names that <see cref="IsOfBackup"/> takes. Whoever chose one may have written a number that is no
-    /// revision.</summary>
+    /// <summary>
+    /// Parses the revision range from a name that <see cref="IsValidManifestName"/> accepts. The name is untrusted, so
+    /// the numbers may not be valid revisions.
+    /// </summary>
     public static (ulong From, ulong To) RevisionsOf(string manifest)
     {
         var numbers = Path.GetFileName(manifest).Split('-');
@@ -81,7 +90,9 @@ static partial class BackupName
         );
     }
 
-    /// <summary>The backup that a manifest or a part is of; null for other objects.</summary>
+    /// <summary>
+    /// Returns the ID of the backup that a manifest or part belongs to, or <c>null</c> for other objects.
+    /// </summary>
     public static string? IdOf(string name)
     {
         if (IsManifest(name))

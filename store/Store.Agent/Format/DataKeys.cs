@@ -3,103 +3,116 @@ using System.Security.Cryptography;
 
 namespace Store.Agent.Format;
 
-/// <param name="Wrapped">As it stands in manifests; null for the one key that follows from the key file.</param>
+/// <summary>A key that encrypts the parts of a backup.</summary>
+/// <param name="Wrapped">
+/// The wrapped form that is stored in manifests, or <c>null</c> for the key that is derived from the key file.
+/// </param>
 sealed record DataKey(byte[] Bytes, WrappedKey? Wrapped = null);
 
 /// <summary>
-/// What parts are encrypted with. Without an RSA key that is one key, which follows from the key file. With a public
-/// key it is a random one for each hour: manifests hold it, encrypted for whoever has the private key, and the agent
-/// remembers it for an hour after the last backup that it wrote with it. So it can verify and merge what it has just
-/// written, and somebody who takes it over cannot read what is older.
+/// Provides the keys that encrypt backup parts. Without an RSA key, a single key is derived from the key file. With an
+/// RSA public key, a random data key is generated every hour. The data key is encrypted with the public key and stored
+/// in the manifests. The agent caches each data key for one hour after its last use. The agent can therefore verify and
+/// merge recent backups, but an attacker who compromises the agent cannot read older backups.
 /// </summary>
-sealed class DataKeys(byte[] own, RsaKey? pair, TimeProvider time)
+sealed class DataKeys(byte[] defaultKey, RsaKey? rsaKey, TimeProvider time)
 {
     const int KeyBytes = 32;
     const int IdBytes = 8;
 
-    static readonly TimeSpan Use = TimeSpan.FromHours(1);
-    static readonly TimeSpan Memory = TimeSpan.FromHours(1);
+    static readonly TimeSpan RotationInterval = TimeSpan.FromHours(1);
+    static readonly TimeSpan CacheLifetime = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// Nothing is begun later that takes a remembered key: a merge or a drill has time to end. Deltas of two seconds
-    /// are merged by 32, and again by 32 of these, in 34 minutes.
+    /// The maximum age that a cached key may have when an operation starts. The limit leaves time for a merge or a
+    /// restore verification to finish before the key is evicted. With a two-second backup interval, two levels of
+    /// merging (32 backups each) complete within 34 minutes.
     /// </summary>
-    static readonly TimeSpan Usable = TimeSpan.FromMinutes(50);
+    static readonly TimeSpan MaxAgeAtStart = TimeSpan.FromMinutes(50);
 
-    readonly DataKey own = new(own);
-    readonly ConcurrentDictionary<string, (DataKey Key, long At)> remembered = new(StringComparer.Ordinal);
+    readonly DataKey defaultKey = new(defaultKey);
+    readonly ConcurrentDictionary<string, (DataKey Key, long At)> cache = new(StringComparer.Ordinal);
     readonly Lock gate = new();
     (DataKey Key, long At)? current;
 
-    /// <summary>Whether it reads what was encrypted for a public key.</summary>
-    public bool Decrypts => pair is { IsPrivate: true };
+    /// <summary>
+    /// Whether the key file contains the private key, which decrypts backups that were encrypted with the public key.
+    /// </summary>
+    public bool HasPrivateKey => rsaKey is { IsPrivate: true };
 
-    /// <summary>The public key whose private half alone reads what is written; null where the key file does.</summary>
-    public string? Recipient => pair is { IsPrivate: false } ? pair.Id : null;
+    /// <summary>
+    /// The ID of the public key if decryption requires a separate private key, or <c>null</c> if the key file is
+    /// sufficient.
+    /// </summary>
+    public string? Recipient => rsaKey is { IsPrivate: false } ? rsaKey.Id : null;
 
     public DataKey ForWriting()
     {
-        if (pair is null)
-            return own;
+        if (rsaKey is null)
+            return defaultKey;
         lock (gate)
         {
-            if (current is not { } used || time.GetElapsedTime(used.At) >= Use)
-                current = used = (Make(pair), time.GetTimestamp());
+            if (current is not { } used || time.GetElapsedTime(used.At) >= RotationInterval)
+                current = used = (Generate(rsaKey), time.GetTimestamp());
             return used.Key;
         }
     }
 
-    /// <summary>A backup was written with it just now.</summary>
-    public void Remember(DataKey key)
+    /// <summary>Caches a key that was just used to write a backup.</summary>
+    public void Cache(DataKey key)
     {
         if (key.Wrapped is { Id: var id })
-            remembered[id] = (key, time.GetTimestamp());
+            cache[id] = (key, time.GetTimestamp());
     }
 
-    /// <summary>What is too old. To be called from time to time, also where nothing is written any more.</summary>
-    public void Forget()
+    /// <summary>Evicts expired keys. Must be called periodically, even when no backups are being written.</summary>
+    public void EvictExpired()
     {
         lock (gate)
-            if (current is { } used && time.GetElapsedTime(used.At) >= Use)
+            if (current is { } used && time.GetElapsedTime(used.At) >= RotationInterval)
                 current = null;
-        foreach (var (id, (_, at)) in remembered)
-            if (time.GetElapsedTime(at) >= Memory)
-                remembered.TryRemove(id, out _);
+        foreach (var (id, (_, at)) in cache)
+            if (time.GetElapsedTime(at) >= CacheLifetime)
+                cache.TryRemove(id, out _);
     }
 
-    /// <summary>Whether there is time enough to read it, too.</summary>
-    public bool Open(Manifest manifest, BackupContent content) =>
+    /// <summary>
+    /// Returns whether the content can be decrypted with a key that stays available long enough to finish reading.
+    /// </summary>
+    public bool CanDecrypt(Manifest manifest, BackupContent content) =>
         Find(manifest, content) is { } key
         && (
-            Decrypts
+            HasPrivateKey
             || key.Wrapped is null
-            || (remembered.TryGetValue(key.Wrapped.Id, out var known) && time.GetElapsedTime(known.At) < Usable)
+            || (cache.TryGetValue(key.Wrapped.Id, out var known) && time.GetElapsedTime(known.At) < MaxAgeAtStart)
         );
 
-    /// <exception cref="BackupException">It takes another key file.</exception>
-    public DataKey Of(Manifest manifest, BackupContent content) =>
+    /// <summary>Returns the key that decrypts the content.</summary>
+    /// <exception cref="BackupException">The content requires a different key file.</exception>
+    public DataKey GetKey(Manifest manifest, BackupContent content) =>
         Find(manifest, content)
         ?? throw new BackupException(
             BackupFailure.Misconfigured,
-            $"backup {manifest.Id} is encrypted for public key {manifest.DataKey(content)!.Recipient}, and"
-                + $" --encryption-key-file holds {(Decrypts ? $"the private key of {pair!.Id}" : "no private key")};"
-                + " give the file with its private key"
+            $"backup {manifest.Id} is encrypted with public key {manifest.DataKey(content)!.Recipient}, but"
+                + $" --encryption-key-file contains"
+                + $" {(HasPrivateKey ? $"the private key for {rsaKey!.Id}" : "no private key")}; specify the file with"
+                + $" the matching private key"
         );
 
     DataKey? Find(Manifest manifest, BackupContent content)
     {
         if (manifest.DataKey(content) is not { } wrapped)
-            return own;
-        if (remembered.TryGetValue(wrapped.Id, out var known))
+            return defaultKey;
+        if (cache.TryGetValue(wrapped.Id, out var known))
             return known.Key;
-        if (!Decrypts || wrapped.Recipient != pair!.Id || pair.Decrypt(wrapped.Bytes) is not { } bytes)
+        if (!HasPrivateKey || wrapped.Recipient != rsaKey!.Id || rsaKey.Decrypt(wrapped.Bytes) is not { } bytes)
             return null;
         var key = new DataKey(bytes, wrapped);
-        remembered[wrapped.Id] = (key, time.GetTimestamp());
+        cache[wrapped.Id] = (key, time.GetTimestamp());
         return key;
     }
 
-    static DataKey Make(RsaKey recipient)
+    static DataKey Generate(RsaKey recipient)
     {
         var key = RandomNumberGenerator.GetBytes(KeyBytes);
         var id = RandomNumberGenerator.GetHexString(2 * IdBytes, lowercase: true);

@@ -5,15 +5,17 @@ namespace Store.Agent.Format;
 
 public enum BackupKind
 {
-    /// <summary>The whole state of one moment, a snapshot in etcd's format.</summary>
+    /// <summary>The complete state at one point in time, as a snapshot in etcd's format.</summary>
     Full,
 
-    /// <summary>In the same format, without the rows that another backup ends with.</summary>
-    Delta,
+    /// <summary>A snapshot in the same format that omits the rows already covered by the preceding backup.</summary>
+    Incremental,
 }
 
-/// <summary>A revision, and a time by which it was the newest: everything acknowledged before the time of taking is in
-/// it.</summary>
+/// <summary>
+/// A revision and a time at which it was the latest revision. The revision includes every write that was acknowledged
+/// before that time.
+/// </summary>
 public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
 {
     /// <summary>See <see cref="State.TimedRevision.Epoch"/>.</summary>
@@ -25,100 +27,131 @@ public readonly record struct RecoveryPoint(long Revision, DateTimeOffset Time)
     public long OffsetMs { get; init; }
 }
 
-/// <param name="PlainBytes">Of the content in it.</param>
-/// <param name="StoredBytes">Of the object.</param>
-/// <param name="Sha256">Of the object, in hexadecimal.</param>
+/// <summary>One stored object of a backup.</summary>
+/// <param name="PlainBytes">The size of the content before compression and encryption.</param>
+/// <param name="StoredBytes">The size of the stored object.</param>
+/// <param name="Sha256">The SHA-256 hash of the stored object, in hexadecimal.</param>
 public sealed record Part(int PlainBytes, int StoredBytes, string Sha256);
 
-/// <summary>A file in etcd's format, in some of a backup's parts.</summary>
-/// <param name="Id">The backup that these parts were made for, which they are bound to: another one's, where deltas
-/// were put together as they are.</param>
-/// <param name="To">The revision of the state at its moment.</param>
-/// <param name="DataKey">The id of the <see cref="WrappedKey"/> that its parts are encrypted with; null for the one
-/// that follows from the key file, or for none.</param>
+/// <summary>A snapshot file in etcd's format that is stored in a contiguous range of a backup's parts.</summary>
+/// <param name="Id">
+/// The ID of the backup that the parts were created for. The parts are cryptographically bound to this ID, which
+/// differs from the manifest's ID if incremental backups were concatenated.
+/// </param>
+/// <param name="To">The revision at which the snapshot was taken.</param>
+/// <param name="DataKey">
+/// The ID of the <see cref="WrappedKey"/> that encrypts the parts, or <c>null</c> if the parts are unencrypted or use
+/// the key derived from the key file.
+/// </param>
 public sealed record BackupContent(string Id, long To, int FirstPart, int PartCount, string? DataKey = null);
 
-/// <summary>A key that parts are encrypted with, itself encrypted for the owner of a private key.</summary>
-/// <param name="Recipient">Which private key opens it: <see cref="RsaKey.Id"/>.</param>
-/// <param name="Bytes">By RSA-OAEP with SHA-256.</param>
+/// <summary>A data key that is encrypted with an RSA public key.</summary>
+/// <param name="Recipient">The <see cref="RsaKey.Id"/> of the private key that decrypts the data key.</param>
+/// <param name="Bytes">The data key, encrypted with RSA-OAEP and SHA-256.</param>
 public sealed record WrappedKey(string Id, string Recipient, byte[] Bytes);
 
 /// <summary>
-/// What a backup is. It is written last, when everything that it names was read back and found right, and never
-/// changed: a backup without one does not exist.
+/// Describes a backup. The manifest is written last, after all parts were read back and verified, and is never
+/// modified. A backup does not exist until it has a manifest.
 /// </summary>
 public sealed record Manifest
 {
-    /// <summary>A reader rejects every other format, and names the version that wrote it.</summary>
+    /// <summary>
+    /// The supported manifest format. A reader rejects any other format and reports the version that wrote the
+    /// manifest.
+    /// </summary>
     public const int CurrentFormat = 1;
 
     public required int Format { get; init; }
 
-    /// <summary>When it was begun, and chance: "20261127T203400Z-1f2e3d4c".</summary>
+    /// <summary>
+    /// The backup ID, which consists of the start time and a random suffix, such as "20261127T203400Z-1f2e3d4c".
+    /// </summary>
     public required string Id { get; init; }
 
     public required BackupKind Kind { get; init; }
 
-    /// <summary>In hexadecimal, as etcd prints them.</summary>
+    /// <summary>The cluster ID in hexadecimal, as etcd prints it.</summary>
     public required string ClusterId { get; init; }
 
-    /// <summary>Distinguishes clusters that have the same ID.</summary>
+    /// <summary>The value that distinguishes clusters with the same ID.</summary>
     public required string Incarnation { get; init; }
 
     public required string MemberId { get; init; }
 
     /// <summary>
-    /// The id of the full backup that its history began with. A cluster that was put back to a snapshot goes on with
-    /// another history, in which the same revisions hold something else; backups of two never make one state.
+    /// The ID of the full backup that started this backup's history. A cluster that is restored from a snapshot starts
+    /// a new history, in which the same revisions have different content. Backups from different histories are never
+    /// combined.
     /// </summary>
     public required string History { get; init; }
 
-    /// <summary>Orders full backups, and so histories, without a clock: one more than the highest at the location when
-    /// it was started. An incremental backup has that of the one before it.</summary>
+    /// <summary>
+    /// A counter that orders full backups, and therefore histories, without relying on a clock. A full backup gets the
+    /// highest value at the backup location when the backup starts, plus one. An incremental backup inherits the value
+    /// of its predecessor.
+    /// </summary>
     public long Sequence { get; init; }
 
-    /// <summary>The rows begin after this revision; 0 for a full one.</summary>
+    /// <summary>The exclusive lower bound of the backup's revision range, or 0 for a full backup.</summary>
     public required long From { get; init; }
 
-    /// <summary>The revision of the state at its moment.</summary>
+    /// <summary>The revision at which the backup was taken.</summary>
     public required long To { get; init; }
 
-    /// <summary>After it every change is there, in a full one; -1 for none.</summary>
+    /// <summary>
+    /// The member's compaction revision, or -1 if no compaction has occurred. A full backup contains every change after
+    /// this revision.
+    /// </summary>
     public required long Compacted { get; init; }
 
-    /// <summary>Orders moments of one revision: leases and users come and go without changing it.</summary>
+    /// <summary>
+    /// The member's applied index. It determines the order of backups that have the same revision. Such backups exist
+    /// because leases and users can change without a new revision.
+    /// </summary>
     public required ulong AppliedIndex { get; init; }
 
-    /// <summary>CRC-32C of what revision <see cref="To"/> changed. A delta is only taken from a state that has the same
-    /// there.</summary>
-    public required uint Mark { get; init; }
+    /// <summary>
+    /// The CRC-32C of the changes in the backup's last revision (<see cref="To"/>). The next incremental backup is
+    /// taken only if the member has the same checksum for that revision.
+    /// </summary>
+    public required uint RevisionChecksum { get; init; }
 
-    /// <summary>As etcd's HashKV tells it at <see cref="To"/>; null when it was not asked for.</summary>
+    /// <summary>
+    /// The result of etcd's HashKV at the backup's last revision (<see cref="To"/>), or <c>null</c> if the hash was not
+    /// requested.
+    /// </summary>
     public uint? KvHash { get; init; }
 
-    /// <summary>In the order of revisions; the last is its own. More than one where deltas were merged.</summary>
+    /// <summary>
+    /// The recovery points in revision order. The last point is the backup's own revision. Only merged backups have
+    /// more than one recovery point.
+    /// </summary>
     public required ImmutableArray<RecoveryPoint> Points { get; init; }
 
-    /// <summary>How often it was merged: 0 as taken.</summary>
+    /// <summary>The number of times that the backup's data has been merged, or 0 for an original backup.</summary>
     public int Level { get; init; }
 
-    /// <summary>Of the whole content, which ends with its own SHA-256.</summary>
+    /// <summary>The size in bytes of the entire content, including its trailing SHA-256 hash.</summary>
     public required long PlainBytes { get; init; }
 
-    /// <summary>Null when it is not encrypted.</summary>
+    /// <summary>The ID of the encryption key, or <c>null</c> if the backup is not encrypted.</summary>
     public string? KeyId { get; init; }
 
     /// <summary>
-    /// Where it is encrypted for a public key: those that its contents name, or the one of its only content.
+    /// The wrapped data keys of the backup's snapshot files. They are present only if public-key encryption is used.
     /// </summary>
     public ImmutableArray<WrappedKey>? DataKeys { get; init; }
 
     public required ImmutableArray<Part> Parts { get; init; }
 
-    /// <summary>Deltas that were put together as they are, oldest first; null for one content.</summary>
+    /// <summary>
+    /// The snapshot files of concatenated incremental backups, oldest first, or <c>null</c> if the backup has a single
+    /// file.
+    /// </summary>
     public ImmutableArray<BackupContent>? Packed { get; init; }
 
-    /// <summary>Of the program that wrote it.</summary>
+    /// <summary>The version of the program that wrote the backup.</summary>
     public required string Version { get; init; }
 
     public ImmutableArray<BackupContent> Contents => Packed ?? [new(Id, To, 0, Parts.Length, DataKeys?[0].Id)];
@@ -128,15 +161,16 @@ public sealed record Manifest
 
     public DateTimeOffset Time => Points[^1].Time;
 
-    /// <summary>What the cluster's objects begin with.</summary>
-    public string Folder => BackupName.FolderOf(ClusterId, Incarnation);
+    /// <summary>The directory that contains the cluster's objects.</summary>
+    public string DirectoryPath => BackupName.DirectoryOf(ClusterId, Incarnation);
 
     public long StoredBytes => Parts.Sum(part => (long)part.StoredBytes);
 
     public bool IsFull => Kind == BackupKind.Full;
 
     /// <summary>
-    /// Null for a content that is encrypted with the key that follows from the key file, or not at all.
+    /// Returns the wrapped key of the content, or <c>null</c> if the content is unencrypted or uses the key derived
+    /// from the key file.
     /// </summary>
     internal WrappedKey? DataKey(BackupContent content) =>
         content.DataKey is { } id ? DataKeys!.Value.First(key => key.Id == id) : null;

@@ -4,51 +4,55 @@ using System.Text.Json.Serialization;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// Writes and reads manifests. With a key, a manifest cannot be altered to refer to another backup's parts.
+/// Writes and reads manifests. If a key is configured, manifests are signed, so they cannot be altered to refer to
+/// another backup's parts.
 /// </summary>
 static class ManifestSerializer
 {
     public static byte[] Write(Manifest manifest, BackupKey? key) =>
         SignedJson.Write(JsonSerializer.Serialize(manifest, ManifestJson.Default.Manifest), key);
 
-    /// <param name="name">As it is shown.</param>
-    /// <exception cref="BackupException">Damaged, of a format that is not known, or sealed with another
-    /// key.</exception>
+    /// <summary>Verifies and parses a manifest.</summary>
+    /// <param name="name">The manifest name to use in error messages.</param>
+    /// <exception cref="BackupException">
+    /// The manifest is damaged, has an unknown format, or was signed with a different key.
+    /// </exception>
     public static Manifest Read(string name, byte[] content, BackupKey? key)
     {
         var text = SignedJson.Read(content);
-        if (!text.IsSecret && key is not null)
+        if (!text.HasMac && key is not null)
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"{name}: the backup is not encrypted, so anybody could have made it; to use it all the same,"
-                    + " leave --encryption-key-file out"
+                $"{name}: the backup is not encrypted, so its origin cannot be verified; to use it anyway, omit"
+                    + $" --encryption-key-file"
             );
-        if (text.IsSecret && key is null)
+        if (text.HasMac && key is null)
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"{name}: the backup is encrypted; give its key with --encryption-key-file (on Kubernetes the"
-                    + " field is encryptionKeySecretRef)"
+                $"{name}: the backup is encrypted; specify its key with --encryption-key-file (encryptionKeySecretRef"
+                    + $" on Kubernetes)"
             );
         if (!text.Verify(key))
-            throw text.IsSecret ? OtherKey(name, text.Json, key!) : Damaged(name, "its checksum is wrong");
-        var manifest = Parse(text.Json) ?? throw Damaged(name, "it is no manifest");
+            throw text.HasMac ? KeyMismatch(name, text.Json, key!) : Damaged(name, "checksum mismatch");
+        var manifest = Parse(text.Json) ?? throw Damaged(name, "invalid content");
         if (manifest.Format != Manifest.CurrentFormat)
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"{name}: format {manifest.Format}, this program knows those up to {Manifest.CurrentFormat};"
-                    + $" use the version {UntrustedText.Name(manifest.Version)} that wrote it"
+                $"{name}: unsupported manifest format {manifest.Format} (the latest supported format is"
+                    + $" {Manifest.CurrentFormat}); use version {UntrustedText.Name(manifest.Version)}, which wrote the"
+                    + $" backup"
             );
         return manifest;
     }
 
-    static BackupException OtherKey(string name, string json, BackupKey key) =>
+    static BackupException KeyMismatch(string name, string json, BackupKey key) =>
         Parse(json)?.KeyId is { } id && id != key.Id
             ? new(
                 BackupFailure.Misconfigured,
-                $"{name}: the backup is encrypted with key {id}, and --encryption-key-file holds key {key.Id};"
-                    + " give the file that it was made with"
+                $"{name}: the backup is encrypted with key {id}, but --encryption-key-file contains key {key.Id};"
+                    + $" specify the key file that the backup was created with"
             )
-            : Damaged(name, "its MAC is wrong");
+            : Damaged(name, "MAC mismatch");
 
     static Manifest? Parse(string json)
     {
@@ -66,8 +70,8 @@ static class ManifestSerializer
         }
     }
 
-    static BackupException Damaged(string name, string how) =>
-        new(BackupFailure.Damaged, $"{name}: the manifest is damaged: {how}; its backup cannot be used");
+    static BackupException Damaged(string name, string reason) =>
+        new(BackupFailure.Damaged, $"{name}: the manifest is damaged: {reason}; the backup is unusable");
 }
 
 [JsonSourceGenerationOptions(

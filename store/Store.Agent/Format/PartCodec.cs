@@ -8,24 +8,26 @@ using ZstdSharp;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// One stored object of a backup, as <see cref="PartEncoder"/> makes it: up to <see cref="PlainBytesMax"/> of its
-/// content, compressed with Zstandard, then encrypted with AES-256-GCM if there is a key.
+/// Implements the format of a part, which is one stored object of a backup and is created by <see cref="PartEncoder"/>.
+/// A part contains up to <see cref="MaxPlainBytes"/> bytes of content, compressed with Zstandard and, if a key is
+/// configured, encrypted with AES-256-GCM.
 /// </summary>
 /// <remarks>
-/// bytes 0-3   "SCBP"
-/// byte 4      format, 1
-/// byte 5      flags: 1 encrypted
-/// bytes 6-7   zero
-/// bytes 8-11  length of the content, big-endian
-/// then, if encrypted, 12 bytes of nonce and 16 of tag
-/// then the Zstandard frame
-///
-/// The tag also covers the header and the part's name, "id/number": a part that was moved to another place, or that
-/// comes from another backup, does not open. Nonces are random: with one key some 2^32 parts may be written, 64 PiB.
+/// <code>
+///   bytes 0-3    "SCBP"
+///   byte 4       format version (1)
+///   byte 5       flags (1 = encrypted)
+///   bytes 6-7    zero
+///   bytes 8-11   content length, big-endian
+///   next 28      12-byte nonce and 16-byte tag (only if encrypted)
+///   remainder    Zstandard frame
+/// </code>
+/// The tag also authenticates the header and the part's name ("id/number"), so a part that was moved or that belongs to
+/// another backup fails to decrypt. Nonces are random, so one key can encrypt about 2^32 parts (64 PiB).
 /// </remarks>
 static class PartCodec
 {
-    public const int PlainBytesMax = 16 << 20;
+    public const int MaxPlainBytes = 16 << 20;
     const int HeaderBytes = 12,
         NonceBytes = 12,
         TagBytes = 16;
@@ -35,17 +37,20 @@ static class PartCodec
 
     static ReadOnlySpan<byte> Magic => "SCBP"u8;
 
-    /// <summary>Where the Zstandard frame begins in a part.</summary>
-    public static int FrameAt(DataKey? key) => HeaderBytes + (key is null ? 0 : SealBytes);
+    /// <summary>Returns the offset of the Zstandard frame within a part.</summary>
+    public static int FrameOffset(DataKey? key) => HeaderBytes + (key is null ? 0 : SealBytes);
 
-    /// <summary>Finishes a part whose frame is in place already.</summary>
+    /// <summary>
+    /// Writes the header of a part that already contains its Zstandard frame. If a key is provided, the frame is
+    /// encrypted in place.
+    /// </summary>
     public static void Seal(Span<byte> part, int plainBytes, DataKey? key, string backup, int number)
     {
         WriteHeader(part, plainBytes, key is null ? (byte)0 : Encrypted);
         if (key is null)
             return;
         var nonce = part.Slice(HeaderBytes, NonceBytes);
-        var frame = part[FrameAt(key)..];
+        var frame = part[FrameOffset(key)..];
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(key.Bytes, TagBytes);
         cipher.Encrypt(
@@ -53,26 +58,29 @@ static class PartCodec
             frame,
             frame,
             part.Slice(HeaderBytes + NonceBytes, TagBytes),
-            Bound(part, backup, number)
+            AssociatedData(part, backup, number)
         );
     }
 
-    /// <returns>The content in pieces, each good until the next one is asked for; only the last is shorter than
-    /// <see cref="Disk.CallBytesMax"/>.</returns>
-    /// <exception cref="BackupException">Damaged, or encrypted with another key.</exception>
+    /// <summary>Decrypts and decompresses a part.</summary>
+    /// <returns>
+    /// The content in chunks. Each chunk is valid until the next chunk is requested. Only the last chunk is shorter
+    /// than <see cref="Disk.MaxCallBytes"/>.
+    /// </returns>
+    /// <exception cref="BackupException">The part is damaged or was encrypted with a different key.</exception>
     public static IEnumerable<ReadOnlyMemory<byte>> Decode(byte[] part, DataKey? key, string backup, int number)
     {
         if (part.Length < HeaderBytes || !part.AsSpan(0, 4).SequenceEqual(Magic))
-            throw Damaged(backup, number, "it is no part of a backup");
+            throw Damaged(backup, number, "invalid header");
         if (part[4] != Format)
             throw Damaged(
                 backup,
                 number,
-                $"it has format {part[4]}, this program knows {Format}; use the version that wrote it"
+                $"unsupported format {part[4]} (expected {Format}); use the version that wrote the backup"
             );
         var length = BinaryPrimitives.ReadInt32BigEndian(part.AsSpan(8));
-        if (length is < 0 or > PlainBytesMax)
-            throw Damaged(backup, number, $"it claims {length} bytes");
+        if (length is < 0 or > MaxPlainBytes)
+            throw Damaged(backup, number, $"invalid content length {length}");
         var body = part[5] == Encrypted ? Decrypt(part, key, backup, number) : part.AsMemory(HeaderBytes);
         return Decompress(body, length, backup, number);
     }
@@ -82,11 +90,11 @@ static class PartCodec
         if (key is null)
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"backup {backup} is encrypted; give its key with --encryption-key-file (on Kubernetes the"
-                    + " field is encryptionKeySecretRef)"
+                $"backup {backup} is encrypted; specify its key with --encryption-key-file (encryptionKeySecretRef on"
+                    + $" Kubernetes)"
             );
         if (part.Length < HeaderBytes + SealBytes)
-            throw Damaged(backup, number, "it was cut off");
+            throw Damaged(backup, number, "it is truncated");
         var plain = new byte[part.Length - HeaderBytes - SealBytes];
         try
         {
@@ -96,13 +104,13 @@ static class PartCodec
                 part.AsSpan(HeaderBytes + SealBytes),
                 part.AsSpan(HeaderBytes + NonceBytes, TagBytes),
                 plain,
-                Bound(part, backup, number)
+                AssociatedData(part, backup, number)
             );
             return plain;
         }
         catch (AuthenticationTagMismatchException)
         {
-            throw Damaged(backup, number, "it was changed, or encrypted with another key");
+            throw Damaged(backup, number, "it was modified or encrypted with a different key");
         }
     }
 
@@ -114,22 +122,22 @@ static class PartCodec
     )
     {
         using var decompressor = new Decompressor();
-        var piece = new byte[Disk.CallBytesMax];
+        var chunk = new byte[Disk.MaxCallBytes];
         for (var status = OperationStatus.DestinationTooSmall; status != OperationStatus.Done; )
         {
-            status = decompressor.UnwrapStream(frame.Span, piece, out var consumed, out var written);
+            status = decompressor.UnwrapStream(frame.Span, chunk, out var consumed, out var written);
             frame = frame[consumed..];
             length -= written;
-            // With a full piece there may be more to come of what was taken in.
-            var isCutOff = status == OperationStatus.NeedMoreData && written < piece.Length;
+            // If the output buffer is full, the input that was already consumed may still produce more output.
+            var isTruncated = status == OperationStatus.NeedMoreData && written < chunk.Length;
             if (
                 status == OperationStatus.InvalidData
-                || isCutOff
+                || isTruncated
                 || length < 0
                 || (status == OperationStatus.Done && length > 0)
             )
                 throw Damaged(backup, number, "it cannot be decompressed");
-            yield return piece.AsMemory(0, written);
+            yield return chunk.AsMemory(0, written);
         }
     }
 
@@ -141,9 +149,12 @@ static class PartCodec
         BinaryPrimitives.WriteInt32BigEndian(part[8..], plainBytes);
     }
 
-    static byte[] Bound(ReadOnlySpan<byte> part, string backup, int number) =>
+    static byte[] AssociatedData(ReadOnlySpan<byte> part, string backup, int number) =>
         [.. part[..HeaderBytes], .. Encoding.UTF8.GetBytes($"{backup}/{number}")];
 
-    static BackupException Damaged(string backup, int number, string how) =>
-        new(BackupFailure.Damaged, $"part {number} of backup {backup} is damaged: {how}; restore from another backup");
+    static BackupException Damaged(string backup, int number, string reason) =>
+        new(
+            BackupFailure.Damaged,
+            $"part {number} of backup {backup} is damaged: {reason}; restore from another backup"
+        );
 }

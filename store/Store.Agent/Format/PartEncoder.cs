@@ -4,13 +4,15 @@ using ZstdSharp;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// Makes parts of a backup's content as it comes. Compressing a whole part in one go would keep a processor from the
-/// member for a tenth of a second; so whoever gives the pieces says how fast it goes.
+/// Encodes a backup's content into parts in small steps, so that the caller can limit the rate. Compressing a whole
+/// part at once would block a CPU that the member needs for about 100 ms.
 /// </summary>
 sealed class PartEncoder(DataKey? key, string backup) : IDisposable
 {
-    /// <summary>Half as large as content of Kubernetes' kind at 300 MB/s; the next levels take twice the time for a few
-    /// percent.</summary>
+    /// <summary>
+    /// The Zstandard compression level. It halves the size of typical Kubernetes data at 300 MB/s. Higher levels take
+    /// twice as long and save only a few percent more.
+    /// </summary>
     const int Level = 3;
 
     const int OutputBytes = 64 << 10;
@@ -18,21 +20,22 @@ sealed class PartEncoder(DataKey? key, string backup) : IDisposable
     readonly Compressor compressor = new(Level);
     readonly ArrayBufferWriter<byte> part = new();
 
-    /// <summary>In the part at hand.</summary>
+    /// <summary>The number of content bytes in the current part.</summary>
     public int PlainBytes { get; private set; }
 
-    public bool IsFull => PlainBytes == PartCodec.PlainBytesMax;
+    public bool IsFull => PlainBytes == PartCodec.MaxPlainBytes;
 
-    /// <returns>What did not fit any more.</returns>
+    /// <summary>Adds content to the current part.</summary>
+    /// <returns>The remainder that did not fit.</returns>
     public ReadOnlyMemory<byte> Add(ReadOnlyMemory<byte> content)
     {
-        var count = Math.Min(content.Length, PartCodec.PlainBytesMax - PlainBytes);
+        var count = Math.Min(content.Length, PartCodec.MaxPlainBytes - PlainBytes);
         Compress(content.Span[..count], isEnd: false);
         PlainBytes += count;
         return content[count..];
     }
 
-    /// <summary>The next part begins.</summary>
+    /// <summary>Completes and returns the current part, and starts a new one.</summary>
     public byte[] Finish(int number)
     {
         Compress([], isEnd: true);
@@ -47,8 +50,8 @@ sealed class PartEncoder(DataKey? key, string backup) : IDisposable
     {
         if (part.WrittenCount == 0)
         {
-            part.GetSpan(PartCodec.FrameAt(key));
-            part.Advance(PartCodec.FrameAt(key));
+            part.GetSpan(PartCodec.FrameOffset(key));
+            part.Advance(PartCodec.FrameOffset(key));
         }
         for (var status = OperationStatus.DestinationTooSmall; status != OperationStatus.Done; )
         {

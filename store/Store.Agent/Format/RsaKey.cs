@@ -3,14 +3,14 @@ using System.Security.Cryptography;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// A public key, which encrypts, or a private one, which also decrypts: RSA-OAEP with SHA-256, which openssl knows,
-/// too.
+/// An RSA public or private key. A public key can only encrypt, and a private key can also decrypt. The algorithm is
+/// RSA-OAEP with SHA-256, which OpenSSL also supports.
 /// </summary>
 sealed class RsaKey
 {
-    const int BitsMin = 2048;
+    const int MinBits = 2048;
     const int IdBytes = 8;
-    const string Made = "openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072";
+    const string GenerateCommand = "openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072";
 
     readonly byte[] publicKey;
     readonly byte[]? privateKey;
@@ -22,30 +22,33 @@ sealed class RsaKey
         Id = Convert.ToHexStringLower(SHA256.HashData(publicKey).AsSpan(0, IdBytes));
     }
 
-    /// <summary>The same for both halves: what `openssl pkey -pubout -outform DER | sha256sum` begins with.</summary>
+    /// <summary>
+    /// The key ID, which is the same for the public and the private key. It is the start of the output of <c>openssl
+    /// pkey -pubout -outform DER | sha256sum</c>.
+    /// </summary>
     public string Id { get; }
 
     public bool IsPrivate => privateKey is not null;
 
     public static RsaKey? Read(string pem, out string problem)
     {
-        problem = $"its PEM is no RSA key of {BitsMin} bits or more; make one with: {Made}";
+        problem = $"the PEM block is not an RSA key of at least {MinBits} bits; generate one with: {GenerateCommand}";
         if (pem.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
             problem =
-                "its private key has a passphrase, which nobody could give here; openssl pkey -in FILE prints"
-                + " it without";
+                "passphrase-protected private keys are not supported; remove the passphrase with: openssl pkey -in"
+                + " FILE";
             return null;
         }
         try
         {
             using var rsa = RSA.Create();
             rsa.ImportFromPem(pem);
-            return rsa.KeySize >= BitsMin ? new(rsa, pem.Contains("PRIVATE", StringComparison.Ordinal)) : null;
+            return rsa.KeySize >= MinBits ? new(rsa, pem.Contains("PRIVATE", StringComparison.Ordinal)) : null;
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)
         {
-            // Another kind of key, a certificate, or damaged.
+            // The PEM block is corrupt, or it contains a certificate or a different type of key.
             return null;
         }
     }
@@ -57,7 +60,9 @@ sealed class RsaKey
         return rsa.Encrypt(secret, RSAEncryptionPadding.OaepSHA256);
     }
 
-    /// <returns>Null for what was encrypted for another key.</returns>
+    /// <summary>
+    /// Decrypts data with the private key. Returns <c>null</c> if the data was encrypted with a different key.
+    /// </summary>
     public byte[]? Decrypt(byte[] encrypted)
     {
         using var rsa = RSA.Create();

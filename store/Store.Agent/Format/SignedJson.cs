@@ -4,23 +4,24 @@ using System.Text;
 namespace Store.Agent.Format;
 
 /// <summary>
-/// JSON that people can read, and behind it a line that holds it together. With a key the line is a MAC, so that nobody
-/// without the key can make one.
+/// Human-readable JSON followed by a line that protects its integrity. The line is a checksum or, if a key is
+/// configured, a MAC that cannot be forged without the key.
 /// <code>
-/// { "format": 1, "id": "20261127T203400Z-1f2e3d4c", "kind": "full", ... }
-/// sha256 9f86d081884c7d65...
+///   { "format": 1, "id": "20261127T203400Z-1f2e3d4c", "kind": "full", ... }
+///   sha256 9f86d081884c7d65...
 /// </code>
 /// </summary>
-sealed record SignedJson(string Json, string Seal)
+sealed record SignedJson(string Json, string Signature)
 {
     const string Checksum = "sha256",
         Mac = "hmac-sha256";
 
-    public bool IsSecret => Seal.StartsWith(Mac, StringComparison.Ordinal);
+    public bool HasMac => Signature.StartsWith(Mac, StringComparison.Ordinal);
 
-    /// <param name="json">Without a line's end.</param>
+    /// <summary>Appends the checksum or MAC to JSON text.</summary>
+    /// <param name="json">The JSON text, without a trailing newline.</param>
     public static byte[] Write(string json, BackupKey? key) =>
-        Encoding.UTF8.GetBytes($"{json}\n{SealOf($"{json}\n", key)}\n");
+        Encoding.UTF8.GetBytes($"{json}\n{ComputeSignature($"{json}\n", key)}\n");
 
     public static SignedJson Read(byte[] content)
     {
@@ -29,18 +30,18 @@ sealed record SignedJson(string Json, string Seal)
         return new(text[..end], text[end..].TrimEnd('\n'));
     }
 
-    /// <summary>Whether it is as it was written, with this key.</summary>
+    /// <summary>Returns whether the content is unmodified and was written with the given key.</summary>
     public bool Verify(BackupKey? key) =>
         CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(Seal),
-            Encoding.UTF8.GetBytes(SealOf(Json, key))
+            Encoding.UTF8.GetBytes(Signature),
+            Encoding.UTF8.GetBytes(ComputeSignature(Json, key))
         );
 
-    static string SealOf(string json, BackupKey? key)
+    static string ComputeSignature(string json, BackupKey? key)
     {
         var bytes = Encoding.UTF8.GetBytes(json);
         return key is null
             ? $"{Checksum} {Convert.ToHexStringLower(SHA256.HashData(bytes))}"
-            : $"{Mac} {Convert.ToHexStringLower(HMACSHA256.HashData(key.Sealing, bytes))}";
+            : $"{Mac} {Convert.ToHexStringLower(HMACSHA256.HashData(key.SigningKey, bytes))}";
     }
 }

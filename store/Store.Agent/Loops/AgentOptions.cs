@@ -5,7 +5,7 @@ using Store.Agent.Targets;
 
 namespace Store.Agent.Loops;
 
-/// <summary>Everything that `store agent` was told.</summary>
+/// <summary>The configuration of <c>store agent</c>.</summary>
 public sealed record AgentOptions
 {
     public required MemberOptions Member { get; init; }
@@ -14,35 +14,47 @@ public sealed record AgentOptions
 
     public string? EncryptionKeyFile { get; init; }
 
-    /// <summary>For copies and for what is read back, up to four times the size of the store while a drill is held;
-    /// what a crash left in it is removed at start.</summary>
-    public required string ScratchFolder { get; init; }
+    /// <summary>
+    /// The directory for snapshots and downloaded backups. Restore verification needs free space of up to four times
+    /// the size of the store. Files left by a crash are removed at startup.
+    /// </summary>
+    public required string ScratchDirectory { get; init; }
 
-    /// <summary>Null for as much as the disk has.</summary>
-    public long? ScratchBytesMax { get; init; }
+    /// <summary>
+    /// The scratch space limit in bytes, or <c>null</c> for no limit other than the size of the disk.
+    /// </summary>
+    public long? MaxScratchBytes { get; init; }
 
     public BackupSchedule Schedule { get; init; } = BackupSchedule.Default;
 
     public RetentionPolicy Retention { get; init; } = RetentionPolicy.Default;
 
-    /// <summary>Zero for none.</summary>
-    public TimeSpan DrillInterval { get; init; } = TimeSpan.FromDays(7);
+    /// <summary>The interval between restore verifications, or zero to disable them.</summary>
+    public TimeSpan VerificationInterval { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>Bytes a second that a full backup, or a merge of deltas, reads, stores and verifies at most; 0 for as
-    /// many as there can be.</summary>
+    /// <summary>
+    /// The rate limit in bytes per second for reading, storing and verifying a full backup or a merge, or 0 for no
+    /// limit.
+    /// </summary>
     public long FullRateLimit { get; init; } = 64 << 20;
 
-    /// <summary>How old an object must be that belongs to no backup, before it is removed: longer than any backup
-    /// takes.</summary>
-    public TimeSpan GarbageGrace { get; init; } = TimeSpan.FromHours(6);
+    /// <summary>
+    /// The minimum age at which an orphaned object is removed. It must exceed the duration of any backup.
+    /// </summary>
+    public TimeSpan GarbageGracePeriod { get; init; } = TimeSpan.FromHours(6);
 
-    /// <summary>For metrics and health.</summary>
+    /// <summary>The URL on which metrics and health checks are served.</summary>
     public required Uri ListenUrl { get; init; }
 
-    /// <summary>For requests over mutual TLS; null for none, and then they are only taken in clear, from members in
-    /// clear.</summary>
+    /// <summary>
+    /// The URL on which control requests are served over mTLS. If the value is <c>null</c>, the agent accepts plaintext
+    /// control requests instead, but only if it also connects to its member in plaintext.
+    /// </summary>
     public Uri? ControlUrl { get; init; }
 
-    /// <summary>What who asks in clear has to know where the agent has no password; null for nothing.</summary>
+    /// <summary>
+    /// The shared secret that authenticates plaintext requests if the agent has no password, or <c>null</c> if no
+    /// secret is required.
+    /// </summary>
     public string? RequestToken { get; init; }
 }

@@ -15,7 +15,7 @@ namespace Store.Agent.Loops;
 /// </summary>
 sealed class AgentServices : IDisposable
 {
-    static readonly TimeSpan KeyInterval = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan KeyPollInterval = TimeSpan.FromSeconds(5);
 
     readonly IBackupTarget target;
     readonly string? keyFile;
@@ -31,11 +31,11 @@ sealed class AgentServices : IDisposable
         Member = new(options.Member);
         Catalog = new(target, key);
         Reader = new(target, key);
-        Scratch = new(options.ScratchFolder, options.ScratchBytesMax);
+        Scratch = new(options.ScratchDirectory, options.MaxScratchBytes);
         var writer = new BackupWriter(target, Catalog, key, Scratch);
-        Taker = new(Member, writer, Scratch, options.FullRateLimit, time);
-        Merge = new(Catalog, Reader, writer, Scratch, version);
-        // It sees what anybody sees who restores: a catalog of its own.
+        Creator = new(Member, writer, Scratch, options.FullRateLimit, time);
+        Merger = new(Catalog, Reader, writer, Scratch, version);
+        // Verification uses a separate catalog, so that it sees the same backups as a real restore would.
         RestoreVerifier = new(new(target, key), Reader, Scratch, time);
         VerificationStore = new(target, key);
     }
@@ -50,23 +50,23 @@ sealed class AgentServices : IDisposable
 
     public ScratchSpace Scratch { get; }
 
-    public BackupCreator Taker { get; }
+    public BackupCreator Creator { get; }
 
-    public BackupMerger Merge { get; }
+    public BackupMerger Merger { get; }
 
     public RestoreVerifier RestoreVerifier { get; }
 
     public VerificationStore VerificationStore { get; }
 
     /// <summary>
-    /// Forgets old keys in time, and ends when the key file holds something else, or when it is told to.
+    /// Evicts expired data keys periodically, and returns when the key file changes or the agent stops.
     /// </summary>
     public async Task WatchKeyFileAsync(CancellationToken stopping)
     {
-        while (!stopping.IsCancellationRequested && key?.WasReplacedIn(keyFile!) is not true)
+        while (!stopping.IsCancellationRequested && key?.HasFileChanged(keyFile!) is not true)
         {
-            key?.DataKeys.Forget();
-            await Task.Delay(KeyInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            key?.DataKeys.EvictExpired();
+            await Task.Delay(KeyPollInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

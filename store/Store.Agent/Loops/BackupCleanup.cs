@@ -8,53 +8,62 @@ using Store.Telemetry.Throttling;
 namespace Store.Agent.Loops;
 
 /// <summary>
-/// Applies retention, merges incremental backups and collects garbage. Two agents may run it concurrently.
+/// Applies retention, merges incremental backups and collects garbage. It is safe for two agents to run the cleanup
+/// concurrently.
 /// </summary>
 sealed class BackupCleanup(AgentOptions options, AgentServices services, TimeProvider time, ILogger logger)
 {
-    static readonly TimeSpan InspectionIntervalMax = TimeSpan.FromMinutes(10);
+    static readonly TimeSpan MaxInspectionInterval = TimeSpan.FromMinutes(10);
 
     readonly long startTimestamp = time.GetTimestamp();
-    readonly OrphanTracker grace = new(options.GarbageGrace, time);
+    readonly OrphanTracker orphans = new(options.GarbageGracePeriod, time);
     TimeSpan nextInspection;
 
-    public async Task RunAsync(string folder, CancellationToken stopping)
+    public async Task RunAsync(string directory, CancellationToken stopping)
     {
-        var content = await services.Catalog.ReadAsync(folder, stopping);
+        var content = await services.Catalog.ReadAsync(directory, stopping);
         foreach (var expired in Expired(content, options.Retention, options.Schedule.FullInterval))
         {
             await services.Catalog.RemoveAsync(expired, stopping);
             AgentLog.Removed(logger, expired.Id, expired.To);
         }
         if (
-            MergePolicy.Next((await services.Catalog.ReadAsync(folder, stopping)).Backups, services.Reader.Opens) is
+            MergePolicy.Next(
+                (await services.Catalog.ReadAsync(directory, stopping)).Backups,
+                services.Reader.CanDecrypt
+            ) is
             { } run
         )
         {
-            var merged = await services.Merge.RunAsync(
+            var merged = await services.Merger.RunAsync(
                 run,
                 BackupCreator.NewId(time.GetUtcNow()),
                 TokenBucket.ForBytes(options.FullRateLimit, burst: TimeSpan.FromSeconds(1), time),
                 stopping
             );
-            AgentLog.Merged(logger, run.Deltas.Count, merged.From, merged.To, merged.StoredBytes);
+            AgentLog.Merged(logger, run.Incrementals.Count, merged.From, merged.To, merged.StoredBytes);
         }
-        // The wall clock may be set meanwhile.
-        var running = time.GetElapsedTime(startTimestamp);
-        if (running < nextInspection)
+        // Use the monotonic clock, because the wall clock can be changed while the agent runs.
+        var uptime = time.GetElapsedTime(startTimestamp);
+        if (uptime < nextInspection)
             return;
-        var interval = options.GarbageGrace / 4;
-        nextInspection = running + (interval < InspectionIntervalMax ? interval : InspectionIntervalMax);
-        var collected = await services.Catalog.CollectGarbageAsync(folder, grace, stopping);
+        var interval = options.GarbageGracePeriod / 4;
+        nextInspection = uptime + (interval < MaxInspectionInterval ? interval : MaxInspectionInterval);
+        var collected = await services.Catalog.CollectGarbageAsync(directory, orphans, stopping);
         if (collected > 0)
             AgentLog.CollectedGarbage(logger, collected);
     }
 
-    /// <summary>None while a backup cannot be read that may be readable again: it would need the deltas behind
-    /// it.</summary>
+    /// <summary>
+    /// Returns the expired backups. No backup expires while any backup is temporarily unreadable. Once the unreadable
+    /// backup becomes available again, restores will need the incremental backups that follow it.
+    /// </summary>
     internal static IReadOnlyList<Manifest> Expired(
         CatalogContent content,
         RetentionPolicy retention,
         TimeSpan fullInterval = default
-    ) => content.Unusable.Any(one => one.MayReturn) ? [] : Retention.Expired(content.Backups, retention, fullInterval);
+    ) =>
+        content.Unusable.Any(one => one.IsTemporarilyUnreadable)
+            ? []
+            : Retention.Expired(content.Backups, retention, fullInterval);
 }

@@ -9,9 +9,9 @@ using Store.Telemetry.Throttling;
 namespace Store.Agent.Loops;
 
 /// <summary>
-/// One agent's life: look, decide, take, tidy up, and look again. Nothing is remembered that is not at the target:
-/// after a crash it goes on from what is there. An attempt that failed is only waited for, longer each time; it stands
-/// in no later one's way.
+/// The agent's main loop, which lists the backups, takes the backup that is due, and cleans up. All durable state is
+/// stored at the backup target, so the agent can resume from that state after a crash. A failed attempt is retried with
+/// exponential backoff and does not block later attempts.
 /// </summary>
 sealed class BackupLoop(
     AgentOptions options,
@@ -23,32 +23,42 @@ sealed class BackupLoop(
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(5);
-    static readonly TimeSpan ListIntervalInTurn = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan ActiveListInterval = TimeSpan.FromSeconds(30);
     static readonly TimeSpan RankingInterval = TimeSpan.FromSeconds(3);
     static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
     static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
-    /// <summary>A delta that takes longer is very large, or there is no processor time left over.</summary>
-    static readonly TimeSpan SlowDeltaThreshold = TimeSpan.FromSeconds(3);
+    /// <summary>
+    /// The duration above which an incremental backup is considered slow. A slow backup is either very large or starved
+    /// of CPU time.
+    /// </summary>
+    static readonly TimeSpan SlowIncrementalThreshold = TimeSpan.FromSeconds(3);
 
-    /// <summary>Waits are told by <see cref="Running"/>: the wall clock may be set while the agent runs.</summary>
+    /// <summary>
+    /// The start of <see cref="Uptime"/>. Delays use the monotonic clock, because the wall clock can be changed while
+    /// the agent runs.
+    /// </summary>
     readonly long startTimestamp = time.GetTimestamp();
 
-    /// <summary>What the backups ended with when one became due, and when that was.</summary>
-    (string? Newest, TimeSpan Since)? waiting;
+    /// <summary>
+    /// The time at which the next backup became due, and the ID of the backup that was the latest at that time.
+    /// </summary>
+    (string? Newest, TimeSpan Since)? due;
     Task? full;
 
-    /// <summary>What the full backup under way will be.</summary>
-    volatile Manifest? begun;
+    /// <summary>The draft manifest of the full backup in progress.</summary>
+    volatile Manifest? fullInProgress;
     TimeSpan nextFull;
     int fullFailures;
     long lastSequence;
 
-    /// <summary>The schedule compares the member's clock with the agent's. This keeps the interval if they
-    /// differ.</summary>
-    TimeSpan nextDelta;
-    CatalogContent? known;
-    string folder = "";
+    /// <summary>
+    /// The earliest time for the next incremental backup. The schedule compares timestamps from the member's clock with
+    /// the agent's clock. This field enforces the backup interval even if those clocks differ.
+    /// </summary>
+    TimeSpan nextIncremental;
+    CatalogContent? cachedCatalog;
+    string directory = "";
     TimeSpan nextList;
     int? rank;
     TimeSpan nextRanking;
@@ -58,16 +68,19 @@ sealed class BackupLoop(
     Task? cleanupTask;
     TimeSpan nextCleanup;
 
-    TimeSpan Running => time.GetElapsedTime(startTimestamp);
+    TimeSpan Uptime => time.GetElapsedTime(startTimestamp);
 
     public async Task RunAsync(CancellationToken stopping)
     {
         for (var failures = 0; !stopping.IsCancellationRequested; )
         {
-            var wait = options.Schedule.DeltaInterval < PollInterval ? options.Schedule.DeltaInterval : PollInterval;
+            var wait =
+                options.Schedule.IncrementalInterval < PollInterval
+                    ? options.Schedule.IncrementalInterval
+                    : PollInterval;
             try
             {
-                // What was taken is to be seen at once.
+                // Skip the delay, so that the status reflects the new backup immediately.
                 if (await RunOnceAsync(stopping))
                     wait = TimeSpan.Zero;
                 failures = 0;
@@ -78,19 +91,20 @@ sealed class BackupLoop(
             }
             catch (Exception e)
             {
-                // Also what nobody foresaw: an odd object at the target must not end drills and answers, too.
-                known = null;
-                wait = Report(BackupException.Of(e), failures++);
+                // Catch unexpected exceptions too, so that a malformed object at the target does not also stop restore
+                // verification and queries.
+                cachedCatalog = null;
+                wait = ReportFailure(BackupException.From(e), failures++);
             }
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        // It was told to stop, too.
+        // The background tasks observe the same cancellation token.
         await Task.WhenAll(full ?? Task.CompletedTask, cleanupTask ?? Task.CompletedTask)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>How long to wait now.</summary>
-    TimeSpan Report(BackupException failure, int failures)
+    /// <summary>Records and logs a failure, and returns the backoff delay.</summary>
+    TimeSpan ReportFailure(BackupException failure, int failures)
     {
         var wait = Retries.Delay(failures);
         state.RecordFailure(failure, time.GetUtcNow());
@@ -98,42 +112,46 @@ sealed class BackupLoop(
         return wait;
     }
 
-    /// <returns>Whether a delta was taken.</returns>
+    /// <summary>Runs one iteration of the loop.</summary>
+    /// <returns>Whether an incremental backup was taken.</returns>
     async Task<bool> RunOnceAsync(CancellationToken stopping)
     {
         var member = await services.Member.StatusAsync(stopping);
-        if (!member.HasBegun)
+        if (!member.HasIncarnation)
         {
-            LogRole("the cluster has had no leader yet");
+            LogRole("inactive: the cluster has not elected its first leader");
             return false;
         }
         var now = time.GetUtcNow();
-        // Before the list is looked at: one from before the full backup's end would have another one taken.
-        await EndFullAsync();
+        // Collect the result of the full backup before listing the backups. A listing that was taken before the full
+        // backup finished would trigger another full backup.
+        await CompleteFullAsync();
         var content = await ListAsync(member, now, stopping);
         state.Observe(member, content, now);
         var next = Decide(content, member, now);
         var newest = RecoveryPlan.Newest(content.Backups)?.Chain[^1];
         lastSequence = content.Backups.Max(backup => (long?)backup.Sequence) ?? 0;
-        waiting =
+        due =
             next is NextBackup.Nothing ? null
-            : waiting is { } since && since.Newest == newest?.Id ? since
-            : (newest?.Id, Running);
+            : due is { } since && since.Newest == newest?.Id ? since
+            : (newest?.Id, Uptime);
         await RankAsync(member, stopping);
-        if (!AgentRanking.IsMine(rank, Running - waiting?.Since, next))
+        if (!AgentRanking.ShouldTakeBackup(rank, Uptime - due?.Since, next))
             return false;
-        var took = await TakeAsync(next, newest, stopping);
-        await CleanUpAsync(member.Folder, stopping);
+        var took = await TakeBackupAsync(next, newest, stopping);
+        await CleanUpAsync(member.DirectoryPath, stopping);
         return took;
     }
 
-    /// <summary>Takes the outcome of a full backup that has ended. One that failed is waited for by itself: deltas go
-    /// on.</summary>
-    async Task EndFullAsync()
+    /// <summary>
+    /// Collects the result of a finished full backup. A failed full backup has its own backoff, so incremental backups
+    /// continue.
+    /// </summary>
+    async Task CompleteFullAsync()
     {
         if (full is not { IsCompleted: true } ended)
             return;
-        (full, begun, known) = (null, null, null);
+        (full, fullInProgress, cachedCatalog) = (null, null, null);
         try
         {
             await ended;
@@ -141,7 +159,7 @@ sealed class BackupLoop(
         }
         catch (BackupException e)
         {
-            nextFull = Running + Report(e, fullFailures++);
+            nextFull = Uptime + ReportFailure(e, fullFailures++);
         }
     }
 
@@ -151,99 +169,115 @@ sealed class BackupLoop(
             member,
             options.Schedule,
             now,
-            isFullUnderWay: full is not null || Running < nextFull,
-            begun,
-            state.Wanted
+            isFullInProgress: full is not null || Uptime < nextFull,
+            fullInProgress,
+            state.FullBackupRequest
         );
 
     /// <summary>
-    /// A list costs money in a cloud. Whoever has the turn makes one when a backup seems due, to see whether another
-    /// agent has taken it; all do from time to time.
+    /// Returns the backups, from the cache if possible, because cloud providers charge for list requests. Every agent
+    /// refreshes its listing periodically. The active agent also refreshes the listing when a backup appears to be due,
+    /// to check whether another agent has already taken that backup.
     /// </summary>
     async Task<CatalogContent> ListAsync(MemberStatus member, DateTimeOffset now, CancellationToken stopping)
     {
         if (
-            known is { } last
-            && member.Folder == folder
-            && Running < nextList
+            cachedCatalog is { } last
+            && member.DirectoryPath == directory
+            && Uptime < nextList
             && !(rank == 0 && Decide(last, member, now) is not NextBackup.Nothing)
         )
             return last;
-        known = await services.Catalog.ReadAsync(member.Folder, stopping);
-        folder = member.Folder;
-        nextList = Running + (rank == 0 ? ListIntervalInTurn : ListInterval);
-        var problems = known.UnusableSummary;
+        cachedCatalog = await services.Catalog.ReadAsync(member.DirectoryPath, stopping);
+        directory = member.DirectoryPath;
+        nextList = Uptime + (rank == 0 ? ActiveListInterval : ListInterval);
+        var problems = cachedCatalog.UnusableSummary;
         if (!problems.SequenceEqual(loggedUnusable))
             foreach (var problem in problems)
                 AgentLog.Unusable(logger, problem);
         loggedUnusable = problems;
-        return known;
+        return cachedCatalog;
     }
 
-    /// <summary>Members come, go and lead; but not every half second is worth a question to all of them.</summary>
+    /// <summary>
+    /// Refreshes this agent's rank. Membership and leadership can change, but too rarely to justify querying all
+    /// members on every iteration.
+    /// </summary>
     async Task RankAsync(MemberStatus member, CancellationToken stopping)
     {
-        if (Running < nextRanking)
+        if (Uptime < nextRanking)
             return;
-        var order = AgentRanking.Order(await services.Member.AllAsync(stopping));
+        var order = AgentRanking.Order(await services.Member.AllStatusesAsync(stopping));
         rank = AgentRanking.RankOf(member.MemberId, order);
         state.SetRank(rank);
         LogRole(AgentRanking.Describe(rank, order));
-        nextRanking = Running + RankingInterval;
+        nextRanking = Uptime + RankingInterval;
     }
 
-    /// <summary>Once for as long as it stays so.</summary>
-    void LogRole(string turn)
+    /// <summary>Logs the agent's role if it has changed.</summary>
+    void LogRole(string role)
     {
-        if (turn == loggedRole)
+        if (role == loggedRole)
             return;
-        loggedRole = turn;
-        AgentLog.Turn(logger, turn);
+        loggedRole = role;
+        AgentLog.RoleChanged(logger, role);
     }
 
-    /// <summary>A full backup may take long; deltas go on beside it.</summary>
-    async Task<bool> TakeAsync(NextBackup next, Manifest? newest, CancellationToken stopping)
+    /// <summary>
+    /// Starts a full backup in the background or takes an incremental backup. Incremental backups continue while a full
+    /// backup is in progress.
+    /// </summary>
+    async Task<bool> TakeBackupAsync(NextBackup next, Manifest? newest, CancellationToken stopping)
     {
-        if (next is NextBackup.Full(var why))
-            full = FullAsync(why, newest, stopping);
-        if (next is not NextBackup.Delta(var after) || Running < nextDelta)
+        if (next is NextBackup.Full(var reason))
+            full = TakeFullBackupAsync(reason, newest, stopping);
+        if (next is not NextBackup.Incremental(var after) || Uptime < nextIncremental)
             return false;
-        var started = Running;
-        nextDelta = started + options.Schedule.DeltaInterval;
-        var taking = services.Taker.DeltaAsync(after, withHash: false, stopping);
-        // It may never end with what nobody else wants.
-        if (await Task.WhenAny(taking, Task.Delay(SlowDeltaThreshold, time, stopping)) != taking)
+        var started = Uptime;
+        nextIncremental = started + options.Schedule.IncrementalInterval;
+        var backupTask = services.Creator.CreateIncrementalAsync(after, withHash: false, stopping);
+        // A slow backup might never finish if it only gets idle CPU time, so disable the idle scheduling policy.
+        if (await Task.WhenAny(backupTask, Task.Delay(SlowIncrementalThreshold, time, stopping)) != backupTask)
             LowPriority.Apply(idle: false);
-        var delta = await taking;
-        // What nobody else wants is enough as long as deltas are prompt with it. Said after each, since threads are
-        // made meanwhile.
-        LowPriority.Apply(idle: Running - started <= SlowDeltaThreshold);
-        known = null;
-        if (delta is not null)
-            state.RecordBackup(delta, Running - started);
-        else if (full is null && Running >= nextFull)
-            full = FullAsync("the member's history does not go on from the last backup", newest, stopping);
-        return delta is not null;
+        var incremental = await backupTask;
+        // Idle CPU time is sufficient as long as incremental backups finish quickly. The policy is reapplied after each
+        // backup, because new threads may have been created.
+        LowPriority.Apply(idle: Uptime - started <= SlowIncrementalThreshold);
+        cachedCatalog = null;
+        if (incremental is not null)
+            state.RecordBackup(incremental, Uptime - started);
+        else if (full is null && Uptime >= nextFull)
+            full = TakeFullBackupAsync(
+                "the member's revision history does not continue from the last backup",
+                newest,
+                stopping
+            );
+        return incremental is not null;
     }
 
-    async Task FullAsync(string why, Manifest? newest, CancellationToken stopping)
+    async Task TakeFullBackupAsync(string reason, Manifest? newest, CancellationToken stopping)
     {
-        AgentLog.TakingFull(logger, why);
-        var started = Running;
-        var full = await services.Taker.FullAsync(newest, lastSequence + 1, draft => begun = draft, stopping);
-        state.RecordBackup(full, Running - started);
-        AgentLog.TookFull(
+        AgentLog.TakingFull(logger, reason);
+        var started = Uptime;
+        var full = await services.Creator.CreateFullAsync(
+            newest,
+            lastSequence + 1,
+            draft => fullInProgress = draft,
+            stopping
+        );
+        state.RecordBackup(full, Uptime - started);
+        AgentLog.FullCompleted(
             logger,
             full.Id,
             full.To,
             full.PlainBytes,
             full.StoredBytes,
-            (Running - started).TotalSeconds
+            (Uptime - started).TotalSeconds
         );
     }
 
-    /// <summary>Merging may take long, too.</summary>
-    async Task CleanUpAsync(string folder, CancellationToken stopping)
+    /// <summary>Starts the cleanup in the background when it is due, because merging can take a long time.</summary>
+    async Task CleanUpAsync(string directory, CancellationToken stopping)
     {
         if (cleanupTask is { IsCompleted: true } ended)
         {
@@ -254,12 +288,12 @@ sealed class BackupLoop(
             }
             catch (BackupException e)
             {
-                Report(e, 0);
+                ReportFailure(e, 0);
             }
         }
-        if (cleanupTask is not null || Running < nextCleanup)
+        if (cleanupTask is not null || Uptime < nextCleanup)
             return;
-        nextCleanup = Running + CleanupInterval;
-        cleanupTask = cleanup.RunAsync(folder, stopping);
+        nextCleanup = Uptime + CleanupInterval;
+        cleanupTask = cleanup.RunAsync(directory, stopping);
     }
 }

@@ -14,7 +14,9 @@ namespace Store.Agent.Loops;
 /// </summary>
 sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider time, ILogger logger)
 {
-    /// <summary>What differs between two old moments is read from both at once.</summary>
+    /// <summary>
+    /// The number of queries that are served concurrently. A diff between two compacted revisions reads both at once.
+    /// </summary>
     const int ConcurrentQueries = 2;
 
     static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
@@ -29,7 +31,7 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
             var wait = TimeSpan.Zero;
             try
             {
-                await services.Member.AskAsync(
+                await services.Member.InvokeAsync(
                     (channel, headers) => ServeOneAsync(new(channel), headers, stopping),
                     stopping
                 );
@@ -43,16 +45,17 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
         }
     }
 
-    /// <returns>False when the member ended the call without a query.</returns>
+    /// <summary>Waits for one query and serves it.</summary>
+    /// <returns><c>false</c> if the member closed the call without sending a query.</returns>
     async Task<bool> ServeOneAsync(Backup.BackupClient member, Metadata headers, CancellationToken stopping)
     {
         using var call = member.ServeQueries(headers, cancellationToken: stopping);
         if (!await call.ResponseStream.MoveNext(stopping))
             return false;
         var query = call.ResponseStream.Current;
-        using var awaited = LowPriority.Boost();
+        using var boost = LowPriority.Boost();
         using var canceled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        // The member ends the call when it has all, or wants no more.
+        // The member closes the call when it has received the full response or no longer needs it.
         var end = call
             .ResponseStream.MoveNext(stopping)
             .ContinueWith(_ => canceled.CancelAsync(), TaskScheduler.Default)
@@ -63,11 +66,11 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
         }
         catch (Exception e) when (!canceled.IsCancellationRequested)
         {
-            var why = e is StorageException or BackendFormatException or IOException
+            var reason = e is StorageException or BackendFormatException or IOException
                 ? e.Message
-                : BackupException.Of(e).Message;
-            AgentLog.NotAnswered(logger, why);
-            await call.RequestStream.WriteAsync(new() { Error = why }, canceled.Token);
+                : BackupException.From(e).Message;
+            AgentLog.QueryFailed(logger, reason);
+            await call.RequestStream.WriteAsync(new() { Error = reason }, canceled.Token);
         }
         await call.RequestStream.CompleteAsync();
         await end;
@@ -76,28 +79,31 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
 
     async Task RespondAsync(
         AgentQuery query,
-        IClientStreamWriter<AgentResponse> answer,
+        IClientStreamWriter<AgentResponse> responses,
         CancellationToken cancellationToken
     )
     {
         if (query.QueryCase == AgentQuery.QueryOneofCase.Backups)
         {
             var status = state.Status;
-            var drill = await services.VerificationStore.LastAsync(status, cancellationToken);
-            await answer.WriteAsync(new() { Backups = BackupsResponseMapper.Of(status, drill) }, cancellationToken);
+            var verification = await services.VerificationStore.LastAsync(status, cancellationToken);
+            await responses.WriteAsync(
+                new() { Backups = BackupsResponseMapper.Map(status, verification) },
+                cancellationToken
+            );
             return;
         }
 
-        var folder = (await services.Member.StatusAsync(cancellationToken)).Folder;
-        var content = await services.Catalog.ReadAsync(folder, cancellationToken);
-        var past = new BackupHistoryReader(content, services.Reader, services.Scratch);
+        var directory = (await services.Member.StatusAsync(cancellationToken)).DirectoryPath;
+        var content = await services.Catalog.ReadAsync(directory, cancellationToken);
+        var history = new BackupHistoryReader(content, services.Reader, services.Scratch);
         var pieces = query.QueryCase switch
         {
-            AgentQuery.QueryOneofCase.Content => past.ContentAsync(query.Content, cancellationToken),
-            AgentQuery.QueryOneofCase.Changes => past.ChangesAsync(query.Changes, cancellationToken),
+            AgentQuery.QueryOneofCase.Content => history.ContentAsync(query.Content, cancellationToken),
+            AgentQuery.QueryOneofCase.Changes => history.ChangesAsync(query.Changes, cancellationToken),
             _ => throw new BackupException(BackupFailure.Misconfigured, "the backup agent does not support this query"),
         };
         await foreach (var piece in pieces)
-            await answer.WriteAsync(piece, cancellationToken);
+            await responses.WriteAsync(piece, cancellationToken);
     }
 }

@@ -6,9 +6,9 @@ using Store.Agent.Verification;
 namespace Store.Agent.Loops;
 
 /// <summary>
-/// Periodically verifies a restore on the active agent. It first takes an incremental backup with the member's hash.
-/// With public-key encryption the agent can read only its own recent backups (<see cref="DataKeys"/>), so verification
-/// then waits for the next full backup.
+/// Periodically runs a restore verification on the active agent. Each verification starts with an incremental backup
+/// that includes the member's hash. With public-key encryption, the agent can read only its own recent backups (see
+/// <see cref="DataKeys"/>), so verification may have to wait for the next full backup.
 /// </summary>
 sealed class VerificationLoop(
     AgentOptions options,
@@ -23,15 +23,18 @@ sealed class VerificationLoop(
 
     VerificationResult? last;
 
-    /// <summary>The cluster that <see cref="last"/> is of.</summary>
-    string readOf = "";
+    /// <summary>The backup directory of the cluster that the result in <see cref="last"/> belongs to.</summary>
+    string lastDirectory = "";
 
-    /// <summary>The full backup that only the private key reads: a newer one is waited for.</summary>
+    /// <summary>
+    /// The ID of the full backup that cannot be read without the private key. Verification waits for a newer full
+    /// backup.
+    /// </summary>
     string? unreadable;
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var wait = options.DrillInterval > TimeSpan.Zero ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
+        var wait = options.VerificationInterval > TimeSpan.Zero ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
         while (true)
         {
             await Task.Delay(wait, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -40,8 +43,8 @@ sealed class VerificationLoop(
             wait = PollInterval;
             try
             {
-                if (state.Status.Turn && await IsDueAsync(state.Status, stopping))
-                    await DrillAsync(stopping);
+                if (state.Status.Active && await IsDueAsync(state.Status, stopping))
+                    await VerifyAsync(stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
@@ -49,22 +52,24 @@ sealed class VerificationLoop(
             }
             catch (Exception e)
             {
-                AgentLog.VerificationNotRun(logger, BackupException.Of(e).Message);
+                AgentLog.VerificationNotRun(logger, BackupException.From(e).Message);
                 wait = RetryInterval;
             }
         }
     }
 
-    /// <summary>What the target tells is read at the first look, and again before a drill: another agent may have held
-    /// one since.</summary>
+    /// <summary>
+    /// Returns whether a verification is due. The last result is read from the backup target on the first check. It is
+    /// read again before each verification, because another agent may have run a verification in the meantime.
+    /// </summary>
     async Task<bool> IsDueAsync(AgentStatus status, CancellationToken stopping)
     {
-        if (status.Folder.Length == 0 || (unreadable is not null && status.LastFull?.Id == unreadable))
+        if (status.Directory.Length == 0 || (unreadable is not null && status.LastFull?.Id == unreadable))
             return false;
-        if (readOf == status.Folder && !IsDue(status))
+        if (lastDirectory == status.Directory && !IsDue(status))
             return false;
-        last = await services.VerificationStore.ReadAsync(status.Folder, stopping);
-        readOf = status.Folder;
+        last = await services.VerificationStore.ReadAsync(status.Directory, stopping);
+        lastDirectory = status.Directory;
         if (last is not null)
             state.SetVerification(last);
         return IsDue(status);
@@ -74,15 +79,15 @@ sealed class VerificationLoop(
         VerificationSchedule.IsDue(
             last?.At,
             status.Older is [var oldest, ..] ? oldest.From : status.RecoverableFrom,
-            options.DrillInterval,
+            options.VerificationInterval,
             time.GetUtcNow()
         );
 
-    async Task DrillAsync(CancellationToken stopping)
+    async Task VerifyAsync(CancellationToken stopping)
     {
-        var folder = (await services.Member.StatusAsync(stopping)).Folder;
-        var newest = RecoveryPlan.Newest((await services.Catalog.ReadAsync(folder, stopping)).Backups);
-        if (newest is not null && !services.Reader.Opens(newest))
+        var directory = (await services.Member.StatusAsync(stopping)).DirectoryPath;
+        var newest = RecoveryPlan.Newest((await services.Catalog.ReadAsync(directory, stopping)).Backups);
+        if (newest is not null && !services.Reader.CanDecrypt(newest))
         {
             unreadable = state.Status.LastFull?.Id;
             AgentLog.VerificationDeferred(logger, unreadable ?? "");
@@ -90,24 +95,26 @@ sealed class VerificationLoop(
         }
         var reference = newest is null
             ? null
-            : await services.Taker.DeltaAsync(newest.Chain[^1], withHash: true, stopping);
-        var result = await services.RestoreVerifier.RunAsync(folder, reference, stopping);
-        (last, readOf) = (result, folder);
-        await SaveAsync(folder, result, stopping);
+            : await services.Creator.CreateIncrementalAsync(newest.Chain[^1], withHash: true, stopping);
+        var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
+        (last, lastDirectory) = (result, directory);
+        await SaveAsync(directory, result, stopping);
         state.SetVerification(result);
         if (result.Problem is null)
-            AgentLog.VerificationPassed(logger, result.Revision, result.HashCompared, result.Took.TotalSeconds);
+            AgentLog.VerificationPassed(logger, result.Revision, result.HashCompared, result.Duration.TotalSeconds);
         else
             AgentLog.VerificationFailed(logger, result.Revision, result.Problem);
     }
 
-    /// <summary>Before it is told, so that what was told outlives the agent. Without it the next agent holds a drill
-    /// too many.</summary>
-    async Task SaveAsync(string folder, VerificationResult result, CancellationToken stopping)
+    /// <summary>
+    /// Stores the result before it is reported, so that a reported result survives a restart. If the result cannot be
+    /// stored, the next active agent runs one extra verification.
+    /// </summary>
+    async Task SaveAsync(string directory, VerificationResult result, CancellationToken stopping)
     {
         try
         {
-            await services.VerificationStore.WriteAsync(folder, result, stopping);
+            await services.VerificationStore.WriteAsync(directory, result, stopping);
         }
         catch (BackupException e)
         {

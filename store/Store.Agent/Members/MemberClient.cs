@@ -8,23 +8,23 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Store.Agent.Members;
 
-/// <summary>A copy that is under way: what it is of, then its content.</summary>
-public sealed class MemberCopy(CopyHead head, AsyncServerStreamingCall<CopyResponse> call) : IDisposable
+/// <summary>A snapshot that is being streamed from a member, consisting of a header followed by the content.</summary>
+public sealed class SnapshotStream(CopyHeader header, AsyncServerStreamingCall<CopyResponse> call) : IDisposable
 {
-    public CopyHead Head { get; } = head;
+    public CopyHeader Header { get; } = header;
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        while (await MemberClient.AskAsync(() => call.ResponseStream.MoveNext(cancellationToken)))
+        while (await MemberClient.InvokeAsync(() => call.ResponseStream.MoveNext(cancellationToken)))
             yield return call.ResponseStream.Current.Blob.Memory;
     }
 
     public void Dispose() => call.Dispose();
 }
 
-/// <summary>What the agent asks of members. Failures are <see cref="BackupException"/>s.</summary>
+/// <summary>The agent's gRPC client for members. Failures are thrown as <see cref="BackupException"/>.</summary>
 public sealed class MemberClient : IDisposable
 {
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -36,16 +36,21 @@ public sealed class MemberClient : IDisposable
     public MemberClient(MemberOptions options)
     {
         this.options = options;
-        if (options.CaFile is { } file)
-            _ = CertificateFiles.ReadCas(file);
+        if (options.CAFile is { } file)
+            _ = CertificateFiles.ReadCACertificates(file);
         channel = Open(options.Endpoint);
     }
 
-    /// <summary>Returns the status without the incarnation. It needs no role, and works with etcd too.</summary>
-    public Task<MemberStatus> ReachAsync(CancellationToken cancellationToken) =>
+    /// <summary>
+    /// Returns the member's status without the incarnation. This call requires no role and also works with etcd.
+    /// </summary>
+    public Task<MemberStatus> ProbeAsync(CancellationToken cancellationToken) =>
         StatusAsync(channel, cancellationToken);
 
-    /// <summary>Queries the incarnation every time, since another cluster may have taken over the address.</summary>
+    /// <summary>
+    /// Returns the member's status. The incarnation is queried every time, because another cluster may have taken over
+    /// the address.
+    /// </summary>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken)
     {
         var status = await StatusAsync(channel, cancellationToken);
@@ -53,32 +58,47 @@ public sealed class MemberClient : IDisposable
             call => new Backup.BackupClient(channel).ClusterAsync(new(), call),
             cancellationToken
         );
-        return cluster.Incarnation == 0 ? status : status with { Incarnation = BackupName.Number(cluster.Incarnation) };
+        return cluster.Incarnation == 0
+            ? status
+            : status with
+            {
+                Incarnation = BackupName.FormatId(cluster.Incarnation),
+            };
     }
 
-    /// <summary>Of all members that answer in time, without incarnations; each is asked at the first of its client
-    /// URLs.</summary>
-    public async Task<IReadOnlyList<MemberStatus>> AllAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the status, without the incarnation, of every member that responds in time. Each member is queried at
+    /// its first client URL.
+    /// </summary>
+    public async Task<IReadOnlyList<MemberStatus>> AllStatusesAsync(CancellationToken cancellationToken)
     {
         var list = await CallAsync(
             call => new Cluster.ClusterClient(channel).MemberListAsync(new(), call),
             cancellationToken
         );
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             list.Members.Where(member => member.ClientURLs.Count > 0)
                 .Select(member => TryStatusAsync(new(member.ClientURLs[0]), cancellationToken))
         );
-        return [.. answers.OfType<MemberStatus>()];
+        return [.. responses.OfType<MemberStatus>()];
     }
 
-    /// <param name="after">The rows up to it are left out.</param>
-    /// <param name="whole">They are not, and it is only asked whether the member's history has it.</param>
-    /// <param name="rateLimit">Bytes a second that the member reads at most before it answers; 0 for no limit.</param>
-    /// <returns>Null when the member cannot go on from there: compaction has passed it, or its history ends
-    /// before.</returns>
-    public async Task<MemberCopy?> CopyAsync(
+    /// <summary>Starts streaming a snapshot from the member.</summary>
+    /// <param name="after">The last revision to omit. The snapshot contains only later rows.</param>
+    /// <param name="full">
+    /// Whether to include all rows. In that case, the member uses the <paramref name="after"/> argument only to report
+    /// whether its history contains that revision.
+    /// </param>
+    /// <param name="rateLimit">
+    /// The rate limit in bytes per second for the scan that the member performs before it responds, or 0 for no limit.
+    /// </param>
+    /// <returns>
+    /// The stream, or <c>null</c> if the revision in <paramref name="after"/> has been compacted or is later than the
+    /// member's current revision.
+    /// </returns>
+    public async Task<SnapshotStream?> CopyAsync(
         long after,
-        bool whole,
+        bool full,
         bool withHash,
         long rateLimit,
         CancellationToken cancellationToken
@@ -86,14 +106,14 @@ public sealed class MemberClient : IDisposable
     {
         try
         {
-            return await AskAsync(
+            return await InvokeAsync(
                 async (_, headers) =>
                 {
                     var call = new Backup.BackupClient(channel).Copy(
                         new()
                         {
                             AfterRevision = after,
-                            Whole = whole,
+                            Full = full,
                             WithHash = withHash,
                             BytesPerSecond = rateLimit,
                         },
@@ -104,12 +124,12 @@ public sealed class MemberClient : IDisposable
                     {
                         if (
                             await call.ResponseStream.MoveNext(cancellationToken)
-                            && call.ResponseStream.Current.Head is { } head
+                            && call.ResponseStream.Current.Header is { } header
                         )
-                            return new MemberCopy(head, call);
+                            return new SnapshotStream(header, call);
                         throw new BackupException(
                             BackupFailure.Member,
-                            $"{options.Endpoint}: the member answered without saying what the copy is of"
+                            $"{options.Endpoint}: the member's response has no snapshot header"
                         );
                     }
                     catch
@@ -129,18 +149,21 @@ public sealed class MemberClient : IDisposable
 
     public void Dispose() => channel.Dispose();
 
-    internal static async Task<T> AskAsync<T>(Func<Task<T>> question)
+    internal static async Task<T> InvokeAsync<T>(Func<Task<T>> action)
     {
         try
         {
-            return await question();
+            return await action();
         }
         catch (RpcException e)
         {
-            var hint = e.StatusCode == StatusCode.Unimplemented ? "; the agent needs a store, not etcd" : "";
+            var hint =
+                e.StatusCode == StatusCode.Unimplemented
+                    ? "; the agent requires a StoreCluster member and does not work with etcd"
+                    : "";
             throw new BackupException(
                 BackupFailure.Member,
-                $"the member answered: {e.Status.Detail} ({e.StatusCode}){hint}",
+                $"the member returned an error: {e.Status.Detail} ({e.StatusCode}){hint}",
                 e
             );
         }
@@ -168,7 +191,7 @@ public sealed class MemberClient : IDisposable
             cancellationToken
         );
         return new(
-            BackupName.Number(status.Header.ClusterId),
+            BackupName.FormatId(status.Header.ClusterId),
             status.Header.MemberId,
             status.Header.Revision,
             status.RaftAppliedIndex,
@@ -179,18 +202,20 @@ public sealed class MemberClient : IDisposable
     }
 
     Task<T> CallAsync<T>(Func<CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken) =>
-        AskAsync((_, headers) => call(new(headers, Deadline, cancellationToken)).ResponseAsync, cancellationToken);
+        InvokeAsync((_, headers) => call(new(headers, Deadline, cancellationToken)).ResponseAsync, cancellationToken);
 
-    /// <summary>Runs any call, also against etcd. Authenticates if needed, and renews an expired token once.</summary>
-    public async Task<T> AskAsync<T>(Func<GrpcChannel, Metadata, Task<T>> call, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs an arbitrary call against a member or etcd. Authenticates if necessary, and renews an expired token once.
+    /// </summary>
+    public async Task<T> InvokeAsync<T>(Func<GrpcChannel, Metadata, Task<T>> call, CancellationToken cancellationToken)
     {
-        for (var again = false; ; again = true)
+        for (var isRetry = false; ; isRetry = true)
         {
             try
             {
-                return await AskAsync(async () => await call(channel, await HeadersAsync(cancellationToken)));
+                return await InvokeAsync(async () => await call(channel, await HeadersAsync(cancellationToken)));
             }
-            // Nobody has answered: the failure is this side's, and not what a member said.
+            // The connection failed, so the gRPC status came from the client library and not from a member.
             catch (BackupException e)
                 when (e.InnerException
                         is RpcException { StatusCode: StatusCode.Unavailable, Status.DebugException: { } cause }
@@ -199,7 +224,7 @@ public sealed class MemberClient : IDisposable
                 throw Unreachable(cause.GetBaseException(), e.InnerException);
             }
             catch (BackupException e)
-                when (!again
+                when (!isRetry
                     && options.User is not null
                     && e.InnerException
                         is RpcException { StatusCode: StatusCode.Unauthenticated or StatusCode.InvalidArgument }
@@ -215,8 +240,8 @@ public sealed class MemberClient : IDisposable
             BackupFailure.Member,
             cause is BackupException untrusted
                 ? $"{options.Endpoint}: {untrusted.Message}"
-                : $"no member answers at {options.Endpoint} ({cause.Message}); start it, or give its client URL"
-                    + " with --endpoint",
+                : $"cannot connect to a member at {options.Endpoint} ({cause.Message}); start the member or specify its"
+                    + $" client URL with --endpoint",
             inner
         );
 
@@ -243,7 +268,7 @@ public sealed class MemberClient : IDisposable
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
         {
-            // Authentication is not on yet, or not any more.
+            // Authentication is not enabled.
             return [];
         }
     }
@@ -255,10 +280,10 @@ public sealed class MemberClient : IDisposable
             ConnectTimeout = TimeSpan.FromSeconds(3),
             KeepAlivePingDelay = TimeSpan.FromSeconds(10),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
-            // Docker gives its containers HTTP_PROXY. .NET would ask that one for a member at 127.0.0.1, too, and a
-            // proxy does not pass on what is gRPC in clear.
+            // Docker sets HTTP_PROXY in containers. .NET would use the proxy even for a member at 127.0.0.1, and
+            // proxies do not forward plaintext gRPC.
             UseProxy = false,
-            SslOptions = new ServerConnector(endpoint, options.CaFile, "give its authority with --cacert").SslOptions(
+            SslOptions = new ServerConnector(endpoint, options.CAFile, "specify its CA with --cacert").SslOptions(
                 options.InsecureSkipVerify
             ),
         };

@@ -1,19 +1,20 @@
 namespace Store.Agent.Members;
 
-/// <param name="Endpoint">The client URL of the member beside the agent.</param>
-/// <param name="CaFile">Null takes the system's authorities.</param>
+/// <summary>The settings for connecting to a member.</summary>
+/// <param name="Endpoint">The client URL of the agent's member.</param>
+/// <param name="CAFile">The CA bundle, or <c>null</c> to use the system trust store.</param>
 public sealed record MemberOptions(
     Uri Endpoint,
-    string? CaFile,
+    string? CAFile,
     string? CertFile,
     string? KeyFile,
     string? User,
     string? PasswordFile
 )
 {
-    /// <summary>Where it comes from no file.</summary>
+    /// <summary>The password, if it is not read from a file.</summary>
     public string? Password { get; init; }
 
-    /// <summary>Takes any certificate for the member's.</summary>
+    /// <summary>Whether to skip verification of the member's certificate.</summary>
     public bool InsecureSkipVerify { get; init; }
 }

@@ -2,8 +2,8 @@ using Store.Agent.Format;
 
 namespace Store.Agent.Members;
 
-/// <summary>What a member told of itself a moment ago.</summary>
-/// <param name="Revision">Of its own state, which may be behind the leader's.</param>
+/// <summary>The status that a member most recently reported.</summary>
+/// <param name="Revision">The member's local revision, which may be behind the leader's.</param>
 public readonly record struct MemberStatus(
     string ClusterId,
     ulong MemberId,
@@ -14,12 +14,18 @@ public readonly record struct MemberStatus(
     bool IsLearner
 )
 {
-    /// <summary>Distinguishes clusters that have the same ID. Empty until the first leader has chosen it.</summary>
+    /// <summary>
+    /// The value that distinguishes clusters with the same ID. It is empty until the cluster's first leader has
+    /// generated it.
+    /// </summary>
     public string Incarnation { get; init; } = "";
 
-    /// <summary>Before, nobody can tell whose backups are whose.</summary>
-    public bool HasBegun => Incarnation is not "";
+    /// <summary>
+    /// Whether the cluster has been assigned an incarnation. Without an incarnation, its backups cannot be
+    /// distinguished from those of other clusters with the same ID.
+    /// </summary>
+    public bool HasIncarnation => Incarnation is not "";
 
-    /// <summary>Where the backups of its cluster are.</summary>
-    public string Folder => BackupName.FolderOf(ClusterId, Incarnation);
+    /// <summary>The directory that contains the backups of the member's cluster.</summary>
+    public string DirectoryPath => BackupName.DirectoryOf(ClusterId, Incarnation);
 }

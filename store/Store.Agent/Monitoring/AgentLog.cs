@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Agent.Monitoring;
 
-/// <summary>Everything that the agent says, in one place.</summary>
+/// <summary>Defines all log messages of the agent.</summary>
 static partial class AgentLog
 {
     [LoggerMessage(Level = LogLevel.Information, Message = "starting the backup agent")]
@@ -12,24 +12,24 @@ static partial class AgentLog
         string endpoint,
         string location,
         bool encrypted,
-        double deltaSeconds,
+        double incrementalSeconds,
         double fullSeconds
     );
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "serving metrics and health of the agent")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "serving agent metrics and health checks")]
     public static partial void Serving(ILogger logger, string address, string controlAddress);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "a backup was not taken; will try again")]
-    public static partial void AttemptFailed(ILogger logger, string failure, string reason, double againInSeconds);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "backup failed; will retry")]
+    public static partial void AttemptFailed(ILogger logger, string failure, string reason, double retryInSeconds);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "whose turn it is to take backups")]
-    public static partial void Turn(ILogger logger, string turn);
+    [LoggerMessage(Level = LogLevel.Information, Message = "backup agent role changed")]
+    public static partial void RoleChanged(ILogger logger, string role);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "taking a full backup")]
-    public static partial void TakingFull(ILogger logger, string why);
+    public static partial void TakingFull(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "took a full backup")]
-    public static partial void TookFull(
+    [LoggerMessage(Level = LogLevel.Information, Message = "full backup completed")]
+    public static partial void FullCompleted(
         ILogger logger,
         string id,
         long revision,
@@ -38,49 +38,49 @@ static partial class AgentLog
         double seconds
     );
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "removed a backup that nothing keeps any more")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "removed an expired backup")]
     public static partial void Removed(ILogger logger, string id, long revision);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "merged deltas")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "merged incremental backups")]
     public static partial void Merged(ILogger logger, int count, long from, long to, long storedBytes);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "removed objects that belong to no backup")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "removed orphaned objects")]
     public static partial void CollectedGarbage(ILogger logger, int count);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "a listed backup cannot be used")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "found an unusable backup")]
     public static partial void Unusable(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "a question of the member was not answered")]
-    public static partial void NotAnswered(ILogger logger, string reason);
+    [LoggerMessage(Level = LogLevel.Information, Message = "failed to serve a query from the member")]
+    public static partial void QueryFailed(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "a drill succeeded: the newest backup restores")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "restore verification of the latest backup succeeded")]
     public static partial void VerificationPassed(ILogger logger, long revision, bool hashCompared, double seconds);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "a drill failed: the newest backup does not restore")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "restore verification of the latest backup failed")]
     public static partial void VerificationFailed(ILogger logger, long revision, string problem);
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "a drill waits for the next full backup that this agent takes: only the private key reads the newest"
-            + " one"
+        Message = "restore verification is deferred until this agent takes a full backup, because the latest backup"
+            + " cannot be read without the private key"
     )]
     public static partial void VerificationDeferred(ILogger logger, string id);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "a drill was not held; will try again")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "could not run restore verification; will retry")]
     public static partial void VerificationNotRun(ILogger logger, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "the result of a drill could not be stored; after a restart the agent holds another one"
+        Message = "failed to store the restore verification result; verification will run again after a restart"
     )]
     public static partial void VerificationNotStored(ILogger logger, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "the key file has changed; the agent goes on with the new key"
+        Message = "the encryption key file has changed; continuing with the new key"
     )]
     public static partial void KeyReplaced(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "the backup agent has stopped")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "backup agent stopped")]
     public static partial void Stopped(ILogger logger);
 }

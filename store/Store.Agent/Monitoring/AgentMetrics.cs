@@ -3,7 +3,7 @@ using Store.Agent.Format;
 
 namespace Store.Agent.Monitoring;
 
-/// <summary>What Prometheus sees of the agent. Every figure is one that an alert or a graph asks for.</summary>
+/// <summary>Defines the agent's Prometheus metrics. Each metric exists to support an alert or a dashboard.</summary>
 static class AgentMetrics
 {
     public const string MeterName = "Store.Agent";
@@ -12,71 +12,99 @@ static class AgentMetrics
     public static readonly Counter<long> Failures = Meter.CreateCounter<long>(
         "store_backup_failures_total",
         null,
-        "Attempts that failed, by reason"
+        "Total number of failed backup attempts, by reason."
     );
 
-    static readonly Counter<long> Taken = Meter.CreateCounter<long>(
+    static readonly Counter<long> BackupsTaken = Meter.CreateCounter<long>(
         "store_backup_taken_total",
         null,
-        "Backups taken by this agent, by kind"
+        "Total number of backups taken by this agent, by kind."
     );
     static readonly Counter<long> StoredBytes = Meter.CreateCounter<long>(
         "store_backup_stored_bytes_total",
         null,
-        "Bytes stored by this agent, by kind"
+        "Total number of bytes stored by this agent, by backup kind."
     );
-    static readonly Histogram<double> Seconds = Meter.CreateHistogram<double>(
+    static readonly Histogram<double> BackupSeconds = Meter.CreateHistogram<double>(
         "store_backup_duration_seconds",
         null,
-        "From the request to the published manifest, by kind",
+        "Time in seconds from requesting a snapshot to publishing the manifest, by backup kind.",
         null,
         new() { HistogramBucketBoundaries = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800] }
     );
 
-    public static void Took(Manifest taken, TimeSpan took)
+    public static void RecordBackup(Manifest backup, TimeSpan duration)
     {
-        var kind = new KeyValuePair<string, object?>("kind", taken.IsFull ? "full" : "delta");
-        Taken.Add(1, kind);
-        StoredBytes.Add(taken.StoredBytes, kind);
-        Seconds.Record(took.TotalSeconds, kind);
+        var kind = new KeyValuePair<string, object?>("kind", backup.IsFull ? "full" : "incremental");
+        BackupsTaken.Add(1, kind);
+        StoredBytes.Add(backup.StoredBytes, kind);
+        BackupSeconds.Record(duration.TotalSeconds, kind);
     }
 
-    /// <summary>Gauges without a value are not there: an absent one is not an old one.</summary>
+    /// <summary>
+    /// Registers the gauges. A gauge without a value is omitted, so that it cannot be mistaken for a very old
+    /// timestamp.
+    /// </summary>
     public static void Observe(AgentState state, TimeProvider time)
     {
-        Gauge("store_backup_recoverable_timestamp_seconds", "Everything acknowledged before can be restored", () =>
-            Seconds1970(state.Status.RecoverableTo)
+        Gauge(
+            "store_backup_recoverable_timestamp_seconds",
+            "Unix time of the latest recovery point. All writes acknowledged before this time can be restored.",
+            () => ToUnixSeconds(state.Status.RecoverableTo)
         );
-        Gauge("store_backup_recoverable_age_seconds", "How far the newest recoverable moment lies back", () =>
+        Gauge("store_backup_recoverable_age_seconds", "Age of the latest recovery point in seconds.", () =>
             (time.GetUtcNow() - state.Status.RecoverableTo)?.TotalSeconds
         );
-        Gauge("store_backup_recoverable_from_timestamp_seconds", "Every moment since can be restored", () =>
-            Seconds1970(state.Status.RecoverableFrom)
+        Gauge(
+            "store_backup_recoverable_from_timestamp_seconds",
+            "Unix time of the start of the recovery window. Any point in time since then can be restored.",
+            () => ToUnixSeconds(state.Status.RecoverableFrom)
         );
-        Gauge("store_backup_recoverable_revision", "The newest recoverable revision", () =>
+        Gauge("store_backup_recoverable_revision", "Latest revision that can be restored.", () =>
             state.Status.RecoverableTo is null ? null : state.Status.RecoverableRevision
         );
-        Gauge("store_backup_last_full_timestamp_seconds", "The newest full backup", () =>
-            Seconds1970(state.Status.LastFull?.Time)
+        Gauge("store_backup_last_full_timestamp_seconds", "Unix time of the latest full backup.", () =>
+            ToUnixSeconds(state.Status.LastFull?.Time)
         );
-        Gauge("store_backup_last_full_size_bytes", "Its content", () => state.Status.LastFull?.Bytes);
-        Gauge("store_backup_last_full_stored_bytes", "Its objects", () => state.Status.LastFull?.StoredBytes);
-        Gauge("store_backup_fulls", "Full backups at the location", () => state.Status.Fulls);
-        Gauge("store_backup_deltas", "Deltas at the location", () => state.Status.Deltas);
-        Gauge("store_backup_unusable", "Listed backups that cannot be used", () => state.Unusable);
-        Gauge("store_backup_turn", "1 at the agent whose turn it is", () => state.Status.Turn ? 1 : 0);
-        Gauge("store_backup_drill_success", "1 when the last drill succeeded", () => state.Status.LastDrill is { } drill
-                ? drill.Problem is null
-                    ? 1
-                    : 0
-                : null);
-        Gauge("store_backup_drill_timestamp_seconds", "The last drill", () => Seconds1970(state.Status.LastDrill?.At));
-        Gauge("store_backup_drill_duration_seconds", "How long it took to restore", () =>
-            state.Status.LastDrill?.Took.TotalSeconds
+        Gauge("store_backup_last_full_size_bytes", "Uncompressed size of the latest full backup in bytes.", () =>
+            state.Status.LastFull?.Bytes
+        );
+        Gauge("store_backup_last_full_stored_bytes", "Stored size of the latest full backup in bytes.", () =>
+            state.Status.LastFull?.StoredBytes
+        );
+        Gauge("store_backup_full_backups", "Number of full backups at the backup target.", () =>
+            state.Status.FullBackups
+        );
+        Gauge("store_backup_incremental_backups", "Number of incremental backups at the backup target.", () =>
+            state.Status.IncrementalBackups
+        );
+        Gauge("store_backup_unusable", "Number of unusable backups at the backup target.", () => state.Unusable);
+        Gauge(
+            "store_backup_agent_active",
+            "Whether this agent is the active agent that takes backups (1) or not (0).",
+            () => state.Status.Active ? 1 : 0
+        );
+        Gauge(
+            "store_backup_verification_success",
+            "Whether the last restore verification succeeded (1) or failed (0).",
+            () =>
+                state.Status.LastVerification is { } verification
+                    ? verification.Problem is null
+                        ? 1
+                        : 0
+                    : null
+        );
+        Gauge("store_backup_verification_timestamp_seconds", "Unix time of the last restore verification.", () =>
+            ToUnixSeconds(state.Status.LastVerification?.At)
+        );
+        Gauge(
+            "store_backup_verification_duration_seconds",
+            "Duration of the last restore verification in seconds.",
+            () => state.Status.LastVerification?.Duration.TotalSeconds
         );
     }
 
-    static double? Seconds1970(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() / 1000.0;
+    static double? ToUnixSeconds(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() / 1000.0;
 
     static void Gauge(string name, string description, Func<double?> value) =>
         Meter.CreateObservableGauge(

@@ -6,15 +6,17 @@ using Store.Agent.Verification;
 
 namespace Store.Agent.Monitoring;
 
-/// <summary>The agent's status, written by its loops and read by metrics and endpoints.</summary>
+/// <summary>
+/// The agent's status. The agent's loops update the status, and the metrics and HTTP endpoints report it.
+/// </summary>
 sealed class AgentState
 {
-    public const int OlderMax = 100;
+    public const int MaxOlderWindows = 100;
 
-    /// <summary>Serializes the updates. Readers need no lock, since the values are immutable.</summary>
+    /// <summary>Serializes updates. Readers need no lock, because the values are immutable.</summary>
     readonly Lock gate = new();
     volatile AgentStatus status = new();
-    volatile FullBackupRequest? wanted;
+    volatile FullBackupRequest? fullBackupRequest;
     volatile int unusable;
 
     public AgentStatus Status => status;
@@ -23,9 +25,9 @@ sealed class AgentState
     public int Unusable => unusable;
 
     /// <summary>The last request for a full backup, if any.</summary>
-    public FullBackupRequest? Wanted => wanted;
+    public FullBackupRequest? FullBackupRequest => fullBackupRequest;
 
-    /// <summary>What was known of another place, or with another key, says nothing of this one.</summary>
+    /// <summary>Resets the status, because information about a previous location or key no longer applies.</summary>
     public void Reset(string location, string? publicKey)
     {
         lock (gate)
@@ -41,58 +43,62 @@ sealed class AgentState
     {
         var newest = RecoveryPlan.Newest(content.Backups);
         var end = newest?.Chain[^1];
-        // Nothing was written since: what is there is the state of now.
+        // If nothing was written since the last backup, that backup still represents the current state.
         var to =
             end is null ? default(DateTimeOffset?)
-            : member.HasLeader && !NextBackup.HasMoved(member, end) ? now
+            : member.HasLeader && !NextBackup.HasChanged(member, end) ? now
             : end.Time < now ? end.Time
             : now;
-        var kept = RecoveryWindow.Of(BackupTimeline.Corrected(content.Backups, now));
-        var ambiguous = AmbiguousPeriod.Of(content.Backups, now);
+        var windows = RecoveryWindow.FindAll(BackupTimeline.WithCorrectedTimes(content.Backups, now));
+        var ambiguous = AmbiguousPeriod.FindAll(content.Backups, now);
         lock (gate)
         {
             status = status with
             {
                 ClusterId = member.ClusterId,
-                Folder = member.Folder,
-                RecoverableFrom = kept is [.., var last] ? last.From : null,
-                Older = [.. kept.SkipLast(1).TakeLast(OlderMax)],
+                Directory = member.DirectoryPath,
+                RecoverableFrom = windows is [.., var last] ? last.From : null,
+                Older = [.. windows.SkipLast(1).TakeLast(MaxOlderWindows)],
                 RecoverableTo = to,
                 Ambiguous = ambiguous,
                 RecoverableRevision = newest?.Until ?? 0,
-                Fulls = content.Backups.Count(backup => backup.IsFull),
-                Deltas = content.Backups.Count(backup => !backup.IsFull),
+                FullBackups = content.Backups.Count(backup => backup.IsFull),
+                IncrementalBackups = content.Backups.Count(backup => !backup.IsFull),
                 LastFull = NextBackup.NewestFull(content.Backups) is { } full ? BackupSummary.Of(full) : null,
-                LastDelta = NewestDelta(content),
+                LastIncremental = NewestIncremental(content),
                 Unusable = content.UnusableSummary,
             };
             unusable = content.Unusable.Count;
         }
     }
 
-    /// <summary>Asking twice is asking once: what is wanted is that there is a newer one.</summary>
+    /// <summary>
+    /// Requests a full backup that is newer than a given backup. Repeating a request has no additional effect.
+    /// </summary>
     /// <param name="after">See <see cref="FullBackupRequest.After"/>.</param>
     public void RequestFull(string after, DateTimeOffset now)
     {
         lock (gate)
-            if (wanted?.After != after || now < wanted.Since)
-                wanted = new(after, now);
+            if (fullBackupRequest?.After != after || now < fullBackupRequest.Since)
+                fullBackupRequest = new(after, now);
     }
 
     public void SetRank(int? rank)
     {
         lock (gate)
-            status = status with { Turn = rank == 0 };
+            status = status with { Active = rank == 0 };
     }
 
-    /// <summary>What can be restored with it is seen at the next look: it may need another one that is under way, or be
-    /// older than what is there.</summary>
-    public void RecordBackup(Manifest taken, TimeSpan took)
+    /// <summary>
+    /// Records a completed backup. The recovery window is not updated until the next listing, because the new backup
+    /// may depend on a backup that is still in progress, or may be older than the existing backups.
+    /// </summary>
+    public void RecordBackup(Manifest backup, TimeSpan duration)
     {
-        AgentMetrics.Took(taken, took);
-        var summary = BackupSummary.Of(taken);
+        AgentMetrics.RecordBackup(backup, duration);
+        var summary = BackupSummary.Of(backup);
         lock (gate)
-            status = taken.IsFull ? status with { LastFull = summary } : status with { LastDelta = summary };
+            status = backup.IsFull ? status with { LastFull = summary } : status with { LastIncremental = summary };
     }
 
     public void RecordFailure(BackupException failure, DateTimeOffset now)
@@ -105,10 +111,10 @@ sealed class AgentState
     public void SetVerification(VerificationResult result)
     {
         lock (gate)
-            status = status with { LastDrill = result };
+            status = status with { LastVerification = result };
     }
 
-    static BackupSummary? NewestDelta(CatalogContent content) =>
+    static BackupSummary? NewestIncremental(CatalogContent content) =>
         content.Backups.Where(backup => !backup.IsFull).MaxBy(backup => (backup.To, backup.AppliedIndex)) is { } last
             ? BackupSummary.Of(last)
             : null;

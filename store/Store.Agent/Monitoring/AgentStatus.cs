@@ -4,10 +4,11 @@ using Store.Agent.Verification;
 
 namespace Store.Agent.Monitoring;
 
-/// <param name="Failure">One of <see cref="BackupFailure"/>.</param>
+/// <summary>A failed backup attempt.</summary>
+/// <param name="Failure">The name of a <see cref="BackupFailure"/> value.</param>
 public sealed record FailedAttempt(DateTimeOffset At, string Failure, string Message);
 
-/// <summary>A backup as the status reports it.</summary>
+/// <summary>The summary of a backup in the agent's status.</summary>
 public sealed record BackupSummary(string Id, long Revision, DateTimeOffset Time, long Bytes, long StoredBytes)
 {
     public static BackupSummary Of(Manifest manifest) =>
@@ -20,37 +21,39 @@ public sealed record AgentStatus
 {
     public string Location { get; init; } = "";
 
-    /// <summary>The ID of the public key that backups are encrypted for, if any.</summary>
+    /// <summary>The ID of the public key that backups are encrypted with, if any.</summary>
     public string? PublicKey { get; init; }
     public string ClusterId { get; init; } = "";
 
     /// <summary>The directory of this cluster's backups at the location.</summary>
-    public string Folder { get; init; } = "";
+    public string Directory { get; init; } = "";
 
-    /// <summary>Whether this agent is the one that takes the backups.</summary>
-    public bool Turn { get; init; }
+    /// <summary>Whether this agent is the active agent that takes the backups.</summary>
+    public bool Active { get; init; }
 
-    /// <summary>Every point in time from here on can be restored.</summary>
+    /// <summary>The start of the recovery window. Any point in time since then can be restored.</summary>
     public DateTimeOffset? RecoverableFrom { get; init; }
 
-    /// <summary>Up to <see cref="AgentState.OlderMax"/> earlier windows, oldest first.</summary>
+    /// <summary>Up to <see cref="AgentState.MaxOlderWindows"/> earlier recovery windows, oldest first.</summary>
     public IReadOnlyList<RecoveryWindow> Older { get; init; } = [];
 
-    /// <summary>Every write acknowledged before this time can be restored.</summary>
+    /// <summary>The latest recovery point. Every write acknowledged before this time can be restored.</summary>
     public DateTimeOffset? RecoverableTo { get; init; }
     public long RecoverableRevision { get; init; }
-    public int Fulls { get; init; }
-    public int Deltas { get; init; }
+    public int FullBackups { get; init; }
+    public int IncrementalBackups { get; init; }
     public BackupSummary? LastFull { get; init; }
-    public BackupSummary? LastDelta { get; init; }
+    public BackupSummary? LastIncremental { get; init; }
 
     /// <summary>See <see cref="CatalogContent.UnusableSummary"/>.</summary>
     public IReadOnlyList<string> Unusable { get; init; } = [];
 
-    /// <summary>A later success does not clear it.</summary>
+    /// <summary>The most recent failure. A later success does not clear it.</summary>
     public FailedAttempt? LastFailure { get; init; }
-    public VerificationResult? LastDrill { get; init; }
+    public VerificationResult? LastVerification { get; init; }
 
-    /// <summary>Empty unless a clock was wrong.</summary>
+    /// <summary>
+    /// The periods in which a time does not identify a single revision. The list is empty unless a clock was wrong.
+    /// </summary>
     public IReadOnlyList<AmbiguousPeriod> Ambiguous { get; init; } = [];
 }

@@ -6,54 +6,54 @@ namespace Store.Agent.Monitoring;
 /// <summary>Converts the agent's status to the response that its member receives.</summary>
 static class BackupsResponseMapper
 {
-    public static BackupsResponse Of(AgentStatus status, VerificationResult? lastDrill)
+    public static BackupsResponse Map(AgentStatus status, VerificationResult? lastVerification)
     {
         if (status is { ClusterId: "", LastFailure: null })
             throw new BackupException(
                 BackupFailure.NotRecoverable,
-                "the backup agent has not seen the backups yet: ask again"
+                "the backup agent has not listed the backups yet; try again"
             );
         return new()
         {
             RecoverableFromMs = Milliseconds(status.RecoverableFrom),
             RecoverableToMs = Milliseconds(status.RecoverableTo),
             RecoverableRevision = status.RecoverableRevision,
-            FullBackups = status.Fulls,
-            IncrementalBackups = status.Deltas,
-            LastFull = Of(status.LastFull),
-            LastIncremental = Of(status.LastDelta),
-            LastVerification = Of(lastDrill),
+            FullBackups = status.FullBackups,
+            IncrementalBackups = status.IncrementalBackups,
+            LastFull = Map(status.LastFull),
+            LastIncremental = Map(status.LastIncremental),
+            LastVerification = Map(lastVerification),
             NeedsPrivateKey = status.PublicKey is not null,
             Location = status.Location,
-            LastFailure = Of(status.LastFailure),
+            LastFailure = Map(status.LastFailure),
             Unusable = { status.Unusable },
         };
     }
 
-    static BackupInfo? Of(BackupSummary? taken) =>
-        taken is null
+    static BackupInfo? Map(BackupSummary? backup) =>
+        backup is null
             ? null
             : new()
             {
-                TimeMs = Milliseconds(taken.Time),
-                Revision = taken.Revision,
-                Bytes = taken.Bytes,
-                StoredBytes = taken.StoredBytes,
+                TimeMs = Milliseconds(backup.Time),
+                Revision = backup.Revision,
+                Bytes = backup.Bytes,
+                StoredBytes = backup.StoredBytes,
             };
 
-    static BackupVerification? Of(VerificationResult? drill) =>
-        drill is null
+    static BackupVerification? Map(VerificationResult? verification) =>
+        verification is null
             ? null
             : new()
             {
-                TimeMs = Milliseconds(drill.At),
-                DurationMs = (long)drill.Took.TotalMilliseconds,
-                Revision = drill.Revision,
-                Failed = drill.Problem is not null,
-                Problem = drill.Problem ?? "",
+                TimeMs = Milliseconds(verification.At),
+                DurationMs = (long)verification.Duration.TotalMilliseconds,
+                Revision = verification.Revision,
+                Failed = verification.Problem is not null,
+                Problem = verification.Problem ?? "",
             };
 
-    static BackupError? Of(FailedAttempt? failure) =>
+    static BackupError? Map(FailedAttempt? failure) =>
         failure is null ? null : new() { TimeMs = Milliseconds(failure.At), Problem = failure.Message };
 
     static long Milliseconds(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() ?? 0;

@@ -7,28 +7,29 @@ using Store.Agent.Verification;
 namespace Store.Agent.Monitoring;
 
 /// <summary>
-/// Stores a cluster's last verification result with its backups, so that the interval survives restarts and failovers.
-/// The result is signed like a manifest.
+/// Stores a cluster's last verification result next to its backups, so that restarts and failovers do not reset the
+/// verification schedule. The result is signed like a manifest.
 /// </summary>
 sealed class VerificationStore(IBackupTarget target, BackupKey? key)
 {
-    const int BytesMax = 4 << 10;
+    const int MaxBytes = 4 << 10;
 
-    /// <returns>Null when there is none, or none that counts.</returns>
-    public async Task<VerificationResult?> ReadAsync(string folder, CancellationToken cancellationToken)
+    /// <summary>Reads the last verification result. Returns <c>null</c> if it is missing or invalid.</summary>
+    public async Task<VerificationResult?> ReadAsync(string directory, CancellationToken cancellationToken)
     {
         try
         {
             if (
-                await target.GetAsync(BackupName.VerificationOf(folder), BytesMax, cancellationToken) is not { } content
+                await target.GetAsync(BackupName.VerificationOf(directory), MaxBytes, cancellationToken)
+                is not { } content
             )
                 return null;
             var text = SignedJson.Read(content);
             return
                 text.Verify(key)
                 && JsonSerializer.Deserialize(text.Json, VerificationJson.Default.StoredVerification)
-                    is { Result: { } result } held
-                && held.Folder == folder
+                    is { Result: { } result } stored
+                && stored.Directory == directory
                 ? Sanitize(result)
                 : null;
         }
@@ -38,42 +39,53 @@ sealed class VerificationStore(IBackupTarget target, BackupKey? key)
         }
     }
 
-    /// <summary>People read in a status what is wrong. Without a key, whoever can write to the location could choose
-    /// the words.</summary>
-    VerificationResult Sanitize(VerificationResult held) =>
-        held.Problem is not { } problem ? held
-        : key is null ? held with { Problem = "the drill failed; the log of the agent that held it says why" }
-        : held with { Problem = UntrustedText.Line(problem) };
+    /// <summary>
+    /// Sanitizes the error message, which users see in the status. If no encryption key is configured, the message is
+    /// replaced with a generic one, because anyone with write access to the backup location could have forged it.
+    /// </summary>
+    VerificationResult Sanitize(VerificationResult stored) =>
+        stored.Problem is not { } problem ? stored
+        : key is null
+            ? stored with
+            {
+                Problem = "restore verification failed; for details, see the log of the agent that ran it",
+            }
+        : stored with { Problem = UntrustedText.Line(problem) };
 
-    /// <summary>The agent whose turn it is holds the drills, and the others find them at the location.</summary>
+    /// <summary>
+    /// Returns the last verification result. The active agent runs the verifications, so the other agents read the
+    /// result from the backup target.
+    /// </summary>
     public async Task<VerificationResult?> LastAsync(AgentStatus status, CancellationToken cancellationToken)
     {
-        if (status.Turn || status.Folder.Length == 0)
-            return status.LastDrill;
+        if (status.Active || status.Directory.Length == 0)
+            return status.LastVerification;
         try
         {
-            return await ReadAsync(status.Folder, cancellationToken);
+            return await ReadAsync(status.Directory, cancellationToken);
         }
         catch (BackupException)
         {
-            return status.LastDrill;
+            return status.LastVerification;
         }
     }
 
-    public Task WriteAsync(string folder, VerificationResult result, CancellationToken cancellationToken) =>
+    public Task WriteAsync(string directory, VerificationResult result, CancellationToken cancellationToken) =>
         target.PutAsync(
-            BackupName.VerificationOf(folder),
+            BackupName.VerificationOf(directory),
             SignedJson.Write(
-                JsonSerializer.Serialize(new(folder, result), VerificationJson.Default.StoredVerification),
+                JsonSerializer.Serialize(new(directory, result), VerificationJson.Default.StoredVerification),
                 key
             ),
             cancellationToken
         );
 }
 
-/// <param name="Folder">Where it belongs: a record that was copied to another cluster's folder counts for nothing
-/// there.</param>
-sealed record StoredVerification(string Folder, VerificationResult Result);
+/// <summary>The stored form of a verification result.</summary>
+/// <param name="Directory">
+/// The directory of the verified cluster. A record that was copied to another cluster's directory is ignored.
+/// </param>
+sealed record StoredVerification(string Directory, VerificationResult Result);
 
 [JsonSourceGenerationOptions(
     WriteIndented = true,

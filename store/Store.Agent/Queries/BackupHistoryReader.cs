@@ -9,60 +9,60 @@ using Store.State;
 
 namespace Store.Agent.Queries;
 
-/// <summary>Reads revisions from backups that the member has already compacted.</summary>
-/// <param name="content">Of the member's cluster alone.</param>
+/// <summary>Uses the backups to read revisions that the member has already compacted.</summary>
+/// <param name="content">The backups of the member's cluster. Backups of other clusters must not be included.</param>
 sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, ScratchSpace scratch)
 {
-    /// <summary>Of one message, unless a single key is longer.</summary>
-    const int PieceBytes = 256 << 10;
+    /// <summary>The maximum size of one message in bytes, unless a single key-value pair is larger.</summary>
+    const int ChunkBytes = 256 << 10;
 
-    /// <summary>Keys and values at a moment.</summary>
+    /// <summary>Returns the keys and values at a point in time.</summary>
     public async IAsyncEnumerable<AgentResponse> ContentAsync(
-        ContentRequest wanted,
+        ContentRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var plan = At(wanted.At);
-        using var state = await OpenAsync(plan, wanted.Key, wanted.RangeEnd, cancellationToken);
-        var piece = new ContentResponse { At = state.WithSource(state.History.Newest) };
-        foreach (var kvs in InPieces(state.History.Content(wanted.Key, wanted.RangeEnd, new(plan.Until))))
+        var plan = At(request.At);
+        using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
+        var chunk = new ContentResponse { At = state.WithSource(state.History.Newest) };
+        foreach (var kvs in InChunks(state.History.KeyValuesAt(request.Key, request.RangeEnd, new(plan.Until))))
         {
-            piece.Kvs.Add(kvs);
-            yield return new() { Content = piece };
-            piece = new();
+            chunk.Kvs.Add(kvs);
+            yield return new() { Content = chunk };
+            chunk = new();
         }
-        if (piece.At is not null)
-            yield return new() { Content = piece };
+        if (chunk.At is not null)
+            yield return new() { Content = chunk };
     }
 
-    /// <summary>What was written between two moments, newest first.</summary>
+    /// <summary>Returns the changes between two points in time, newest first.</summary>
     public async IAsyncEnumerable<AgentResponse> ChangesAsync(
-        ChangesRequest wanted,
+        ChangesRequest request,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        // A page may end in the middle of a revision: the next begins there.
-        var until = wanted.Before.Number > 0 ? wanted.Before.Revision : wanted.Before.Revision - 1;
-        var since = wanted.Since is null ? null : At(wanted.Since);
+        // A page may end in the middle of a revision, in which case the next page starts in that revision.
+        var until = request.Before.Number > 0 ? request.Before.Revision : request.Before.Revision - 1;
+        var since = request.Since is null ? null : At(request.Since);
         var plan = since is null ? At(new() { Revision = until }) : Between(since.Until, until);
-        using var state = await OpenAsync(plan, wanted.Key, wanted.RangeEnd, cancellationToken);
+        using var state = await OpenAsync(plan, request.Key, request.RangeEnd, cancellationToken);
         var first = state.History.Oldest;
         if (since is not null)
             _ = state.History.Find(new() { Revision = since.Until }, out first);
         var changes = state.History.Changes(
             new(
-                wanted.Key.Memory,
-                wanted.RangeEnd.Memory,
+                request.Key.Memory,
+                request.RangeEnd.Memory,
                 since is null ? Revision.None : new(since.Until),
-                new(new(wanted.Before.Revision), (int)wanted.Before.Number),
-                (int)wanted.Limit,
-                wanted.DeletionsOnly,
-                wanted.KeysOnly
+                new(new(request.Before.Revision), (int)request.Before.Number),
+                (int)request.Limit,
+                request.DeletionsOnly,
+                request.KeysOnly
             ),
             out _,
             out var more
         );
-        foreach (var part in InPieces(changes))
+        foreach (var part in InChunks(changes))
             yield return new() { Changes = new() { Changes = { part } } };
         yield return new()
         {
@@ -70,21 +70,24 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
         };
     }
 
-    /// <summary>As a restore finds it: what is put back from here must not be older than what was asked for.</summary>
-    RecoveryPlan At(PointInTime moment) =>
+    /// <summary>
+    /// Finds the recovery plan for a point in time. The same checks apply as for a restore, so that a query never
+    /// returns data that is older than requested.
+    /// </summary>
+    RecoveryPlan At(PointInTime pointInTime) =>
         RecoveryPlanner.Find(
             content,
             cluster: null,
-            moment.PointCase == PointInTime.PointOneofCase.TimeMs
-                ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(moment.TimeMs))
-                : new RecoveryTarget.Revision(moment.Revision)
+            pointInTime.PointCase == PointInTime.PointOneofCase.TimeMs
+                ? new RecoveryTarget.Time(DateTimeOffset.FromUnixTimeMilliseconds(pointInTime.TimeMs))
+                : new RecoveryTarget.Revision(pointInTime.Revision)
         );
 
     RecoveryPlan Between(long since, long until) =>
         RecoveryPlan.Covering(content.Backups, since, until)
         ?? throw new BackupException(
             BackupFailure.NotRecoverable,
-            $"the backups do not hold every revision from {since} to {until}: ask about a later moment"
+            $"the backups do not contain every revision from {since} to {until}; specify a later point in time"
         );
 
     async Task<RestoredRange> OpenAsync(
@@ -93,29 +96,29 @@ sealed class BackupHistoryReader(CatalogContent content, BackupReader reader, Sc
         ByteString rangeEnd,
         CancellationToken cancellationToken
     ) =>
-        reader.Opens(plan)
+        reader.CanDecrypt(plan)
             ? await RestoredRange.OpenAsync(plan, key, rangeEnd, reader, scratch, cancellationToken)
             : throw new BackupException(
                 BackupFailure.Denied,
-                "the backups of that time are encrypted for a private key that the backup agent does not have:"
-                    + " restore them elsewhere with store snapshot restore --from, and read there"
+                "the backup agent does not have the private key to decrypt the backups for that time; restore them to a"
+                    + " separate store with 'store snapshot restore --from', and then query that store"
             );
 
-    static IEnumerable<IReadOnlyList<T>> InPieces<T>(IEnumerable<T> items)
+    static IEnumerable<IReadOnlyList<T>> InChunks<T>(IEnumerable<T> items)
         where T : IMessage
     {
-        var (piece, bytes) = (new List<T>(), 0);
+        var (chunk, bytes) = (new List<T>(), 0);
         foreach (var item in items)
         {
-            if (bytes > 0 && bytes + item.CalculateSize() > PieceBytes)
+            if (bytes > 0 && bytes + item.CalculateSize() > ChunkBytes)
             {
-                yield return piece;
-                (piece, bytes) = ([], 0);
+                yield return chunk;
+                (chunk, bytes) = ([], 0);
             }
-            piece.Add(item);
+            chunk.Add(item);
             bytes += item.CalculateSize();
         }
-        if (piece.Count > 0)
-            yield return piece;
+        if (chunk.Count > 0)
+            yield return chunk;
     }
 }

@@ -9,30 +9,34 @@ using Store.Storage;
 namespace Store.Agent.Queries;
 
 /// <summary>
-/// A key range restored from backups into scratch space, queryable like a member's history. Disposing of it deletes the
-/// files.
+/// A key range that is restored from backups into scratch space and can be queried like a member's history. Disposing
+/// it deletes the files.
 /// </summary>
 sealed class RestoredRange : IDisposable
 {
-    readonly string folder;
+    readonly string directory;
     readonly IDisposable space;
     readonly RocksEngine engine;
     readonly PinnedView view;
 
-    RestoredRange(string folder, IDisposable space, RocksEngine engine, RecoveryPlan plan)
+    RestoredRange(string directory, IDisposable space, RocksEngine engine, RecoveryPlan plan)
     {
-        (this.folder, this.space, this.engine) = (folder, space, engine);
+        (this.directory, this.space, this.engine) = (directory, space, engine);
         view = StateMachine.Open(engine, new()).View.Pin();
         History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds());
-        Name = plan.Chain[^1].Id;
+        BackupId = plan.Chain[^1].Id;
     }
 
     public HistoryReader History { get; }
 
-    /// <summary>Of the backup that reaches up to it.</summary>
-    string Name { get; }
+    /// <summary>The ID of the last backup in the chain.</summary>
+    string BackupId { get; }
 
-    /// <param name="key">As in etcd's RangeRequest, like <paramref name="rangeEnd"/>.</param>
+    /// <summary>Restores a key range from the backups of a plan.</summary>
+    /// <param name="key">
+    /// The start of the range. This argument and <paramref name="rangeEnd"/> have the same meaning as in etcd's
+    /// RangeRequest.
+    /// </param>
     public static async Task<RestoredRange> OpenAsync(
         RecoveryPlan plan,
         ByteString key,
@@ -42,16 +46,16 @@ sealed class RestoredRange : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var folder = scratch.PathOf($"restore-{Guid.NewGuid():N}");
+        var directory = scratch.PathOf($"restore-{Guid.NewGuid():N}");
         using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
-        var space = scratch.Take(plan.Chain.Sum(backup => backup.PlainBytes));
+        var space = scratch.Reserve(plan.Chain.Sum(backup => backup.PlainBytes));
         RocksEngine? engine = null;
         try
         {
-            engine = RocksEngine.Open(folder, new());
+            engine = RocksEngine.Open(directory, new());
             var backend = unpacked.History;
             StateRestore.Run(
-                BackendRange.Of(
+                BackendRange.Filter(
                     bucket => backend.Read(bucket).Select(pair => ThrowIfCanceled(pair, cancellationToken)),
                     key,
                     rangeEnd
@@ -59,41 +63,43 @@ sealed class RestoredRange : IDisposable
                 new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases, IsPartial = true },
                 engine
             );
-            return new(folder, space, engine, plan);
+            return new(directory, space, engine, plan);
         }
         catch
         {
             engine?.Dispose();
-            Remove(folder, space);
+            Remove(directory, space);
             throw;
         }
     }
 
-    /// <summary>The same moment, with where it was read.</summary>
-    public ResolvedRevision WithSource(ResolvedRevision moment)
+    /// <summary>Records this backup as the source of a resolved revision, and returns the revision.</summary>
+    public ResolvedRevision WithSource(ResolvedRevision resolved)
     {
-        (moment.Source, moment.Backup) = (Source.Backup, Name);
-        return moment;
+        (resolved.Source, resolved.Backup) = (Source.Backup, BackupId);
+        return resolved;
     }
 
     public void Dispose()
     {
         view.Dispose();
         engine.Dispose();
-        Remove(folder, space);
+        Remove(directory, space);
     }
 
-    /// <summary>Whoever asked may be gone before all is read.</summary>
+    /// <summary>
+    /// Checks for cancellation on each row, because the client may disconnect before the restore finishes.
+    /// </summary>
     static BackendPair ThrowIfCanceled(BackendPair pair, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return pair;
     }
 
-    static void Remove(string folder, IDisposable space)
+    static void Remove(string directory, IDisposable space)
     {
-        if (Directory.Exists(folder))
-            Directory.Delete(folder, recursive: true);
+        if (Directory.Exists(directory))
+            Directory.Delete(directory, recursive: true);
         space.Dispose();
     }
 }

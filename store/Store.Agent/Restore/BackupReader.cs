@@ -7,38 +7,43 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Agent.Restore;
 
-/// <summary>Brings the content of a backup into a file. Nothing is used before its checksum was compared.</summary>
+/// <summary>
+/// Downloads the content of a backup to a file. Each part's checksum is verified before the part is used.
+/// </summary>
 public sealed class BackupReader(IBackupTarget target, BackupKey? key)
 {
-    /// <exception cref="BackupException">Parts are missing or damaged, the key does not open them, or the target cannot
-    /// be reached.</exception>
+    /// <summary>Downloads, decrypts and decompresses one snapshot file of a backup.</summary>
+    /// <exception cref="BackupException">
+    /// A part is missing or damaged, the key does not decrypt it, or the backup target is unreachable.
+    /// </exception>
     public Task ReadAsync(Manifest manifest, BackupContent content, string path, CancellationToken cancellationToken) =>
         ReadAsync(
             manifest,
             content,
-            key?.DataKeys.Of(manifest, content),
+            key?.DataKeys.GetKey(manifest, content),
             path,
             TokenBucket.Unlimited,
             cancellationToken
         );
 
     /// <summary>
-    /// The public key that backups are encrypted for, whose private key is elsewhere; null where one key does both, or
-    /// there is none.
+    /// The ID of the public key that encrypts the backups, if the matching private key is not available. The value is
+    /// <c>null</c> if the key file can decrypt the backups or encryption is disabled.
     /// </summary>
     internal string? Recipient => key?.DataKeys.Recipient;
 
     /// <summary>
-    /// Whether its key opens all of it. It does not where others encrypted it for a public key, or this process did
-    /// long ago, and the private one is elsewhere.
+    /// Returns whether all of the backup's content can be decrypted. Without the private key, a backup that uses
+    /// public-key encryption can be decrypted only if this process wrote it and still caches its data key.
     /// </summary>
-    internal bool Opens(Manifest manifest) => manifest.Contents.All(content => Opens(manifest, content));
+    internal bool CanDecrypt(Manifest manifest) => manifest.Contents.All(content => CanDecrypt(manifest, content));
 
-    /// <inheritdoc cref="Opens(Manifest)"/>
-    internal bool Opens(RecoveryPlan plan) =>
-        UnpackedBackups.NeededOf(plan).All(needed => Opens(needed.Backup, needed.Content));
+    /// <inheritdoc cref="CanDecrypt(Manifest)"/>
+    internal bool CanDecrypt(RecoveryPlan plan) =>
+        UnpackedBackups.RequiredContents(plan).All(needed => CanDecrypt(needed.Backup, needed.Content));
 
-    bool Opens(Manifest manifest, BackupContent content) => key is null || key.DataKeys.Open(manifest, content);
+    bool CanDecrypt(Manifest manifest, BackupContent content) =>
+        key is null || key.DataKeys.CanDecrypt(manifest, content);
 
     internal async Task ReadAsync(
         Manifest manifest,
@@ -52,12 +57,12 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
         try
         {
             await using var file = PrivateFile.Create(path, bufferSize: 0);
-            // The next part is on its way while this one is written.
-            var coming = content.PartCount == 0 ? null : GetAsync(manifest, content.FirstPart, cancellationToken);
+            // Download the next part while the current part is written.
+            var download = content.PartCount == 0 ? null : GetAsync(manifest, content.FirstPart, cancellationToken);
             for (var number = 0; number < content.PartCount; number++)
             {
-                var (part, stored) = (content.FirstPart + number, await coming!);
-                coming = number + 1 < content.PartCount ? GetAsync(manifest, part + 1, cancellationToken) : null;
+                var (part, stored) = (content.FirstPart + number, await download!);
+                download = number + 1 < content.PartCount ? GetAsync(manifest, part + 1, cancellationToken) : null;
                 var from = file.Position;
                 foreach (var piece in PartCodec.Decode(stored, dataKey, content.Id, number))
                 {
@@ -65,29 +70,32 @@ public sealed class BackupReader(IBackupTarget target, BackupKey? key)
                     await throttle.WaitAsync(piece.Length, cancellationToken);
                 }
                 if (file.Position - from != manifest.Parts[part].PlainBytes)
-                    throw Damaged(BackupName.OfPart(manifest.Folder, manifest.Id, part), "it holds something else");
+                    throw Damaged(
+                        BackupName.ForPart(manifest.DirectoryPath, manifest.Id, part),
+                        "its content has an unexpected length"
+                    );
             }
         }
         catch (IOException e)
         {
-            throw new BackupException(BackupFailure.Full, $"{path}: a backup cannot be unpacked: {e.Message}", e);
+            throw new BackupException(BackupFailure.Full, $"{path}: cannot unpack the backup: {e.Message}", e);
         }
     }
 
-    /// <summary>A part as it is stored, which is what the manifest says.</summary>
+    /// <summary>Downloads a part in its stored form and verifies its size and checksum against the manifest.</summary>
     internal async Task<byte[]> GetAsync(Manifest manifest, int number, CancellationToken cancellationToken)
     {
-        var name = BackupName.OfPart(manifest.Folder, manifest.Id, number);
+        var name = BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number);
         var expected = manifest.Parts[number];
-        var stored = await target.GetAsync(name, ManifestValidator.PartBytesMax, cancellationToken)
+        var stored = await target.GetAsync(name, ManifestValidator.MaxPartBytes, cancellationToken)
             ?? throw Damaged(name, "it is missing");
         if (stored.Length != expected.StoredBytes)
-            throw Damaged(name, $"it has {stored.Length} of {expected.StoredBytes} bytes");
+            throw Damaged(name, $"it has {stored.Length} bytes instead of {expected.StoredBytes}");
         if (Convert.ToHexStringLower(SHA256.HashData(stored)) != expected.Sha256)
-            throw Damaged(name, "its content was changed");
+            throw Damaged(name, "checksum mismatch");
         return stored;
     }
 
-    BackupException Damaged(string name, string how) =>
-        new(BackupFailure.Damaged, $"{target.Location}: the object {name} is damaged: {how}");
+    BackupException Damaged(string name, string reason) =>
+        new(BackupFailure.Damaged, $"{target.Location}: the object {name} is damaged: {reason}");
 }

@@ -5,15 +5,16 @@ using Store.Agent.Scratch;
 namespace Store.Agent.Restore;
 
 /// <summary>
-/// Finds an older state to restore when a backup is damaged. It reads the candidates, so that it never suggests another
-/// damaged backup.
+/// Finds an older recovery point to restore when a backup is damaged. It reads the candidate backups, so that it never
+/// suggests another damaged backup.
 /// </summary>
 public static class FallbackPlan
 {
-    /// <param name="failed">Whose chain was read up to the damaged backup.</param>
-    /// <param name="backups">Of the cluster that it is of.</param>
-    /// <param name="scratch">Takes one backup at a time, unpacked.</param>
-    /// <returns>The newest state before that of the plan; null when none can be restored.</returns>
+    /// <summary>Finds the latest recovery point that does not depend on a damaged backup.</summary>
+    /// <param name="failed">The failed plan, whose chain was read successfully up to the damaged backup.</param>
+    /// <param name="backups">All backups of the same cluster.</param>
+    /// <param name="scratch">Scratch space for one unpacked backup at a time.</param>
+    /// <returns>The plan for the latest earlier recovery point, or <c>null</c> if none can be restored.</returns>
     public static async Task<RecoveryPlan?> FindAsync(
         RecoveryPlan failed,
         string damagedId,
@@ -25,7 +26,7 @@ public static class FallbackPlan
     {
         var damaged = backups.Where(backup => backup.Id == damagedId).ToList();
         var intact = failed.Chain.TakeWhile(backup => backup.Id != damagedId).ToList();
-        while (failed.Avoid(damaged, backups) is { } other)
+        while (failed.FindFallback(damaged, backups) is { } other)
         {
             try
             {
@@ -50,7 +51,7 @@ public static class FallbackPlan
             }
             catch (BackupException)
             {
-                // It cannot be read now: whether it is sound is seen when it is restored.
+                // The backup is currently unreadable, so its integrity cannot be checked until it is restored.
                 return other;
             }
         }

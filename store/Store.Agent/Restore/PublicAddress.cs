@@ -3,10 +3,13 @@ using System.Net.Sockets;
 
 namespace Store.Agent.Restore;
 
-/// <summary>Addresses of the Internet, and not of this machine, its network, or a cloud's inside (RFC 6890).</summary>
+/// <summary>
+/// Identifies public Internet addresses, as opposed to loopback, private, cloud-internal and other special-purpose
+/// addresses (RFC 6890).
+/// </summary>
 public static class PublicAddress
 {
-    static readonly IPNetwork[] Special =
+    static readonly IPNetwork[] SpecialPurposeRanges =
     [
         .. new[]
         {
@@ -24,7 +27,7 @@ public static class PublicAddress
             "198.51.100.0/24",
             "203.0.113.0/24",
             "224.0.0.0/3",
-            // Of IPv6 those that stand for an address of IPv4, or are for documents.
+            // IPv6 ranges that embed an IPv4 address or are reserved for documentation.
             "2001::/23",
             "2001:db8::/32",
             "2002::/16",
@@ -32,12 +35,12 @@ public static class PublicAddress
         }.Select(text => IPNetwork.Parse(text)),
     ];
 
-    static readonly IPNetwork Global = IPNetwork.Parse("2000::/3");
+    static readonly IPNetwork GlobalUnicast = IPNetwork.Parse("2000::/3");
 
-    public static bool Is(IPAddress address)
+    public static bool IsPublic(IPAddress address)
     {
         var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        return (plain.AddressFamily == AddressFamily.InterNetwork || Global.Contains(plain))
-            && !Special.Any(network => network.Contains(plain));
+        return (plain.AddressFamily == AddressFamily.InterNetwork || GlobalUnicast.Contains(plain))
+            && !SpecialPurposeRanges.Any(network => network.Contains(plain));
     }
 }

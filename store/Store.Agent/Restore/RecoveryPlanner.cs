@@ -3,126 +3,145 @@ using Store.Agent.Format;
 
 namespace Store.Agent.Restore;
 
-/// <summary>Selects the backups to restore, among all clusters at a location.</summary>
+/// <summary>Selects the backups to restore from among all clusters at a location.</summary>
 public static class RecoveryPlanner
 {
-    /// <summary>Deltas without a revision are further apart. The names of backups have the agent's time, and their
-    /// content the member's.</summary>
-    static readonly TimeSpan QuietMin = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The tolerance for comparing the time in a backup name with the time in a manifest. Names use the agent's clock,
+    /// and manifests use the member's clock. The interval between incremental backups of the same revision is always
+    /// longer than this tolerance.
+    /// </summary>
+    static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
-    /// <param name="cluster">Its id or its incarnation, in hexadecimal; null takes the only one.</param>
-    /// <exception cref="BackupException">There is nothing like it: the message says what there is.</exception>
+    /// <summary>Finds the plan for a recovery target.</summary>
+    /// <param name="cluster">
+    /// The cluster's ID or incarnation in hexadecimal, or <c>null</c> if the location contains only one cluster.
+    /// </param>
+    /// <exception cref="BackupException">No backup matches. The message lists the available alternatives.</exception>
     public static RecoveryPlan Find(CatalogContent content, string? cluster, RecoveryTarget target)
     {
         var clusters = content
-            .Backups.GroupBy(backup => backup.Folder)
-            .Where(backups => cluster is null || IsOf(backups.First(), cluster))
+            .Backups.GroupBy(backup => backup.DirectoryPath)
+            .Where(backups => cluster is null || BelongsToCluster(backups.First(), cluster))
             .ToList();
         if (clusters.Count == 0)
             throw NotFound(content, cluster);
         if (clusters.Count > 1)
         {
-            var several = clusters.OrderByDescending(Last).Select(backups => Describe(content, backups));
+            var descriptions = clusters.OrderByDescending(LatestTime).Select(backups => Describe(content, backups));
             throw new BackupException(
                 BackupFailure.NotRecoverable,
-                $"there are backups of several clusters: {string.Join(", ", several)}; name one with"
-                    + " --backup-cluster (on Kubernetes the field is backupSetID)"
+                $"the location contains backups of multiple clusters: {string.Join(", ", descriptions)}; select one"
+                    + $" with --backup-cluster (backupSetID on Kubernetes)"
             );
         }
         var own = clusters[0].ToList();
-        var plan = RecoveryPlan.Find(own, target, out var why)
-            ?? throw new BackupException(BackupFailure.NotRecoverable, why + Damage(content));
-        if (cluster is null && DamagedElsewhere(content, plan) is { } other)
+        var plan = RecoveryPlan.Find(own, target, out var reason)
+            ?? throw new BackupException(BackupFailure.NotRecoverable, reason + DescribeUnusable(content));
+        if (cluster is null && FindUnusableInOtherCluster(content, plan) is { } other)
             throw new BackupException(
                 other.Failure,
-                $"{other.Message}. It is newer, and another cluster's than all that can be used: to have these, give"
-                    + $" --backup-cluster {NameOf(content, plan.Chain[0])} (on Kubernetes the field is backupSetID)"
+                $"{other.Message}. That backup belongs to a different cluster and is newer than all usable backups; to"
+                    + $" restore the usable backups, specify --backup-cluster {NameOf(content, plan.Chain[0])}"
+                    + $" (backupSetID on Kubernetes)"
             );
         return
             target is not RecoveryTarget.Revision
             && (FindUnusableAfter(content, plan, target) ?? FindGapAfter(own, plan, target)) is { } newer
             ? throw new BackupException(
                 newer.Failure,
-                $"{newer.Message}. Without it the newest state is of"
-                    + $" {plan.Moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}: to have that one, ask for revision"
+                $"{newer.Message}. The latest usable recovery point is"
+                    + $" {plan.RecoveryTime.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}; to restore it, specify revision"
                     + $" {plan.Until}"
             )
             : plan;
     }
 
-    /// <summary>Where newer backups are damaged, or need another key than the given one, people would else get a state
-    /// that is weeks old, and take it for the latest.</summary>
-    /// <returns>Why a backup of what was written since cannot be used; null for none.</returns>
+    /// <summary>
+    /// Finds an unusable backup that is newer than the plan. Newer backups may be damaged or require a different key.
+    /// Without this check, a user could then restore a state that is weeks old and mistake it for the latest state.
+    /// </summary>
+    /// <returns>The error of the newer backup, or <c>null</c> if no such backup exists.</returns>
     static BackupException? FindUnusableAfter(CatalogContent content, RecoveryPlan plan, RecoveryTarget target)
     {
-        var (manifests, last) = (BackupName.ManifestsOf(plan.Chain[0].Folder), (ulong)plan.Until);
+        var (manifests, last) = (BackupName.ManifestsOf(plan.Chain[0].DirectoryPath), (ulong)plan.Until);
         var (from, quietFrom, until) = (
-            SecondOf(plan.Moment),
-            SecondOf(LastOf(content, plan) + QuietMin),
-            SecondOf(target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue)
+            TimestampOf(plan.RecoveryTime),
+            TimestampOf(LastCoveredTime(content, plan) + ClockTolerance),
+            TimestampOf(target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue)
         );
         return content.Unusable.FirstOrDefault(problem =>
             problem.ManifestName is { } name
             && name.StartsWith(manifests, StringComparison.Ordinal)
             && BackupName.RevisionsOf(name) is var revisions
-            && (revisions.To > last || (revisions.To == last && IsQuiet(revisions)))
+            && (revisions.To > last || (revisions.To == last && MayHaveUnversionedChanges(revisions)))
             && BackupName.IdOf(name) is { } id
             && (
-                string.CompareOrdinal(BackupName.SecondOf(id), revisions.To > last ? from : quietFrom) >= 0
-                // It continues the plan, so it is newer even if a clock that was behind has named it.
+                string.CompareOrdinal(BackupName.TimestampOf(id), revisions.To > last ? from : quietFrom) >= 0
+                // A backup that starts at the plan's last revision is newer, even if the timestamp in its name came
+                // from a clock that was behind.
                 || (target is RecoveryTarget.Latest && revisions.From == last && revisions.To > last)
             )
-            && string.CompareOrdinal(BackupName.SecondOf(id), until) <= 0
+            && string.CompareOrdinal(BackupName.TimestampOf(id), until) <= 0
         );
     }
 
-    /// <summary>Users and leases change without a revision. Such a delta, or a full backup, may alone have
-    /// that.</summary>
-    static bool IsQuiet((ulong From, ulong To) revisions) => revisions.From == revisions.To || revisions.From == 0;
+    /// <summary>
+    /// Returns whether a backup may contain changes that have no revision, such as changes to users and leases. This
+    /// applies to full backups and to incremental backups with an empty revision range.
+    /// </summary>
+    static bool MayHaveUnversionedChanges((ulong From, ulong To) revisions) =>
+        revisions.From == revisions.To || revisions.From == 0;
 
-    /// <summary>When the last backup was taken that the plan has all of: each has all users and leases of its
-    /// time.</summary>
-    static DateTimeOffset LastOf(CatalogContent content, RecoveryPlan plan) =>
+    /// <summary>
+    /// Returns the time of the last backup that the plan fully covers. Each backup contains all users and leases that
+    /// existed when it was taken.
+    /// </summary>
+    static DateTimeOffset LastCoveredTime(CatalogContent content, RecoveryPlan plan) =>
         content
             .Backups.Where(backup =>
-                backup.Folder == plan.Chain[0].Folder
+                backup.DirectoryPath == plan.Chain[0].DirectoryPath
                 && backup.History == plan.Chain[0].History
                 && backup.To == plan.Until
             )
             .Concat(plan.Chain)
             .Max(backup => backup.Time);
 
-    /// <summary>After a restore a location has backups of the former cluster, too. Where none of the newer one's can be
-    /// used, the former is not the only one. That they need another key may be what somebody has written into
-    /// them.</summary>
-    static BackupException? DamagedElsewhere(CatalogContent content, RecoveryPlan plan)
+    /// <summary>
+    /// Finds a newer unusable backup that belongs to a different cluster. After a restore, the backup location also
+    /// contains the backups of the previous cluster. Those backups must not be selected just because none of the new
+    /// cluster's backups are usable. A backup with a mismatched key also counts as unusable, because the mismatch may
+    /// be the result of tampering.
+    /// </summary>
+    static BackupException? FindUnusableInOtherCluster(CatalogContent content, RecoveryPlan plan)
     {
-        var (manifests, from) = (BackupName.ManifestsOf(plan.Chain[0].Folder), SecondOf(plan.Moment));
+        var (manifests, from) = (BackupName.ManifestsOf(plan.Chain[0].DirectoryPath), TimestampOf(plan.RecoveryTime));
         return content.Unusable.FirstOrDefault(problem =>
-            problem is { BelongsTo: null, ManifestName: { } name }
+            problem is { ActualLocation: null, ManifestName: { } name }
             && !name.StartsWith(manifests, StringComparison.Ordinal)
             && BackupName.IdOf(name) is { } id
-            && string.CompareOrdinal(BackupName.SecondOf(id), from) >= 0
+            && string.CompareOrdinal(BackupName.TimestampOf(id), from) >= 0
         );
     }
 
     /// <summary>
-    /// Deltas are of no use without those before them. Where a history has no full backup yet, its first one is still
-    /// being stored, or never was: that happens without anybody's doing, and nothing is missed.
+    /// Detects a gap between the plan and newer incremental backups, which are unusable without their predecessors.
+    /// Histories that have no full backup yet are ignored, because it is normal for the first full backup to be in
+    /// progress or to have failed.
     /// </summary>
-    /// <returns>That backups are gone which newer ones go on from; null where none are.</returns>
+    /// <returns>An error that describes the missing backups, or <c>null</c> if there is no gap.</returns>
     static BackupException? FindGapAfter(List<Manifest> backups, RecoveryPlan plan, RecoveryTarget target)
     {
         var until = target is RecoveryTarget.Time(var at) ? at : DateTimeOffset.MaxValue;
-        var begun = backups.Where(backup => backup.IsFull).Select(full => full.History).ToHashSet();
+        var historiesWithFull = backups.Where(backup => backup.IsFull).Select(full => full.History).ToHashSet();
         var stranded = backups
             .Where(backup =>
-                begun.Contains(backup.History)
+                historiesWithFull.Contains(backup.History)
                 && backup.Points.Any(point =>
                     point.Revision > plan.Until
                     && point.Time <= until
                     && (
-                        point.Time > plan.Moment
+                        point.Time > plan.RecoveryTime
                         || (target is RecoveryTarget.Latest && backup.History == plan.Chain[0].History)
                     )
                 )
@@ -132,50 +151,50 @@ public static class RecoveryPlanner
             ? null
             : new(
                 BackupFailure.Damaged,
-                $"there are newer backups, but those are missing of what was written from revision {plan.Until + 1}"
-                    + $" to {stranded.From}, where backup {stranded.Id} goes on: look for deleted objects in the"
-                    + $" location's versions, or in a copy of it"
+                $"newer backups exist but cannot be restored: the backups of revisions {plan.Until + 1} to"
+                    + $" {stranded.From} are missing, and backup {stranded.Id} depends on them; recover the deleted"
+                    + $" objects from the bucket's version history or from a copy of the backup location"
             );
     }
 
-    static string SecondOf(DateTimeOffset time) => BackupName.SecondOf(BackupName.NewId(time, 0));
+    static string TimestampOf(DateTimeOffset time) => BackupName.TimestampOf(BackupName.NewId(time, 0));
 
     /// <summary>
-    /// What to name a backup's cluster by. Clusters that were started with the same flags have the same id, as in etcd:
-    /// where there are backups of several, each is named by its incarnation.
+    /// Returns the name that identifies a backup's cluster. As in etcd, clusters that were started with the same flags
+    /// have the same ID, so the incarnation is used if several clusters at the location share the ID.
     /// </summary>
     public static string NameOf(CatalogContent content, Manifest backup) =>
-        content.Backups.Any(other => other.ClusterId == backup.ClusterId && other.Folder != backup.Folder)
+        content.Backups.Any(other => other.ClusterId == backup.ClusterId && other.DirectoryPath != backup.DirectoryPath)
             ? backup.Incarnation
             : backup.ClusterId;
 
-    static bool IsOf(Manifest backup, string cluster) =>
-        cluster == backup.ClusterId || cluster == backup.Incarnation || cluster == backup.Folder;
+    static bool BelongsToCluster(Manifest backup, string cluster) =>
+        cluster == backup.ClusterId || cluster == backup.Incarnation || cluster == backup.DirectoryPath;
 
-    static DateTimeOffset Last(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
+    static DateTimeOffset LatestTime(IEnumerable<Manifest> backups) => backups.Max(backup => backup.Time);
 
     static string Describe(CatalogContent content, IGrouping<string, Manifest> cluster) =>
         $"{NameOf(content, cluster.First())} (last backed up"
-        + $" {Last(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
+        + $" {LatestTime(cluster).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}, revision"
         + $" {cluster.Max(backup => backup.To)})";
 
     static BackupException NotFound(CatalogContent content, string? cluster) =>
         new(
             BackupFailure.NotRecoverable,
             content.Backups.Count > 0
-                    ? $"there are no backups of cluster {cluster}; there are those of"
+                    ? $"no backups found for cluster {cluster}; available clusters:"
                         + $" {string.Join(", ", content.Backups.Select(backup => NameOf(content, backup)).Distinct())}"
-                        + Damage(content)
-                : content.Unusable.Select(problem => problem.BelongsTo).OfType<string>().Distinct().ToList()
-                    is { Count: > 0 } places
-                    ? "the backups are not here but at"
-                        + $" {string.Join(", ", places.Take(CatalogContent.ReportedMax))}: give that location"
-                : "there are no backups" + Damage(content)
+                        + DescribeUnusable(content)
+                : content.Unusable.Select(problem => problem.ActualLocation).OfType<string>().Distinct().ToList()
+                    is { Count: > 0 } locations
+                    ? $"no backups found at this location, but backups exist at"
+                        + $" {string.Join(", ", locations.Take(CatalogContent.MaxReportedProblems))}; specify that"
+                        + $" location instead"
+                : "no backups found" + DescribeUnusable(content)
         );
 
-    static string Damage(CatalogContent content) =>
+    static string DescribeUnusable(CatalogContent content) =>
         content.Unusable.Count == 0
             ? ""
-            : $" ({content.Unusable.Count} backups cannot be used, the first because of this:"
-                + $" {content.Unusable[0].Message})";
+            : $" ({content.Unusable.Count} backups are unusable; first error: {content.Unusable[0].Message})";
 }

@@ -3,19 +3,22 @@ using Store.Storage;
 
 namespace Store.Agent.Restore;
 
-/// <summary>Checks free space before a restore begins, so that it does not fail halfway on a full disk.</summary>
+/// <summary>
+/// Checks free disk space before a restore starts, so that the restore does not fail halfway because the disk is full.
+/// </summary>
 public static class RestoreSpace
 {
-    /// <param name="dataDirectory">Takes the restored state.</param>
-    /// <param name="scratch">Takes what is brought or unpacked first; null where nothing is.</param>
-    /// <param name="bytes">Of the snapshot, or of all backups that make the state.</param>
-    /// <exception cref="BackupException">Full: it does not fit.</exception>
+    /// <summary>Throws if the disks are too small for a restore.</summary>
+    /// <param name="dataDirectory">The directory that receives the restored state.</param>
+    /// <param name="scratch">The directory for downloaded or unpacked files, or <c>null</c> if none is needed.</param>
+    /// <param name="bytes">The size of the snapshot, or the total size of the backups to restore.</param>
+    /// <exception cref="BackupException">There is not enough free space.</exception>
     public static void Require(string dataDirectory, string? scratch, long bytes)
     {
-        var (state, disk) = (StateBytes(bytes), Volume.Of(dataDirectory));
+        var (state, disk) = (StateBytes(bytes), Volume.ForPath(dataDirectory));
         if (scratch is null)
             Require(disk, state, bytes);
-        else if (Volume.Of(scratch) is var other && other.IsSameAs(disk))
+        else if (Volume.ForPath(scratch) is var other && other.IsSameAs(disk))
             Require(disk, bytes + state, bytes);
         else
         {
@@ -24,8 +27,11 @@ public static class RestoreSpace
         }
     }
 
-    /// <summary>At least, with the first file of the log: a snapshot has free pages, and the state is packed more
-    /// tightly. What cannot be known is left to the disk.</summary>
+    /// <summary>
+    /// Returns a lower bound for the size of the restored state, including the first WAL file. The exact size cannot be
+    /// known in advance, because a snapshot contains free pages and the storage engine stores the same data more
+    /// compactly.
+    /// </summary>
     static long StateBytes(long snapshotBytes) => snapshotBytes / 2 + (64 << 20);
 
     static void Require(Volume disk, long needed, long snapshot)
@@ -33,9 +39,9 @@ public static class RestoreSpace
         if (disk.FreeBytes is var free && free < needed)
             throw new BackupException(
                 BackupFailure.Full,
-                $"{disk.Directory}: a restore of {ScratchSpace.MiB(snapshot)} needs {ScratchSpace.MiB(needed)} here,"
-                    + $" and {ScratchSpace.MiB(free)} are free; use a volume that is"
-                    + $" {ScratchSpace.MiB(needed - free)} larger at least"
+                $"{disk.Directory}: restoring {ScratchSpace.MiB(snapshot)} requires {ScratchSpace.MiB(needed)} of disk"
+                    + $" space, but only {ScratchSpace.MiB(free)} is free; use a volume that is at least"
+                    + $" {ScratchSpace.MiB(needed - free)} larger"
             );
     }
 }

@@ -5,96 +5,104 @@ using Store.Storage;
 
 namespace Store.Agent.Restore;
 
-/// <summary>Brings a snapshot that lies elsewhere into a file.</summary>
-/// <param name="path">The file, which is made.</param>
-/// <param name="sized">Is told how large it is before the first byte is written, if that is known.</param>
-public sealed class SnapshotDownload(string path, Action<long> sized)
+/// <summary>Downloads a remote snapshot to a file.</summary>
+/// <param name="path">The file to create.</param>
+/// <param name="onSizeKnown">
+/// A callback that receives the size of the snapshot before the first byte is written. It is called only if the size is
+/// known.
+/// </param>
+public sealed class SnapshotDownload(string path, Action<long> onSizeKnown)
 {
-    const int PieceBytes = 8 << 20;
+    const int ChunkBytes = 8 << 20;
     static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Out of a bucket or container.</summary>
-    public async Task SaveAsync(LocationOptions folder, string name, CancellationToken cancellationToken)
+    /// <summary>Downloads the snapshot from an S3 bucket or an Azure container.</summary>
+    public async Task SaveAsync(LocationOptions location, string name, CancellationToken cancellationToken)
     {
-        using var target = folder.Open();
+        using var target = location.Open();
         var found = (await target.ListAsync(name, cancellationToken)).FirstOrDefault(stored => stored.Name == name);
         if (found.Name is null)
             throw new BackupException(
                 BackupFailure.NotRecoverable,
-                $"{target.Location}: there is no object {name}; name the file that etcdctl snapshot save wrote"
+                $"{target.Location}: the object {name} does not exist; specify a file created by 'etcdctl snapshot"
+                    + $" save'"
             );
-        sized(found.Bytes);
-        await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
+        onSizeKnown(found.Bytes);
+        await using var file = PrivateFile.Create(path, Disk.MaxCallBytes);
         for (var at = 0L; at < found.Bytes; )
         {
-            var piece = await target.GetAsync(name, at, PieceBytes, cancellationToken);
-            if (piece is not { Length: > 0 })
+            var chunk = await target.GetAsync(name, at, ChunkBytes, cancellationToken);
+            if (chunk is not { Length: > 0 })
                 throw new BackupException(
                     BackupFailure.Unreachable,
-                    $"{target.Location}: the object {name} was replaced while it was read"
+                    $"{target.Location}: the object {name} was replaced during the download"
                 );
-            await file.WriteAsync(piece, cancellationToken);
-            at += piece.Length;
+            await file.WriteAsync(chunk, cancellationToken);
+            at += chunk.Length;
         }
     }
 
-    /// <summary>From a server of files.</summary>
+    /// <summary>Downloads the snapshot from an HTTP server.</summary>
     public async Task SaveAsync(Uri url, UrlOptions options, CancellationToken cancellationToken)
     {
-        // What stands after the path may be a signature.
+        // Omit the query string from messages, because it may contain a signature.
         var name = url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
-        var connections = options.ConnectionsTo(url);
+        var connections = options.CreateConnector(url);
         try
         {
-            using var http = new HttpClient(options.Handler(connections)) { Timeout = Timeout.InfiniteTimeSpan };
-            using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            silence.CancelAfter(IdleTimeout);
-            using var request = options.Request(url);
-            using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, silence.Token);
-            if (answer.StatusCode != HttpStatusCode.OK)
-                throw ErrorOf(name, answer, connections);
-            if (answer.Content.Headers.ContentLength is { } bytes)
-                sized(bytes);
-            await using var body = await answer.Content.ReadAsStreamAsync(silence.Token);
-            await using var file = PrivateFile.Create(path, Disk.CallBytesMax);
-            var piece = new byte[Disk.CallBytesMax];
-            while (await body.ReadAsync(piece, silence.Token) is > 0 and var count)
+            using var http = new HttpClient(options.CreateHandler(connections)) { Timeout = Timeout.InfiniteTimeSpan };
+            using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            idleTimeout.CancelAfter(IdleTimeout);
+            using var request = options.CreateRequest(url);
+            using var response = await http.SendAsync(
+                request,
+                HttpCompletionOption.ResponseHeadersRead,
+                idleTimeout.Token
+            );
+            if (response.StatusCode != HttpStatusCode.OK)
+                throw ErrorOf(name, response, connections);
+            if (response.Content.Headers.ContentLength is { } bytes)
+                onSizeKnown(bytes);
+            await using var body = await response.Content.ReadAsStreamAsync(idleTimeout.Token);
+            await using var file = PrivateFile.Create(path, Disk.MaxCallBytes);
+            var chunk = new byte[Disk.MaxCallBytes];
+            while (await body.ReadAsync(chunk, idleTimeout.Token) is > 0 and var count)
             {
-                silence.CancelAfter(IdleTimeout);
-                await file.WriteAsync(piece.AsMemory(0, count), cancellationToken);
+                idleTimeout.CancelAfter(IdleTimeout);
+                await file.WriteAsync(chunk.AsMemory(0, count), cancellationToken);
             }
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var (failure, message) = e is OperationCanceledException { InnerException: not TimeoutException }
-                ? (BackupFailure.Unreachable, $"the server said nothing for {IdleTimeout.TotalSeconds} s")
+                ? (BackupFailure.Unreachable, $"the server sent no data for {IdleTimeout.TotalSeconds} s")
                 : connections.FailureOf(e)!.Value;
             throw new BackupException(failure, $"{name}: {message}", e);
         }
     }
 
-    static BackupException ErrorOf(string name, HttpResponseMessage answer, ServerConnector connections) =>
-        answer.StatusCode switch
+    static BackupException ErrorOf(string name, HttpResponseMessage response, ServerConnector connections) =>
+        response.StatusCode switch
         {
             HttpStatusCode.NotFound or HttpStatusCode.Gone => new(
                 BackupFailure.NotRecoverable,
-                $"{name}: there is no such file ({(int)answer.StatusCode})"
+                $"{name}: file not found ({(int)response.StatusCode})"
             ),
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => new(
                 BackupFailure.Denied,
-                $"{name}: the server refuses ({(int)answer.StatusCode}); give it the value of the header"
-                    + " Authorization that lets you in"
+                $"{name}: access denied ({(int)response.StatusCode}); provide a valid value for the Authorization"
+                    + $" header"
             ),
             >= HttpStatusCode.Moved and < HttpStatusCode.BadRequest => new(
                 BackupFailure.Misconfigured,
-                $"{name}: the server sends on to another address ({(int)answer.StatusCode}), which is not"
-                    + " followed; name the address of the file itself"
+                $"{name}: the server responded with a redirect ({(int)response.StatusCode}), and redirects are not"
+                    + $" followed; specify the final URL of the file"
             ),
             HttpStatusCode.BadRequest => new(
                 BackupFailure.Unreachable,
-                $"{name}: the server answered with status 400{connections.SchemeHint("https")}"
+                $"{name}: the server responded with status 400{connections.SchemeHint("https")}"
             ),
-            var status => new(BackupFailure.Unreachable, $"{name}: the server answered with status {(int)status}"),
+            var status => new(BackupFailure.Unreachable, $"{name}: the server responded with status {(int)status}"),
         };
 }

@@ -6,8 +6,9 @@ using Store.Storage;
 
 namespace Store.Agent.Restore;
 
-/// <summary>The content of a chain of backups, unpacked and opened, as the backend of one revision. Dispose it, and the
-/// files are gone.</summary>
+/// <summary>
+/// A chain of backups that has been unpacked and opened as the backend at one revision. Disposing it deletes the files.
+/// </summary>
 public sealed class UnpackedBackups : IDisposable
 {
     readonly ScratchSpace scratch;
@@ -24,15 +25,21 @@ public sealed class UnpackedBackups : IDisposable
 
     public RecoveryPlan Plan { get; }
 
-    string Folder => scratch.PathOf(name);
+    string DirectoryPath => scratch.PathOf(name);
 
-    /// <summary>Reads the archives: not after they were disposed of.</summary>
+    /// <summary>
+    /// The backend at the plan's revision. It reads from the archives and must not be used after disposal.
+    /// </summary>
     public BackendChain Backend => new(links, new(Plan.Until));
 
-    /// <summary>The same, with every revision since the first backup was compacted.</summary>
+    /// <summary>
+    /// A backend like <see cref="Backend"/> that also includes every revision since the compaction revision of the
+    /// first backup.
+    /// </summary>
     public BackendChain History => new(links, new(Plan.Until)) { KeepsHistory = true };
 
-    /// <param name="scratch">Takes the content unpacked, in a folder of its own.</param>
+    /// <summary>Downloads and opens the backups of a plan.</summary>
+    /// <param name="scratch">The scratch space in which a directory is created for the unpacked content.</param>
     public static async Task<UnpackedBackups> OpenAsync(
         RecoveryPlan plan,
         BackupReader reader,
@@ -43,8 +50,8 @@ public sealed class UnpackedBackups : IDisposable
         var unpacked = new UnpackedBackups(scratch, plan);
         try
         {
-            PrivateFile.CreateFolder(unpacked.Folder);
-            foreach (var (backup, content) in NeededOf(plan))
+            PrivateFile.CreateDirectory(unpacked.DirectoryPath);
+            foreach (var (backup, content) in RequiredContents(plan))
                 await unpacked.UnpackAsync(backup, content, reader, cancellationToken);
             return unpacked;
         }
@@ -56,11 +63,12 @@ public sealed class UnpackedBackups : IDisposable
     }
 
     /// <summary>
-    /// A backup may hold several contents: deltas that were put together. One is left out when it ends before the
-    /// backup in front of it does, or when the wanted revision was reached before it. One that ends exactly at that
-    /// revision is needed even so: it may hold changes that have no revision, such as leases.
+    /// Returns the snapshot files that a plan requires. A backup that was created by concatenating incremental backups
+    /// contains several files. A file is skipped if the preceding backup already extends past it, or if an earlier file
+    /// already reaches the target revision. A file that ends exactly at the target revision is still required, because
+    /// it may contain changes that have no revision, such as lease changes.
     /// </summary>
-    internal static IEnumerable<(Manifest Backup, BackupContent Content)> NeededOf(RecoveryPlan plan)
+    internal static IEnumerable<(Manifest Backup, BackupContent Content)> RequiredContents(RecoveryPlan plan)
     {
         var reached = 0L;
         foreach (var backup in plan.Chain)
@@ -87,16 +95,16 @@ public sealed class UnpackedBackups : IDisposable
     {
         try
         {
-            if (!ManifestValidator.IsName(content.Id))
+            if (!ManifestValidator.IsBackupId(content.Id))
                 throw new BackupException(
                     BackupFailure.Damaged,
-                    $"backup {backup.Id} names a content {content.Id}, which is no name of one"
+                    $"backup {backup.Id} refers to the invalid content ID {content.Id}"
                 );
             var file = new ScratchFile(
                 scratch,
                 Path.Combine(name, content.Id + ".db"),
                 backup.PlainBytesOf(content),
-                together: Plan.Chain.Sum(each => each.PlainBytes)
+                totalBytes: Plan.Chain.Sum(each => each.PlainBytes)
             );
             files.Add(file);
             await reader.ReadAsync(backup, content, file.Path, cancellationToken);
@@ -118,7 +126,7 @@ public sealed class UnpackedBackups : IDisposable
         }
         catch (StorageException e)
         {
-            throw new BackupException(BackupFailure.Damaged, $"backup {backup.Id} does not open: {e.Message}", e);
+            throw new BackupException(BackupFailure.Damaged, $"cannot open backup {backup.Id}: {e.Message}", e);
         }
     }
 
@@ -128,7 +136,7 @@ public sealed class UnpackedBackups : IDisposable
             archive.Dispose();
         foreach (var file in files)
             file.Dispose();
-        if (Directory.Exists(Folder))
-            Directory.Delete(Folder, recursive: true);
+        if (Directory.Exists(DirectoryPath))
+            Directory.Delete(DirectoryPath, recursive: true);
     }
 }

@@ -4,29 +4,34 @@ using Store.Tls;
 
 namespace Store.Agent.Restore;
 
-/// <summary>How a file at a URL is reached.</summary>
-/// <param name="AuthorizationFile">With the value of that header; null for none.</param>
-/// <param name="CaFile">With the authorities (PEM) that the server's certificate has to be of; null for the
-/// machine's.</param>
-/// <param name="PublicHostsOnly">Who names the URL may not reach what this machine reaches: neighbours, its node, or a
-/// cloud's metadata.</param>
-public sealed record UrlOptions(string? AuthorizationFile, string? CaFile, bool PublicHostsOnly)
+/// <summary>The settings for downloading a file from a URL.</summary>
+/// <param name="AuthorizationFile">
+/// The file that contains the value of the Authorization header, or <c>null</c> to send none.
+/// </param>
+/// <param name="CAFile">
+/// The PEM bundle of CAs that verify the server's certificate, or <c>null</c> to use the system trust store.
+/// </param>
+/// <param name="PublicHostsOnly">
+/// Whether to allow only public addresses, so that the user who specifies the URL cannot reach other pods, the node or
+/// the cloud metadata service.
+/// </param>
+public sealed record UrlOptions(string? AuthorizationFile, string? CAFile, bool PublicHostsOnly)
 {
-    internal ServerConnector ConnectionsTo(Uri url) =>
-        new(url, CaFile, "give its authority with --http-cacert (on Kubernetes the field is snapshot.caSecretRef)");
+    internal ServerConnector CreateConnector(Uri url) =>
+        new(url, CAFile, "specify its CA with --http-cacert (snapshot.caSecretRef on Kubernetes)");
 
-    internal SocketsHttpHandler Handler(ServerConnector connections)
+    internal SocketsHttpHandler CreateHandler(ServerConnector connector)
     {
-        var handler = connections.Handler(TimeSpan.FromSeconds(10));
+        var handler = connector.CreateHandler(TimeSpan.FromSeconds(10));
         if (!PublicHostsOnly)
             return handler;
-        // A proxy would look names up by itself.
+        // A proxy would resolve the host name itself and bypass the address check.
         handler.UseProxy = false;
         handler.ConnectCallback = ConnectAsync;
         return handler;
     }
 
-    internal HttpRequestMessage Request(Uri url)
+    internal HttpRequestMessage CreateRequest(Uri url)
     {
         var request = new HttpRequestMessage(HttpMethod.Get, url);
         if (
@@ -36,24 +41,27 @@ public sealed record UrlOptions(string? AuthorizationFile, string? CaFile, bool 
                 CertificateFiles.Read(file, File.ReadAllText).Trim().ReplaceLineEndings("")
             )
         )
-            throw new BackupException(BackupFailure.Misconfigured, $"{file} holds no value of a header");
+            throw new BackupException(BackupFailure.Misconfigured, $"{file} does not contain a valid header value");
         return request;
     }
 
-    /// <summary>The address that was judged is the one that is connected to: a name may lead elsewhere the next
-    /// time.</summary>
+    /// <summary>
+    /// Connects to the same addresses that were checked, because a second DNS lookup could return different ones.
+    /// </summary>
     static async ValueTask<Stream> ConnectAsync(
         SocketsHttpConnectionContext context,
         CancellationToken cancellationToken
     )
     {
         var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var addresses = (await Dns.GetHostAddressesAsync(host, cancellationToken)).Where(PublicAddress.Is).ToArray();
+        var addresses = (await Dns.GetHostAddressesAsync(host, cancellationToken))
+            .Where(PublicAddress.IsPublic)
+            .ToArray();
         if (addresses.Length == 0)
             throw new BackupException(
                 BackupFailure.Denied,
-                $"{host} has no public address, and only those are allowed; put the file into a volume or"
-                    + " bucket, or have the operator allow the URL (--allowed-snapshot-urls)"
+                $"{host} has no public address, and only public addresses are allowed; copy the file to a volume or"
+                    + $" bucket, or allow the URL with the operator's --allowed-snapshot-urls flag"
             );
         return await SocketDialer.ConnectAsync(addresses, port, cancellationToken);
     }

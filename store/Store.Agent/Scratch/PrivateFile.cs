@@ -2,17 +2,19 @@ using Store.Storage;
 
 namespace Store.Agent.Scratch;
 
-/// <summary>Files and folders that hold what the store holds, in clear: nobody else on the machine reads them, whatever
-/// the process's umask says.</summary>
+/// <summary>
+/// Creates files and directories that only their owner can access, regardless of the umask, because they contain
+/// unencrypted store data.
+/// </summary>
 public static class PrivateFile
 {
     const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>In place of what is there.</summary>
+    /// <summary>Creates a file, replacing any existing file.</summary>
     public static FileStream Create(string path, int bufferSize)
     {
-        // A file that is there would keep its mode, and a link would lead elsewhere. What lies in memory has a name
-        // that cannot be removed.
+        // Delete any existing file first. Otherwise, the file would keep its permissions, and a symbolic link at that
+        // path would be followed. The path of an in-memory file cannot be deleted.
         var inMemory = path.StartsWith("/proc/", StringComparison.Ordinal);
         if (!inMemory)
             File.Delete(path);
@@ -29,15 +31,18 @@ public static class PrivateFile
         );
     }
 
-    /// <summary>With those above it that are missing. One that is there is closed to others where it is ours.</summary>
-    public static void CreateFolder(string path)
+    /// <summary>
+    /// Creates a directory and any missing parents. An existing directory is restricted to its owner if this process
+    /// owns it.
+    /// </summary>
+    public static void CreateDirectory(string path)
     {
         Directory.CreateDirectory(path, Disk.OwnerOnly);
         TrySetMode(path, Disk.OwnerOnly);
     }
 
-    /// <summary>What was written by others' means.</summary>
-    internal static void Close(string path) => TrySetMode(path, OwnerOnly);
+    /// <summary>Restricts access to a file that other code created, so that only its owner can access it.</summary>
+    internal static void RestrictToOwner(string path) => TrySetMode(path, OwnerOnly);
 
     static void TrySetMode(string path, UnixFileMode mode)
     {
@@ -47,7 +52,7 @@ public static class PrivateFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A volume's own root belongs to somebody else, and some file systems know no modes.
+            // The root directory of a volume may belong to another user, and some file systems do not support modes.
         }
     }
 }

@@ -4,41 +4,46 @@ using Store.Storage;
 namespace Store.Agent.Scratch;
 
 /// <summary>
-/// Takes content while it is worked on: in memory if it is short, else on the disk. A delta every few seconds would
-/// otherwise go through the disk twice just to be checked, and where that is the member's disk, its log waits for it.
+/// A temporary file that is kept in memory if it is small and on disk otherwise. Without in-memory files, every
+/// incremental backup would be written to disk twice just to be verified. Those writes would delay the member's WAL
+/// writes if the agent and the member share a disk.
 /// </summary>
 sealed class ScratchFile : IDisposable
 {
-    /// <summary>As much as one part of a backup holds.</summary>
-    internal const long MemoryBytesMax = PartCodec.PlainBytesMax;
+    /// <summary>
+    /// The maximum size of an in-memory file in bytes. It equals the maximum content size of one backup part.
+    /// </summary>
+    internal const long MaxMemoryBytes = PartCodec.MaxPlainBytes;
 
-    /// <summary>-1 for a file on the disk.</summary>
+    /// <summary>The descriptor of the in-memory file, or -1 if the file is on disk.</summary>
     readonly int descriptor = -1;
 
-    /// <summary>What it takes on the disk.</summary>
-    readonly IDisposable? space;
+    /// <summary>The reservation of scratch space for a file on disk.</summary>
+    readonly IDisposable? reservation;
 
-    /// <param name="name">In the folder, if it is there.</param>
-    /// <param name="bytes">Of the content.</param>
-    /// <param name="together">Of all content that is worked on together with it.</param>
-    /// <exception cref="BackupException">Full: there is no room for it.</exception>
-    public ScratchFile(ScratchSpace scratch, string name, long bytes, long together = 0)
+    /// <summary>Creates an in-memory file or reserves space for a file on disk.</summary>
+    /// <param name="name">The name of the file in the scratch directory, if it is stored on disk.</param>
+    /// <param name="bytes">The size of the content.</param>
+    /// <param name="totalBytes">The total size of all content that is processed together with this file.</param>
+    /// <exception cref="BackupException">There is not enough scratch space.</exception>
+    public ScratchFile(ScratchSpace scratch, string name, long bytes, long totalBytes = 0)
     {
         Path = scratch.PathOf(name);
-        // A file in memory is opened through /proc, which a chroot may lack, and some containers deny memfd_create.
+        // In-memory files are not always available. They are opened through /proc, which may be missing in a chroot,
+        // and some containers deny memfd_create.
         if (
-            Math.Max(bytes, together) > MemoryBytesMax
+            Math.Max(bytes, totalBytes) > MaxMemoryBytes
             || !Directory.Exists("/proc/self/fd")
             || (descriptor = LibC.CreateInMemory(System.IO.Path.GetFileName(name), LibC.CloseOnExecute)) < 0
         )
         {
-            space = scratch.Take(bytes);
+            reservation = scratch.Reserve(bytes);
             return;
         }
         Path = $"/proc/self/fd/{descriptor}";
     }
 
-    /// <summary>To be opened as any file's, as often as one likes, until it is disposed of.</summary>
+    /// <summary>The path of the file. It can be opened any number of times until this object is disposed.</summary>
     public string Path { get; }
 
     public void Dispose()
@@ -47,6 +52,6 @@ sealed class ScratchFile : IDisposable
             _ = LibC.Close(descriptor);
         else
             File.Delete(Path);
-        space?.Dispose();
+        reservation?.Dispose();
     }
 }

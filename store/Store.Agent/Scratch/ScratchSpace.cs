@@ -1,47 +1,50 @@
 namespace Store.Agent.Scratch;
 
-/// <summary>The folder for unfinished work, and how many bytes may lie there together. What would take more is refused
-/// before it begins: beyond a volume's limit a kubelet ends the whole pod, and with it the member.</summary>
-/// <param name="bytesMax">Null for as many as the disk has.</param>
-public sealed class ScratchSpace(string folder, long? bytesMax = null)
+/// <summary>
+/// The directory for temporary files, with a limit on their total size. An operation that would exceed the limit is
+/// rejected before it starts, because the kubelet evicts the whole pod, including the member, when a volume exceeds its
+/// size limit.
+/// </summary>
+/// <param name="maxBytes">The limit in bytes, or <c>null</c> for no limit other than the size of the disk.</param>
+public sealed class ScratchSpace(string directory, long? maxBytes = null)
 {
     readonly Lock gate = new();
-    long taken;
+    long reserved;
 
-    public string Folder => folder;
+    public string DirectoryPath => directory;
 
-    public string PathOf(string name) => Path.Combine(folder, name);
+    public string PathOf(string name) => Path.Combine(directory, name);
 
-    /// <summary>Until it is disposed of.</summary>
-    /// <exception cref="BackupException">Full: together with what lies there it would be too much.</exception>
-    public IDisposable Take(long bytes)
+    /// <summary>Reserves space until the result is disposed.</summary>
+    /// <exception cref="BackupException">The reservation would exceed the limit.</exception>
+    public IDisposable Reserve(long bytes)
     {
         lock (gate)
         {
-            if (bytesMax is { } most && bytes > most - taken)
+            if (maxBytes is { } limit && bytes > limit - reserved)
                 throw new BackupException(
                     BackupFailure.Full,
-                    $"{folder}: {MiB(bytes)} are needed for unfinished work, and {MiB(most - taken)} of"
-                        + $" {MiB(most)} are left; raise --scratch-limit (spec.backup.scratchSize) to four times"
-                        + $" the size of the store"
+                    $"{directory}: {MiB(bytes)} of scratch space is required, but only {MiB(limit - reserved)} of"
+                        + $" {MiB(limit)} is available; raise --scratch-limit (spec.backup.scratchSize) to four times"
+                        + $" the size of the database"
                 );
-            taken += bytes;
+            reserved += bytes;
         }
-        return new Part(this, bytes);
+        return new Reservation(this, bytes);
     }
 
     internal static string MiB(long bytes) => $"{Math.Ceiling(bytes / 1048576.0):0} MiB";
 
-    sealed class Part(ScratchSpace space, long bytes) : IDisposable
+    sealed class Reservation(ScratchSpace space, long bytes) : IDisposable
     {
-        long held = bytes;
+        long reservedBytes = bytes;
 
         public void Dispose()
         {
             lock (space.gate)
             {
-                space.taken -= held;
-                held = 0;
+                space.reserved -= reservedBytes;
+                reservedBytes = 0;
             }
         }
     }

@@ -12,13 +12,14 @@ using Store.Agent.Scratch;
 namespace Store.Agent.Startup;
 
 /// <summary>
-/// The agent from its options to its end. Beside the loops it serves `/metrics`, `/status` (JSON, everything it knows
-/// of the backups) and `/health`, which is that of the process. Whatever is wrong is told by metrics and status and
-/// tried again, and never ends the process: its pod would be unready, and the store in it with it.
+/// Runs the agent until it is stopped. In addition to running the loops, the agent serves <c>/metrics</c>,
+/// <c>/status</c> (the backup status as JSON) and <c>/health</c> (the health of the process only). Failed operations
+/// are reported through the metrics and the status, and are retried. A failure never terminates the process, because
+/// the pod that also runs the member would then become unready.
 /// </summary>
 public static class AgentProcess
 {
-    static readonly TimeSpan FilesInterval = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     static readonly TimeProvider Time = TimeProvider.System;
 
     public static async Task RunAsync(
@@ -30,14 +31,14 @@ public static class AgentProcess
     {
         var logger = logging.CreateLogger("Store.Agent");
         LowPriority.Apply(idle: false);
-        PrepareScratch(options.ScratchFolder);
+        PrepareScratch(options.ScratchDirectory);
         var state = new AgentState();
         AgentMetrics.Observe(state, Time);
         using var metrics = StartMetrics();
         await using var control = options.ControlUrl is { } url
             ? await ControlEndpoint.ServeAsync(url, options.Member, state)
             : null;
-        // Last, so that the control port is open once the agent reports its status.
+        // Start this server last, so that the control port is open by the time the agent reports its status.
         await using var server = await ServeAsync(options, state, metrics);
         AgentLog.Serving(logger, options.ListenUrl.ToString(), options.ControlUrl?.ToString() ?? "");
         while (!stopping.IsCancellationRequested)
@@ -51,32 +52,42 @@ public static class AgentProcess
                 options.Member.Endpoint.ToString(),
                 services.Location,
                 options.EncryptionKeyFile is not null,
-                options.Schedule.DeltaInterval.TotalSeconds,
+                options.Schedule.IncrementalInterval.TotalSeconds,
                 options.Schedule.FullInterval.TotalSeconds
             );
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            using var loopCancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             try
             {
                 await Task.WhenAll(
-                    RunThenCancelAsync(new BackupLoop(options, services, state, Time, logger).RunAsync, ending),
-                    RunThenCancelAsync(new VerificationLoop(options, services, state, Time, logger).RunAsync, ending),
-                    RunThenCancelAsync(new QueryLoop(services, state, Time, logger).RunAsync, ending),
-                    RunThenCancelAsync(services.WatchKeyFileAsync, ending)
+                    RunThenCancelAsync(
+                        new BackupLoop(options, services, state, Time, logger).RunAsync,
+                        loopCancellation
+                    ),
+                    RunThenCancelAsync(
+                        new VerificationLoop(options, services, state, Time, logger).RunAsync,
+                        loopCancellation
+                    ),
+                    RunThenCancelAsync(new QueryLoop(services, state, Time, logger).RunAsync, loopCancellation),
+                    RunThenCancelAsync(services.WatchKeyFileAsync, loopCancellation)
                 );
                 if (!stopping.IsCancellationRequested)
                     AgentLog.KeyReplaced(logger);
             }
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
-                await WaitAsync(e, state, logger, stopping);
+                await ReportAndWaitAsync(e, state, logger, stopping);
             }
         }
         AgentLog.Stopped(logger);
     }
 
-    /// <summary>Files with a key or certificates may come later than the agent, or be set right while it runs: it waits
-    /// for them, since it shares its fate with a member.</summary>
-    /// <returns>Null after a failure and a delay.</returns>
+    /// <summary>
+    /// Creates the agent's services. Key and certificate files may be created or corrected after the agent starts. The
+    /// agent waits for valid files instead of exiting, because an exit would affect the member in the same pod.
+    /// </summary>
+    /// <returns>
+    /// The services, or <c>null</c> if the attempt failed. In that case, the method returns after the retry delay.
+    /// </returns>
     static async Task<AgentServices?> OpenAsync(
         AgentOptions options,
         string version,
@@ -93,47 +104,47 @@ public static class AgentProcess
         }
         catch (Exception e)
         {
-            await WaitAsync(e, state, logger, stopping);
+            await ReportAndWaitAsync(e, state, logger, stopping);
             return null;
         }
     }
 
-    static async Task WaitAsync(Exception e, AgentState state, ILogger logger, CancellationToken stopping)
+    static async Task ReportAndWaitAsync(Exception e, AgentState state, ILogger logger, CancellationToken stopping)
     {
-        var failure = BackupException.Of(e);
+        var failure = BackupException.From(e);
         state.RecordFailure(failure, Time.GetUtcNow());
-        AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, FilesInterval.TotalSeconds);
-        await Task.Delay(FilesInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        AgentLog.AttemptFailed(logger, failure.Failure.ToString(), failure.Message, RetryInterval.TotalSeconds);
+        await Task.Delay(RetryInterval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
-    /// A loop only ends when it was told to, when another key is to be used, or by a fault. Then all begin anew from
-    /// what is at the target.
+    /// Runs a loop and cancels the other loops when it returns. A loop returns only on shutdown, on a key change or
+    /// after an unexpected error. In the last two cases, all loops restart from the state at the backup target.
     /// </summary>
-    static async Task RunThenCancelAsync(Func<CancellationToken, Task> loop, CancellationTokenSource ending)
+    static async Task RunThenCancelAsync(Func<CancellationToken, Task> loop, CancellationTokenSource loopCancellation)
     {
         try
         {
-            await loop(ending.Token);
+            await loop(loopCancellation.Token);
         }
         finally
         {
-            await ending.CancelAsync();
+            await loopCancellation.CancelAsync();
         }
     }
 
-    /// <summary>Everything in it is of backups that were not finished.</summary>
-    static void PrepareScratch(string folder)
+    /// <summary>Recreates the scratch directory. Any existing files are left over from unfinished backups.</summary>
+    static void PrepareScratch(string directory)
     {
         try
         {
-            if (Directory.Exists(folder))
-                Directory.Delete(folder, recursive: true);
-            PrivateFile.CreateFolder(folder);
+            if (Directory.Exists(directory))
+                Directory.Delete(directory, recursive: true);
+            PrivateFile.CreateDirectory(directory);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new BackupException(BackupFailure.Misconfigured, $"--scratch-dir cannot be used: {e.Message}", e);
+            throw new BackupException(BackupFailure.Misconfigured, $"cannot use --scratch-dir: {e.Message}", e);
         }
     }
 
@@ -165,8 +176,8 @@ public static class AgentProcess
                 return http.Response.WriteAsync(JsonSerializer.Serialize(state.Status, StatusJson.Default.AgentStatus));
             case FullBackupEndpoint.Path when HttpMethods.IsPost(http.Request.Method):
                 return options.Member.CertFile is null
-                    ? FullBackupEndpoint.TakeAsync(http, state, options.Member.PasswordFile, options.RequestToken)
-                    : FullBackupEndpoint.RefuseAsync(http);
+                    ? FullBackupEndpoint.HandleAsync(http, state, options.Member.PasswordFile, options.RequestToken)
+                    : FullBackupEndpoint.RejectAsync(http);
             case "/health":
                 http.Response.ContentType = "application/json";
                 return http.Response.WriteAsync("{\"health\":\"true\"}");

@@ -15,23 +15,23 @@ using Store.Tls;
 namespace Store.Agent.Startup;
 
 /// <summary>
-/// Where the agent may be told to do something, over mutual TLS: it shows the certificate that it shows its member, and
-/// whoever asks has to show one that the member would take from a client. Metrics, status and health stay in clear,
-/// since they change nothing.
+/// Serves control requests over mTLS. The agent uses the same certificate as for connections to its member. Callers
+/// must present a client certificate that the member would accept. Metrics, status and health checks are still served
+/// in plaintext, because they are read-only.
 /// </summary>
 static class ControlEndpoint
 {
-    static readonly TimeSpan HandshakeTimeMax = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Listens already.</summary>
-    /// <param name="url">https, with an address.</param>
+    /// <summary>Starts the server and returns once it is listening.</summary>
+    /// <param name="url">An https URL whose host is an IP address.</param>
     public static async Task<WebApplication> ServeAsync(Uri url, MemberOptions member, AgentState state)
     {
-        if (member is not { CaFile: { } ca, CertFile: { } cert, KeyFile: { } key })
+        if (member is not { CAFile: { } ca, CertFile: { } cert, KeyFile: { } key })
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                "--listen-control-urls needs --cert, --key and --cacert: the certificate to show, and the"
-                    + " authorities of those who may ask"
+                "--listen-control-urls requires --cert and --key for the server certificate, and --cacert to verify"
+                    + " client certificates"
             );
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder
@@ -42,8 +42,8 @@ static class ControlEndpoint
                     listen.UseHttps(
                         new TlsHandshakeCallbackOptions
                         {
-                            OnConnection = _ => ValueTask.FromResult(Handshake(ca, cert, key)),
-                            HandshakeTimeout = HandshakeTimeMax,
+                            OnConnection = _ => ValueTask.FromResult(CreateTlsOptions(ca, cert, key)),
+                            HandshakeTimeout = HandshakeTimeout,
                         }
                     );
                 }));
@@ -52,36 +52,40 @@ static class ControlEndpoint
         return await SidecarServer.ListenAsync(application, "listen-control-urls", url);
     }
 
-    /// <summary>A name would have to be looked up, and could be of several addresses.</summary>
+    /// <summary>
+    /// Returns the IP address of a URL. Host names are rejected, because they require a lookup and can resolve to
+    /// several addresses.
+    /// </summary>
     static IPAddress AddressOf(Uri url) =>
         url.Scheme == Uri.UriSchemeHttps && IPAddress.TryParse(url.DnsSafeHost, out var address)
             ? DualStack(address)
             : throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"--listen-control-urls must be https with an address, such as https://0.0.0.0:2386, not {url}"
+                $"--listen-control-urls must be an https URL with an IP address, such as https://0.0.0.0:2386, not"
+                    + $" {url}"
             );
 
-    /// <summary>0.0.0.0 is every address: a pod may have IPv6 alone.</summary>
+    /// <summary>Treats 0.0.0.0 as all IPv4 and IPv6 addresses, because a pod may have only an IPv6 address.</summary>
     static IPAddress DualStack(IPAddress address) =>
         address.Equals(IPAddress.Any) && Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : address;
 
-    static SslServerAuthenticationOptions Handshake(string ca, string cert, string key) =>
+    static SslServerAuthenticationOptions CreateTlsOptions(string ca, string cert, string key) =>
         new()
         {
             ServerCertificate = CertificateFiles.ReadCertificate(cert, key),
             ClientCertificateRequired = true,
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                certificate is X509Certificate2 shown
+                certificate is X509Certificate2 presented
                 && ChainValidator
-                    .Validate(shown, chain, CertificateFiles.ReadCas(ca), ChainValidator.ClientAuth)
+                    .Validate(presented, chain, CertificateFiles.ReadCACertificates(ca), ChainValidator.ClientAuth)
                     .IsTrusted,
         };
 
     static Task RespondAsync(HttpContext http, AgentState state, string? passwordFile)
     {
         if (http.Request.Path.Value == FullBackupEndpoint.Path && HttpMethods.IsPost(http.Request.Method))
-            return FullBackupEndpoint.TakeAsync(http, state, passwordFile);
+            return FullBackupEndpoint.HandleAsync(http, state, passwordFile);
         http.Response.StatusCode = StatusCodes.Status404NotFound;
         return http.Response.WriteAsync("404 page not found\n");
     }

@@ -6,33 +6,39 @@ using Store.Agent.Monitoring;
 namespace Store.Agent.Startup;
 
 /// <summary>
-/// `POST /full?after=ID`: take a full backup that is newer than the one of this id (nothing for none), and no more than
-/// one, however often it is asked for. Where the agent logs in at its member by name, who asks has to know the same
-/// password: `Authorization: HMAC HEX`, with HEX the HMAC-SHA256 under the password of "full after ID". The password is
-/// never sent. Where it has none, it may have a token that is used alike: who reads metrics at the same port could have
-/// backups taken without end.
+/// Handles <c>POST /full?after=ID</c>, which requests a full backup that is newer than the backup with that ID. The ID
+/// is empty if no full backup exists yet. Repeated requests result in only one backup.
+/// If the agent authenticates to its member with a password, the caller must prove that it knows the same password. The
+/// caller sends <c>Authorization: HMAC HEX</c>, where HEX is the HMAC-SHA256 of "full after ID" keyed with the
+/// password. The password itself is never sent. An agent without a password can use a token in the same way. The token
+/// prevents clients that scrape metrics on the same port from triggering an unlimited number of backups.
 /// </summary>
 static class FullBackupEndpoint
 {
     public const string Path = "/full";
 
     const string Scheme = "HMAC ",
-        Accepted = "a full backup will be taken, unless there is a newer one than the request names";
+        Accepted = "a full backup will be taken, unless a full backup newer than the specified one already exists";
 
-    /// <param name="token">Null where nobody has to know any.</param>
-    public static Task TakeAsync(HttpContext http, AgentState state, string? passwordFile, string? token = null)
+    /// <summary>Authorizes and records a request for a full backup.</summary>
+    /// <param name="token">
+    /// The shared secret to use if the agent has no password, or <c>null</c> if no secret is required.
+    /// </param>
+    public static Task HandleAsync(HttpContext http, AgentState state, string? passwordFile, string? token = null)
     {
         var after = http.Request.Query["after"].ToString();
-        // A page of any site could else ask through the browser of somebody who reaches the agent.
+        // Reject browser requests, because any website could otherwise send one through the browser of a user who can
+        // reach the agent.
         var isFromBrowser = http.Request.Headers.Origin.Count > 0 || http.Request.Headers["Sec-Fetch-Site"].Count > 0;
         var (code, message) = isFromBrowser
-            ? (StatusCodes.Status403Forbidden, "pages in a browser may not ask for backups")
+            ? (StatusCodes.Status403Forbidden, "backup requests from web browsers are not allowed")
             : Authorize(after, http.Request.Headers.Authorization.ToString(), passwordFile, token);
-        // Any full backup that is there would do.
+        // Without the "after" query parameter, any existing full backup would satisfy the request.
         if (code == StatusCodes.Status202Accepted && !http.Request.Query.ContainsKey("after"))
             (code, message) = (
                 StatusCodes.Status400BadRequest,
-                "say which full backup is to have a newer one: /full?after=ID, with the id of lastFull in /status"
+                "the 'after' parameter is required: use /full?after=ID, where ID is the value of lastFull.id in the"
+                    + " /status response"
             );
         if (code == StatusCodes.Status202Accepted)
             state.RequestFull(after, TimeProvider.System.GetUtcNow());
@@ -40,39 +46,33 @@ static class FullBackupEndpoint
         return http.Response.WriteAsync(message + "\n");
     }
 
-    /// <summary>Where members speak TLS, requests in clear come from anybody.</summary>
-    public static Task RefuseAsync(HttpContext http)
+    /// <summary>Rejects a plaintext request. If the members use TLS, plaintext requests cannot be trusted.</summary>
+    public static Task RejectAsync(HttpContext http)
     {
         http.Response.StatusCode = StatusCodes.Status403Forbidden;
-        return http.Response.WriteAsync("the agent takes requests over TLS only, where --listen-control-urls says\n");
+        return http.Response.WriteAsync(
+            "the agent accepts this request only over TLS, at the address set by --listen-control-urls\n"
+        );
     }
 
-    static (int Code, string Describe) Authorize(
-        string after,
-        string authorization,
-        string? passwordFile,
-        string? token
-    )
+    static (int Code, string Message) Authorize(string after, string authorization, string? passwordFile, string? token)
     {
         try
         {
             if ((passwordFile is null ? token : File.ReadAllText(passwordFile).Trim()) is not { } secret)
                 return (StatusCodes.Status202Accepted, Accepted);
-            var wanted = HMACSHA256.HashData(
+            var expected = HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(secret),
                 Encoding.UTF8.GetBytes($"full after {after}")
             );
             return
                 authorization.StartsWith(Scheme, StringComparison.Ordinal)
                 && CryptographicOperations.FixedTimeEquals(
-                    Encoding.ASCII.GetBytes(Convert.ToHexStringLower(wanted)),
+                    Encoding.ASCII.GetBytes(Convert.ToHexStringLower(expected)),
                     Encoding.ASCII.GetBytes(authorization[Scheme.Length..])
                 )
                 ? (StatusCodes.Status202Accepted, Accepted)
-                : (
-                    StatusCodes.Status401Unauthorized,
-                    "the request does not prove that its sender knows the agent's password"
-                );
+                : (StatusCodes.Status401Unauthorized, "the request is not signed with the agent's password");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -3,26 +3,27 @@ using Microsoft.AspNetCore.Hosting;
 
 namespace Store.Agent.Startup;
 
-/// <summary>Starts the HTTP server of a process that runs next to a member.</summary>
+/// <summary>Starts the HTTP server of a sidecar process that runs alongside a member.</summary>
 public static class SidecarServer
 {
-    /// <summary>What is told there is no secret, and changes nothing.</summary>
-    /// <param name="answers">Adds what answers.</param>
+    /// <summary>Starts a plaintext server for read-only endpoints that expose no secrets.</summary>
+    /// <param name="configure">Adds the request handlers.</param>
     /// <inheritdoc cref="ListenAsync"/>
-    public static Task<WebApplication> ListenPlaintextAsync(string flag, Uri url, Action<WebApplication> answers)
+    public static Task<WebApplication> ListenPlaintextAsync(string flag, Uri url, Action<WebApplication> configure)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        // * is every address of both families, where there are both.
+        // The * host binds all IPv4 and IPv6 addresses, if both are available.
         builder
             .WebHost.UseKestrelCore()
             .UseUrls(url.Host is "0.0.0.0" ? $"{url.Scheme}://*:{url.Port}" : url.ToString());
         var application = builder.Build();
-        answers(application);
+        configure(application);
         return ListenAsync(application, flag, url);
     }
 
-    /// <param name="flag">What the address was given with.</param>
-    /// <exception cref="BackupException">It is taken, or is none of this machine's.</exception>
+    /// <summary>Starts the server.</summary>
+    /// <param name="flag">The name of the flag that specified the address.</param>
+    /// <exception cref="BackupException">The address is in use or does not belong to this host.</exception>
     internal static async Task<WebApplication> ListenAsync(WebApplication application, string flag, Uri url)
     {
         try
@@ -32,11 +33,7 @@ public static class SidecarServer
         }
         catch (IOException e)
         {
-            throw new BackupException(
-                BackupFailure.Misconfigured,
-                $"--{flag}: {url} cannot be listened on: {e.Message}",
-                e
-            );
+            throw new BackupException(BackupFailure.Misconfigured, $"--{flag}: cannot listen on {url}: {e.Message}", e);
         }
     }
 }

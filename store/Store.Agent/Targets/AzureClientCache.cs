@@ -6,15 +6,16 @@ using Azure.Storage.Blobs;
 namespace Store.Agent.Targets;
 
 /// <summary>
-/// Provides a container client with the current credentials. It rereads them for every request, so rotation needs no
-/// restart.
+/// Provides a container client with the current credentials. The credentials are reread for every request, so rotating
+/// them requires no restart.
 /// </summary>
 sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
 {
     readonly Lock gate = new();
     (Credentials Of, BlobContainerClient Client)? last;
 
-    /// <exception cref="BackupException">The credentials do not suffice.</exception>
+    /// <summary>The container client for the current credentials.</summary>
+    /// <exception cref="BackupException">The credentials are missing or invalid.</exception>
     public BlobContainerClient Container
     {
         get
@@ -36,11 +37,11 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
 
     BlobContainerClient Open(Credentials credentials)
     {
-        // A version that emulators and Azure's other clouds know, too. Requests are repeated by RequestRetrier, where
-        // the body of an answer is part of it.
+        // Emulators and the sovereign Azure clouds also support this service version. SDK retries are disabled because
+        // RequestRetrier retries each request together with reading its response body.
         var client = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2023_11_03)
         {
-            Retry = { MaxRetries = 0, NetworkTimeout = options.RequestMax },
+            Retry = { MaxRetries = 0, NetworkTimeout = options.RequestTimeout },
             Transport = new HttpClientTransport(http),
         };
         try
@@ -48,48 +49,47 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
             return credentials switch
             {
                 { ConnectionString: not null } when options is { Endpoint: not null } or { Account: not null } =>
-                    throw Wrong(
-                        "a connection string names its account and its endpoint; leave --azure-account and"
-                            + " --azure-endpoint out"
+                    throw Misconfigured(
+                        "a connection string already specifies the account and the endpoint; omit --azure-account and"
+                            + " --azure-endpoint"
                     ),
                 { ConnectionString: { } text } => new(text, options.Container, client),
                 { AccountKey: not null, AccountName: { } account }
-                    when options is { CredentialsFolder: not null, Endpoint: { } endpoint }
-                        && !MaySign(endpoint, account) => throw Wrong(
-                    "Azure takes a request that is signed with an account key from whoever passes it on, and"
-                        + $" {endpoint.Scheme}://{endpoint.Host} is not Azure's own; give"
-                        + $" {Where("connection-string")} with both:"
-                        + " AccountName=NAME;AccountKey=KEY;BlobEndpoint=URL"
+                    when options is { CredentialsDirectory: not null, Endpoint: { } endpoint }
+                        && !IsSafeToSign(endpoint, account) => throw Misconfigured(
+                    $"{endpoint.Scheme}://{endpoint.Host} is not an Azure endpoint, and it could replay signed requests"
+                        + $" against your Azure account; to use it, specify both the account key and the endpoint in"
+                        + $" {SourceOf("connection-string")}: AccountName=NAME;AccountKey=KEY;BlobEndpoint=URL"
                 ),
                 { AccountKey: { } key, AccountName: { } account } => new(
                     UriOf(account),
                     new StorageSharedKeyCredential(account, key),
                     client
                 ),
-                { AccountKey: not null } => throw Wrong(
-                    "an account key needs the account's name; give --azure-account"
+                { AccountKey: not null } => throw Misconfigured(
+                    "an account key requires the account name; specify --azure-account"
                 ),
                 { SasToken: not null }
-                    when options is { CredentialsFolder: not null, Endpoint: { } endpoint } && !IsAzures(endpoint) =>
-                    throw Wrong(
-                        $"a shared access signature is a password for whoever gets it, and {endpoint.Host} is"
-                            + $" not Azure's; give {Where("connection-string")} with both:"
-                            + " BlobEndpoint=URL;SharedAccessSignature=TOKEN"
-                    ),
+                    when options is { CredentialsDirectory: not null, Endpoint: { } endpoint }
+                        && !IsAzureEndpoint(endpoint) => throw Misconfigured(
+                    $"{endpoint.Host} is not an Azure endpoint, and it could reuse the shared access signature; to use"
+                        + $" it, specify both the endpoint and the signature in {SourceOf("connection-string")}:"
+                        + $" BlobEndpoint=URL;SharedAccessSignature=TOKEN"
+                ),
                 { SasToken: { } token } when credentials.AccountName is not null || options.Endpoint is not null => new(
                     UriOf(credentials.AccountName),
                     new AzureSasCredential(token),
                     client
                 ),
-                { SasToken: not null } => throw Wrong(
-                    "a shared access signature needs the account's name; give --azure-account"
+                { SasToken: not null } => throw Misconfigured(
+                    "a shared access signature requires the account name; specify --azure-account"
                 ),
-                _ => throw Wrong(
-                    $"there are no credentials; give {Where("connection-string")}, {Where("account-key")} or"
-                        + $" {Where("sas-token")}"
+                _ => throw Misconfigured(
+                    $"no Azure credentials found; provide {SourceOf("connection-string")}, {SourceOf("account-key")} or"
+                        + $" {SourceOf("sas-token")}"
                         + (
-                            options.CredentialsFolder is null
-                                ? ", or a folder with such files as --azure-credentials-dir"
+                            options.CredentialsDirectory is null
+                                ? ", or specify a directory of credential files with --azure-credentials-dir"
                                 : ""
                         )
                 ),
@@ -97,22 +97,28 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
         {
-            throw Wrong($"the credentials cannot be used: {e.Message}", e);
+            throw Misconfigured($"invalid Azure credentials: {e.Message}", e);
         }
     }
 
-    /// <summary>Who names the endpoint may be somebody else than who has the credentials: in Kubernetes, whoever may
-    /// write a StoreCluster but read no Secret.</summary>
-    internal static bool IsAzures(Uri endpoint) =>
+    /// <summary>
+    /// Returns whether an endpoint belongs to Azure. Credentials must not leak to other endpoints, because the user who
+    /// sets the endpoint may not be allowed to see them. For example, a Kubernetes user may be able to edit a
+    /// StoreCluster but not to read Secrets.
+    /// </summary>
+    internal static bool IsAzureEndpoint(Uri endpoint) =>
         endpoint.Scheme == Uri.UriSchemeHttps
-        && Clouds.Any(cloud => endpoint.Host.EndsWith(cloud, StringComparison.OrdinalIgnoreCase));
+        && AzureHostSuffixes.Any(cloud => endpoint.Host.EndsWith(cloud, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Whether nobody can use at Azure what is signed for this endpoint. Emulators have the account in the
-    /// path, and Azure would take that for a container.</summary>
-    internal static bool MaySign(Uri endpoint, string account) =>
-        IsAzures(endpoint) || (endpoint.AbsolutePath.Split('/') is [_, var first, ..] && first == account);
+    /// <summary>
+    /// Returns whether it is safe to sign requests for an endpoint, which requires that the endpoint cannot replay them
+    /// against the Azure account. Emulator endpoints are safe because their paths start with the account name, which
+    /// Azure would interpret as a container name.
+    /// </summary>
+    internal static bool IsSafeToSign(Uri endpoint, string account) =>
+        IsAzureEndpoint(endpoint) || (endpoint.AbsolutePath.Split('/') is [_, var first, ..] && first == account);
 
-    static readonly string[] Clouds =
+    static readonly string[] AzureHostSuffixes =
     [
         ".blob.core.windows.net",
         ".blob.core.chinacloudapi.cn",
@@ -126,23 +132,25 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
         return new($"{service}/{options.Container}");
     }
 
-    /// <summary>Null when it is not there.</summary>
+    /// <summary>
+    /// Reads a credential from its file or environment variable. Returns <c>null</c> if it is not set.
+    /// </summary>
     string? Read(string name)
     {
-        if (options.CredentialsFolder is null)
+        if (options.CredentialsDirectory is null)
             return Environment.GetEnvironmentVariable(VariableOf(name)) is { Length: > 0 } value ? value : null;
-        var path = Path.Combine(options.CredentialsFolder, name);
+        var path = Path.Combine(options.CredentialsDirectory, name);
         try
         {
             return File.Exists(path) ? File.ReadAllText(path).Trim() : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Wrong($"{path}: credentials cannot be read: {e.Message}", e);
+            throw Misconfigured($"{path}: cannot read credentials: {e.Message}", e);
         }
     }
 
-    /// <summary>As Azure's command line calls them.</summary>
+    /// <summary>Returns the environment variable that the Azure CLI uses for a credential.</summary>
     static string VariableOf(string name) =>
         name switch
         {
@@ -153,10 +161,10 @@ sealed class AzureClientCache(LocationOptions.Azure options, HttpClient http)
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 
-    string Where(string name) =>
-        options.CredentialsFolder is { } folder ? Path.Combine(folder, name) : VariableOf(name);
+    string SourceOf(string name) =>
+        options.CredentialsDirectory is { } directory ? Path.Combine(directory, name) : VariableOf(name);
 
-    static BackupException Wrong(string message, Exception? inner = null) =>
+    static BackupException Misconfigured(string message, Exception? inner = null) =>
         new(BackupFailure.Misconfigured, message, inner);
 
     sealed record Credentials(string? ConnectionString, string? AccountName, string? AccountKey, string? SasToken);

@@ -5,24 +5,33 @@ using Azure.Storage.Blobs.Models;
 
 namespace Store.Agent.Targets;
 
-/// <summary>A container of Azure's blob service, or of a server that speaks like it. A manifest is put with
-/// If-None-Match, which the service keeps to the letter.</summary>
+/// <summary>
+/// A backup target in a container of Azure Blob Storage or a compatible server. Manifests are uploaded with
+/// If-None-Match, which Azure strictly enforces.
+/// </summary>
 public sealed class AzureTarget : ObjectStoreTarget
 {
-    readonly int pageMax;
+    readonly int pageSize;
     readonly HttpClient http;
     readonly AzureClientCache clients;
 
-    /// <param name="pageMax">The number of objects in one page of a listing.</param>
-    public AzureTarget(LocationOptions.Azure options, int pageMax = 5000)
+    /// <summary>Creates a target for an Azure container.</summary>
+    /// <param name="pageSize">The maximum number of objects in one page of a listing.</param>
+    public AzureTarget(LocationOptions.Azure options, int pageSize = 5000)
         : base(
             $"azblob://{options.Container}/{options.Prefix}",
             options,
-            new(options.Endpoint, caFile: null, "name a file with its authority in the variable SSL_CERT_FILE")
+            new(
+                options.Endpoint,
+                caFile: null,
+                "set the SSL_CERT_FILE environment variable to a file that contains its CA"
+            )
         )
     {
-        this.pageMax = pageMax;
-        http = new(new BoundedResponseHandler(Connector.Handler(options.RequestMax / 6), followsAmazon: false))
+        this.pageSize = pageSize;
+        http = new(
+            new BoundedResponseHandler(Connector.CreateHandler(options.RequestTimeout / 6), allowAwsRedirects: false)
+        )
         {
             Timeout = Timeout.InfiniteTimeSpan,
         };
@@ -81,9 +90,9 @@ public sealed class AzureTarget : ObjectStoreTarget
     {
         var pages = clients
             .Container.GetBlobsAsync(new GetBlobsOptions { Prefix = prefix }, timeout)
-            .AsPages(page, pageMax);
+            .AsPages(page, pageSize);
         var response = await pages.FirstOrDefaultAsync(timeout)
-            ?? throw new IOException("the list of blobs came without a page");
+            ?? throw new IOException("the blob listing returned no page");
         foreach (var blob in response.Values)
             listing.Add(
                 blob.Name,
@@ -101,18 +110,19 @@ public sealed class AzureTarget : ObjectStoreTarget
     private protected override (BackupFailure, string)? FailureOf(Exception e) =>
         e switch
         {
-            // That one is lost for now. A failure of the place would keep all others from being used, too.
-            RequestFailedException answer
-                when answer.ErrorCode == BlobErrorCode.BlobArchived
-                    || answer.ErrorCode == BlobErrorCode.BlobBeingRehydrated => (
+            // Only this object is unavailable. Reporting a failure of the whole target would make all other backups
+            // unusable too.
+            RequestFailedException response
+                when response.ErrorCode == BlobErrorCode.BlobArchived
+                    || response.ErrorCode == BlobErrorCode.BlobBeingRehydrated => (
                 BackupFailure.Damaged,
                 RequestRetrier.Archived
             ),
-            RequestFailedException { Status: not 0 } answer => (
-                KindOf(answer),
-                RequestRetrier.DescribeStatus(answer.Status, answer.ErrorCode)
+            RequestFailedException { Status: not 0 } response => (
+                KindOf(response),
+                RequestRetrier.DescribeStatus(response.Status, response.ErrorCode)
                     + (
-                        answer is { Status: (int)HttpStatusCode.BadRequest, ErrorCode: null or "" }
+                        response is { Status: (int)HttpStatusCode.BadRequest, ErrorCode: null or "" }
                             ? Connector.SchemeHint("https")
                             : ""
                     )
@@ -120,10 +130,10 @@ public sealed class AzureTarget : ObjectStoreTarget
             _ => null,
         };
 
-    static BackupFailure KindOf(RequestFailedException answer) =>
-        answer.Status is (int)HttpStatusCode.InsufficientStorage or (int)HttpStatusCode.RequestEntityTooLarge
+    static BackupFailure KindOf(RequestFailedException response) =>
+        response.Status is (int)HttpStatusCode.InsufficientStorage or (int)HttpStatusCode.RequestEntityTooLarge
             ? BackupFailure.Full
-        : answer.Status is (int)HttpStatusCode.Forbidden or (int)HttpStatusCode.Unauthorized ? BackupFailure.Denied
-        : answer.ErrorCode == BlobErrorCode.ContainerNotFound ? BackupFailure.Misconfigured
+        : response.Status is (int)HttpStatusCode.Forbidden or (int)HttpStatusCode.Unauthorized ? BackupFailure.Denied
+        : response.ErrorCode == BlobErrorCode.ContainerNotFound ? BackupFailure.Misconfigured
         : BackupFailure.Unreachable;
 }

@@ -1,16 +1,22 @@
 namespace Store.Agent.Targets;
 
 /// <summary>
-/// Limits what the storage SDKs receive. They buffer errors and listings of any size, and the AWS SDK follows redirects
-/// with signed requests.
+/// Restricts the responses that the storage SDKs receive. Without this handler, the SDKs would buffer error responses
+/// and listings of any size, and the AWS SDK would send signed requests to any redirect target.
 /// </summary>
-/// <param name="followsAmazon">Where nobody has named an endpoint: a new bucket is elsewhere at first.</param>
-sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmazon) : DelegatingHandler(network)
+/// <param name="allowAwsRedirects">
+/// Whether to allow redirects to AWS hosts. This is needed when no endpoint is configured, because requests for a new
+/// bucket are initially redirected.
+/// </param>
+sealed class BoundedResponseHandler(HttpMessageHandler innerHandler, bool allowAwsRedirects)
+    : DelegatingHandler(innerHandler)
 {
-    const int ErrorBytesMax = 64 << 10;
+    const int MaxErrorBytes = 64 << 10;
 
-    /// <summary>Several times what a page of 5,000 long names has.</summary>
-    const int PageBytesMax = 32 << 20;
+    /// <summary>
+    /// The maximum size of a listing page in bytes, which is several times the size of a page with 5,000 long names.
+    /// </summary>
+    const int MaxPageBytes = 32 << 20;
 
     protected override async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
@@ -20,9 +26,9 @@ sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmaz
         var response = await base.SendAsync(request, cancellationToken);
         try
         {
-            if (!(followsAmazon && IsAmazons(response.Headers.Location)))
+            if (!(allowAwsRedirects && IsAwsEndpoint(response.Headers.Location)))
                 response.Headers.Remove("Location");
-            // Its reader stops after as many bytes as it wants.
+            // Object downloads are not buffered, because the caller limits how many bytes it reads.
             if (response.IsSuccessStatusCode && request.Method == HttpMethod.Get && !IsList(request.RequestUri))
                 return response;
             await BufferAsync(response, cancellationToken);
@@ -35,14 +41,14 @@ sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmaz
         }
     }
 
-    static bool IsList(Uri? asked) =>
-        asked is not null
+    static bool IsList(Uri? uri) =>
+        uri is not null
         && (
-            asked.Query.Contains("list-type=", StringComparison.Ordinal)
-            || asked.Query.Contains("comp=list", StringComparison.Ordinal)
+            uri.Query.Contains("list-type=", StringComparison.Ordinal)
+            || uri.Query.Contains("comp=list", StringComparison.Ordinal)
         );
 
-    static bool IsAmazons(Uri? location) =>
+    static bool IsAwsEndpoint(Uri? location) =>
         location is { IsAbsoluteUri: true }
         && location.Scheme == Uri.UriSchemeHttps
         && (
@@ -52,16 +58,17 @@ sealed class BoundedResponseHandler(HttpMessageHandler network, bool followsAmaz
 
     static async Task BufferAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var bytesMax = response.IsSuccessStatusCode ? PageBytesMax : ErrorBytesMax;
+        var maxBytes = response.IsSuccessStatusCode ? MaxPageBytes : MaxErrorBytes;
         try
         {
-            await response.Content.LoadIntoBufferAsync(bytesMax, cancellationToken);
+            await response.Content.LoadIntoBufferAsync(maxBytes, cancellationToken);
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
         {
             if (response.IsSuccessStatusCode)
                 throw new IOException(
-                    $"the answer has more than {bytesMax >> 20} MiB; does a server of objects send it?"
+                    $"the response is larger than {maxBytes >> 20} MiB; check that the endpoint is an object storage"
+                        + $" server"
                 );
             // The status and the headers suffice to report the error.
             response.Content.Dispose();

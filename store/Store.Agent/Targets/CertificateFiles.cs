@@ -4,18 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Store.Agent.Targets;
 
 /// <summary>
-/// Reads certificates and CAs. Callers read them for every handshake, since they are rotated while the agent runs.
+/// Reads certificates and CA bundles. Callers reread them for every handshake, because they are rotated while the agent
+/// runs.
 /// </summary>
 static class CertificateFiles
 {
     public static X509Certificate2 ReadCertificate(string certFile, string keyFile) =>
         Read(certFile, path => X509Certificate2.CreateFromPemFile(path, keyFile));
 
-    public static X509Certificate2Collection ReadCas(string caFile) => Read(caFile, path =>
+    public static X509Certificate2Collection ReadCACertificates(string caFile) => Read(caFile, path =>
         {
             var found = new X509Certificate2Collection();
             found.ImportFromPemFile(path);
-            return found.Count > 0 ? found : throw new CryptographicException("there is no certificate (PEM) in it");
+            return found.Count > 0 ? found : throw new CryptographicException("the file contains no PEM certificate");
         });
 
     public static T Read<T>(string path, Func<string, T> read)
@@ -26,7 +27,7 @@ static class CertificateFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new BackupException(BackupFailure.Misconfigured, $"{path}: cannot be read: {e.Message}", e);
+            throw new BackupException(BackupFailure.Misconfigured, $"cannot read {path}: {e.Message}", e);
         }
     }
 }

@@ -3,12 +3,16 @@ using Store.Storage;
 
 namespace Store.Agent.Targets;
 
-/// <summary>A folder, of a volume of its own or of a network file system. Objects are files, put in place by a
-/// rename.</summary>
+/// <summary>
+/// A backup target in a directory on a dedicated volume or a network file system. Each object is a file that is
+/// published with an atomic rename.
+/// </summary>
 public sealed class DirectoryTarget(string root) : IBackupTarget
 {
-    /// <summary>Of files that a crash left unfinished: objects that belong to nothing.</summary>
-    const string Draft = ".tmp";
+    /// <summary>
+    /// The suffix of temporary files. Temporary files that are left by a crash are removed as orphaned objects.
+    /// </summary>
+    const string TempSuffix = ".tmp";
     const int ErrorFull = 28,
         ErrorQuota = 122;
 
@@ -17,19 +21,20 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
     public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() =>
         {
-            var path = MakeFolder(name);
+            var path = CreateParentDirectories(name);
             try
             {
-                // Whoever can write there may have put a pipe in its place, and opening that may never end.
-                File.Delete(path + Draft);
+                // Anyone with write access could have created a named pipe at this path, and opening it could block
+                // forever.
+                File.Delete(path + TempSuffix);
                 Disk.WriteAtomically(path, content);
-                PrivateFile.Close(path);
+                PrivateFile.RestrictToOwner(path);
                 return true;
             }
             catch
             {
-                // On a full disk what was begun would keep the rest of the space.
-                File.Delete(path + Draft);
+                // On a full disk, the partial file would keep using the remaining space.
+                File.Delete(path + TempSuffix);
                 throw;
             }
         });
@@ -37,32 +42,32 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
     public Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Run(() =>
         {
-            var path = MakeFolder(name);
+            var path = CreateParentDirectories(name);
             if (File.Exists(path))
                 return false;
-            var draft = $"{path}.{Guid.NewGuid():N}{Draft}";
+            var tempPath = $"{path}.{Guid.NewGuid():N}{TempSuffix}";
             try
             {
-                Disk.WriteAtomically(draft, content);
-                PrivateFile.Close(draft);
-                return Disk.TryRenameNew(draft, path);
+                Disk.WriteAtomically(tempPath, content);
+                PrivateFile.RestrictToOwner(tempPath);
+                return Disk.TryRenameNew(tempPath, path);
             }
             finally
             {
-                File.Delete(draft);
-                File.Delete(draft + Draft);
+                File.Delete(tempPath);
+                File.Delete(tempPath + TempSuffix);
             }
         });
 
-    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
+    public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken) =>
         Run<byte[]?>(() =>
         {
             try
             {
                 var file = new FileInfo(PathOf(name));
-                if (file.Exists && file.Length > bytesMax)
-                    throw IBackupTarget.TooLarge(root, name, bytesMax);
-                // Pipes and devices have no length, and opening one may never end.
+                if (file.Exists && file.Length > maxBytes)
+                    throw IBackupTarget.TooLarge(root, name, maxBytes);
+                // Pipes and devices have a length of zero, and opening them could block forever.
                 return file.Exists && file.Length == 0 ? [] : Disk.Read(file.FullName);
             }
             catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -75,15 +80,15 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
         Run<IReadOnlyList<StoredObject>>(() =>
         {
             RequireRoot();
-            var folder = new DirectoryInfo(Path.Combine(root, Path.GetDirectoryName(prefix) ?? ""));
-            if (!folder.Exists)
+            var directory = new DirectoryInfo(Path.Combine(root, Path.GetDirectoryName(prefix) ?? ""));
+            if (!directory.Exists)
                 return [];
             return
             [
-                .. folder
-                    .EnumerateFiles("*", Below)
+                .. directory
+                    .EnumerateFiles("*", RecursiveWithoutLinks)
                     .Select(file => (Name: Path.GetRelativePath(root, file.FullName), File: file))
-                    // Drafts are renamed while the list is made.
+                    // Temporary files can be renamed during the enumeration.
                     .Where(found => found.File.Exists && found.Name.StartsWith(prefix, StringComparison.Ordinal))
                     .Select(found => new StoredObject(found.Name, found.File.Length, new(found.File.LastWriteTimeUtc))),
             ];
@@ -96,35 +101,39 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
             if (!File.Exists(path))
                 return false;
             File.Delete(path);
-            var folder = Path.GetDirectoryName(path)!;
-            if (!Directory.EnumerateFileSystemEntries(folder).Any())
-                TryRemove(folder);
+            var directory = Path.GetDirectoryName(path)!;
+            if (!Directory.EnumerateFileSystemEntries(directory).Any())
+                TryRemove(directory);
             return true;
         });
 
     public void Dispose() { }
 
-    /// <summary>Without links: whoever can write to the volume could have files elsewhere listed, and then removed as
-    /// garbage.</summary>
-    static readonly EnumerationOptions Below = new()
+    /// <summary>
+    /// The options for a recursive enumeration that skips symbolic links. If links were followed, anyone with write
+    /// access to the volume could cause files outside the directory to be listed and then removed as garbage.
+    /// </summary>
+    static readonly EnumerationOptions RecursiveWithoutLinks = new()
     {
         RecurseSubdirectories = true,
         AttributesToSkip = FileAttributes.ReparsePoint,
         IgnoreInaccessible = false,
     };
 
-    /// <summary>Below the root, whatever the name says and whatever links are there.</summary>
+    /// <summary>
+    /// Returns the path of an object, and rejects names that escape the root directory or traverse a symbolic link.
+    /// </summary>
     string PathOf(string name)
     {
-        var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
-        var path = Path.GetFullPath(Path.Combine(folder, name));
+        var directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
+        var path = Path.GetFullPath(Path.Combine(directory, name));
         return
-            path.StartsWith(folder == "/" ? folder : folder + "/", StringComparison.Ordinal)
-            && !ContainsLink(path, folder)
+            path.StartsWith(directory == "/" ? directory : directory + "/", StringComparison.Ordinal)
+            && !ContainsLink(path, directory)
             ? path
             : throw new BackupException(
                 BackupFailure.Damaged,
-                $"{root}: {name} lies outside of it, and is not touched"
+                $"{root}: {name} is outside the backup directory and cannot be accessed"
             );
     }
 
@@ -138,42 +147,45 @@ public sealed class DirectoryTarget(string root) : IBackupTarget
         return false;
     }
 
-    /// <summary>A missing root is a volume that is not mounted: nothing is to be written below it.</summary>
+    /// <summary>
+    /// Throws if the root directory is missing. A missing root directory indicates that the volume is not mounted, so
+    /// nothing may be written under that path.
+    /// </summary>
     void RequireRoot()
     {
         if (!Directory.Exists(root))
             throw new BackupException(
                 BackupFailure.Unreachable,
-                $"{root}: the folder for backups is not there; make it, or mount its volume"
+                $"{root}: the backup directory does not exist; create it or mount its volume"
             );
     }
 
-    string MakeFolder(string name)
+    string CreateParentDirectories(string name)
     {
         RequireRoot();
         var path = PathOf(name);
         var missing = new Stack<string>();
         for (
-            var folder = Path.GetDirectoryName(path)!;
-            !Directory.Exists(folder);
-            folder = Path.GetDirectoryName(folder)!
+            var directory = Path.GetDirectoryName(path)!;
+            !Directory.Exists(directory);
+            directory = Path.GetDirectoryName(directory)!
         )
-            missing.Push(folder);
-        foreach (var folder in missing)
-            Disk.CreateFolder(folder);
+            missing.Push(directory);
+        foreach (var directory in missing)
+            Disk.CreateDirectory(directory);
         return path;
     }
 
-    /// <summary>Somebody else may just have put something into it.</summary>
-    static void TryRemove(string folder)
+    /// <summary>Removes a directory if it is still empty. Another writer may have just added a file.</summary>
+    static void TryRemove(string directory)
     {
         try
         {
-            Directory.Delete(folder);
+            Directory.Delete(directory);
         }
         catch (IOException)
         {
-            // It is in use again.
+            // The directory is no longer empty.
         }
     }
 

@@ -1,45 +1,50 @@
 namespace Store.Agent.Targets;
 
-/// <param name="Modified">By the clock of where it is stored.</param>
+/// <summary>An entry in an object listing.</summary>
+/// <param name="Modified">The modification time according to the storage server's clock.</param>
 public readonly record struct StoredObject(string Name, long Bytes, DateTimeOffset Modified);
 
 /// <summary>
-/// Where backups are kept: objects with names like paths, written whole. Failures are <see cref="BackupException"/>s.
-/// An operation that failed may have been done all the same.
+/// Stores backups as objects that have path-like names and are written atomically. Failures are thrown as
+/// <see cref="BackupException"/>. An operation that reports a failure may still have taken effect.
 /// </summary>
 public interface IBackupTarget : IDisposable
 {
-    /// <summary>For people.</summary>
+    /// <summary>The location of the target, for display.</summary>
     string Location { get; }
 
-    /// <summary>Durable when it returns.</summary>
+    /// <summary>Writes an object. The object is durable when the task completes.</summary>
     Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>False, and nothing is written, when there is such an object already.</summary>
+    /// <summary>Writes an object unless it already exists. Returns <c>false</c> without writing if it exists.</summary>
     Task<bool> PutNewAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>Returns null if there is no such object. The size is limited because anyone with write access to the
-    /// location can put anything there.</summary>
-    /// <exception cref="BackupException">Damaged: the object is larger than <paramref name="bytesMax"/>.</exception>
-    Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken);
+    /// <summary>
+    /// Reads an object, or returns <c>null</c> if it does not exist. The size is limited because anyone with write
+    /// access to the location can store arbitrary data there.
+    /// </summary>
+    /// <exception cref="BackupException">The object is larger than <paramref name="maxBytes"/>.</exception>
+    Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken);
 
-    /// <summary>Reads up to <paramref name="bytes"/> from an offset, for objects that may not fit into memory. Returns
-    /// null if there is no such object.</summary>
+    /// <summary>
+    /// Reads part of an object, starting at an offset. The <paramref name="bytes"/> argument is the maximum length to
+    /// read. Use this overload for objects that may not fit in memory. Returns <c>null</c> if the object does not
+    /// exist.
+    /// </summary>
     async Task<byte[]?> GetAsync(string name, long from, int bytes, CancellationToken cancellationToken) =>
         await GetAsync(name, int.MaxValue, cancellationToken) is { } content
             ? content[(int)Math.Min(from, content.Length)..(int)Math.Min(from + bytes, content.Length)]
             : null;
 
-    static BackupException TooLarge(string location, string name, int bytesMax) =>
+    static BackupException TooLarge(string location, string name, int maxBytes) =>
         new(
             BackupFailure.Damaged,
-            $"{location}: the object {UntrustedText.Name(name)} is damaged: it has more than the {bytesMax} bytes that"
-                + " it may have"
+            $"{location}: the object {UntrustedText.Name(name)} is damaged: it exceeds the limit of {maxBytes} bytes"
         );
 
-    /// <summary>In no particular order.</summary>
+    /// <summary>Lists the objects with a name prefix, in no particular order.</summary>
     Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken);
 
-    /// <summary>Nothing happens when there is no such object.</summary>
+    /// <summary>Deletes an object. Does nothing if the object does not exist.</summary>
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 }

@@ -1,98 +1,113 @@
 namespace Store.Agent.Targets;
 
-/// <summary>Where backups are kept, and how it is reached.</summary>
+/// <summary>The location of a backup target and the settings for accessing it.</summary>
 public abstract record LocationOptions
 {
     LocationOptions() { }
 
-    public sealed record Folder(string Path) : LocationOptions;
+    public sealed record LocalDirectory(string Path) : LocationOptions;
 
-    /// <summary>A server across a network that keeps objects under names.</summary>
-    /// <param name="Prefix">Before every name; without slashes at its ends, empty for none.</param>
+    /// <summary>The settings that all object storage services share.</summary>
+    /// <param name="Prefix">
+    /// The prefix of every object name, without leading or trailing slashes. It may be empty.
+    /// </param>
     public abstract record Server(string Prefix) : LocationOptions
     {
-        /// <summary>Null where it follows from the rest.</summary>
+        /// <summary>The service endpoint, or <c>null</c> to derive it from the other settings.</summary>
         public Uri? Endpoint { get; init; }
 
-        /// <summary>With a file for each secret, as one of Kubernetes is mounted; null takes what the server's own
-        /// tools would.</summary>
-        public string? CredentialsFolder { get; init; }
+        /// <summary>
+        /// A directory with one file per credential, such as a mounted Kubernetes Secret, or <c>null</c> to use the
+        /// same sources as the provider's own tools.
+        /// </summary>
+        public string? CredentialsDirectory { get; init; }
 
-        /// <summary>For one request with its body: 16 MiB should fit through.</summary>
-        public TimeSpan RequestMax { get; init; } = TimeSpan.FromSeconds(60);
+        /// <summary>
+        /// The timeout for one request, including its body. It must be long enough to transfer 16 MiB.
+        /// </summary>
+        public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-        /// <summary>Before a request is repeated; each further pause is twice as long.</summary>
-        public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(250);
+        /// <summary>The delay before the first retry. The delay doubles with each further retry.</summary>
+        public TimeSpan InitialRetryDelay { get; init; } = TimeSpan.FromMilliseconds(250);
 
         public string KeyOf(string name) => Prefix.Length == 0 ? name : $"{Prefix}/{name}";
     }
 
-    /// <summary>Endpoint: null is Amazon's own. Credentials: access-key-id, secret-access-key and perhaps
-    /// session-token.</summary>
+    /// <summary>
+    /// The settings for an S3 bucket. Without an endpoint, Amazon S3 is used. The credential files are access-key-id,
+    /// secret-access-key and optionally session-token.
+    /// </summary>
     public sealed record S3(string Bucket, string Prefix) : Server(Prefix)
     {
         public string? Region { get; init; }
 
-        /// <summary>With the authorities (PEM) that the server's certificate has to be of; null for the
-        /// machine's.</summary>
-        public string? CaFile { get; init; }
+        /// <summary>
+        /// The PEM bundle of CAs that verify the server's certificate, or <c>null</c> to use the system trust store.
+        /// </summary>
+        public string? CAFile { get; init; }
 
-        /// <summary>What the server is told to encrypt objects with; null leaves it to the bucket.</summary>
+        /// <summary>The server-side encryption to request, or <c>null</c> to use the bucket's default.</summary>
         public S3Encryption? Encryption { get; init; }
 
-        /// <summary>The bucket in the path and not in the host's name, as most other servers want it.</summary>
+        /// <summary>
+        /// Whether to use path-style instead of virtual-hosted-style URLs, as most S3-compatible servers require.
+        /// </summary>
         public bool PathStyle { get; init; }
     }
 
-    /// <param name="Method">AES256 or aws:kms.</param>
-    /// <param name="KeyId">Of aws:kms; null for the account's own.</param>
+    /// <summary>The settings for S3 server-side encryption.</summary>
+    /// <param name="Method">Either AES256 or aws:kms.</param>
+    /// <param name="KeyId">The KMS key ID for aws:kms, or <c>null</c> to use the account's default key.</param>
     public sealed record S3Encryption(string Method, string? KeyId);
 
     /// <summary>
-    /// Endpoint: of the account's blob service, for emulators and other clouds; null is
-    /// https://ACCOUNT.blob.core.windows.net, or what a connection string says. Credentials: connection-string,
-    /// account-key or sas-token, and perhaps account-name.
+    /// The settings for an Azure Blob Storage container. An endpoint is needed only for emulators and other Azure
+    /// clouds. It defaults to https://ACCOUNT.blob.core.windows.net or the endpoint in the connection string. The
+    /// credential files are connection-string, account-key or sas-token, and optionally account-name.
     /// </summary>
     public sealed record Azure(string Container, string Prefix) : Server(Prefix)
     {
-        /// <summary>Null where the credentials name it.</summary>
+        /// <summary>The storage account name, or <c>null</c> if the credentials specify it.</summary>
         public string? Account { get; init; }
     }
 
-    /// <exception cref="BackupException">It does not fit together.</exception>
+    /// <summary>Creates the backup target.</summary>
+    /// <exception cref="BackupException">The settings are inconsistent.</exception>
     public IBackupTarget Open() =>
         this switch
         {
-            Folder(var path) => new DirectoryTarget(path),
+            LocalDirectory(var path) => new DirectoryTarget(path),
             S3 bucket => new S3Target(bucket),
             Azure container => new AzureTarget(container),
             _ => throw new System.Diagnostics.UnreachableException(),
         };
 
-    /// <param name="location">"s3://bucket/prefix", "azblob://container/prefix", "file:///backups" or a folder's
-    /// path.</param>
+    /// <summary>Parses a backup location.</summary>
+    /// <param name="location">
+    /// "s3://bucket/prefix", "azblob://container/prefix", "file:///backups" or a directory path.
+    /// </param>
     public static LocationOptions Parse(string location)
     {
         if (!location.Contains("://", StringComparison.Ordinal))
-            return new Folder(Path.GetFullPath(location));
+            return new LocalDirectory(Path.GetFullPath(location));
         if (!Uri.TryCreate(location, UriKind.Absolute, out var uri))
-            throw Wrong(location);
+            throw InvalidLocation(location);
         return uri.Scheme switch
         {
-            "file" when uri.Host.Length == 0 => new Folder(uri.LocalPath),
+            "file" when uri.Host.Length == 0 => new LocalDirectory(uri.LocalPath),
             "s3" when uri.Host.Length > 0 && uri.Query.Length == 0 => new S3(uri.Host, uri.AbsolutePath.Trim('/')),
             "azblob" when uri.Host.Length > 0 && uri.Query.Length == 0 => new Azure(
                 uri.Host,
                 uri.AbsolutePath.Trim('/')
             ),
-            _ => throw Wrong(location),
+            _ => throw InvalidLocation(location),
         };
     }
 
-    static BackupException Wrong(string location) =>
+    static BackupException InvalidLocation(string location) =>
         new(
             BackupFailure.Misconfigured,
-            $"'{location}' is no location for backups; give a folder's path, s3://BUCKET/PREFIX or"
-                + " azblob://CONTAINER/PREFIX"
+            $"invalid backup location '{location}'; specify a directory path, s3://BUCKET/PREFIX or"
+                + $" azblob://CONTAINER/PREFIX"
         );
 }

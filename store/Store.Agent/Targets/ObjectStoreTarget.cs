@@ -1,7 +1,9 @@
 namespace Store.Agent.Targets;
 
-/// <summary>What S3 and Azure have in common: retries, size limits and paging. A subclass sends single
-/// requests.</summary>
+/// <summary>
+/// The base class of the S3 and Azure targets, which implements retries, size limits and pagination. Subclasses send
+/// the individual requests.
+/// </summary>
 public abstract class ObjectStoreTarget : IBackupTarget
 {
     readonly LocationOptions.Server options;
@@ -10,10 +12,10 @@ public abstract class ObjectStoreTarget : IBackupTarget
     private protected ObjectStoreTarget(string location, LocationOptions.Server options, ServerConnector connector)
     {
         (Location, this.options, Connector) = (location, options, connector);
-        requests = new(location, options.RequestMax, options.FirstPause, connector, FailureOf);
+        requests = new(location, options.RequestTimeout, options.InitialRetryDelay, connector, FailureOf);
     }
 
-    /// <summary>Reads a response body of the announced length.</summary>
+    /// <summary>Reads a response body with the length that the server declared.</summary>
     private protected delegate Task<byte[]> BodyReader(Stream body, long length, CancellationToken timeout);
 
     public string Location { get; }
@@ -32,11 +34,11 @@ public abstract class ObjectStoreTarget : IBackupTarget
             cancellationToken
         );
 
-    public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken)
+    public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken)
     {
         BodyReader read = (body, length, timeout) =>
-            length > bytesMax
-                ? throw IBackupTarget.TooLarge(Location, name, bytesMax)
+            length > maxBytes
+                ? throw IBackupTarget.TooLarge(Location, name, maxBytes)
                 : ReadBodyAsync(body, length, timeout);
         return requests.RunAsync(
             timeout => DownloadAsync(options.KeyOf(name), range: null, read, timeout),
@@ -78,7 +80,8 @@ public abstract class ObjectStoreTarget : IBackupTarget
 
     public abstract void Dispose();
 
-    /// <returns>False if <paramref name="ifAbsent"/> is set and the object exists.</returns>
+    /// <summary>Uploads an object.</summary>
+    /// <returns><c>false</c> if <paramref name="ifAbsent"/> is set and the object exists.</returns>
     private protected abstract Task<bool> UploadAsync(
         string key,
         ReadOnlyMemory<byte> content,
@@ -86,7 +89,8 @@ public abstract class ObjectStoreTarget : IBackupTarget
         CancellationToken timeout
     );
 
-    /// <returns>Null if there is no such object.</returns>
+    /// <summary>Downloads an object or a range of it.</summary>
+    /// <returns>The content, or <c>null</c> if the object does not exist.</returns>
     private protected abstract Task<byte[]?> DownloadAsync(
         string key,
         (long From, int Bytes)? range,
@@ -94,7 +98,8 @@ public abstract class ObjectStoreTarget : IBackupTarget
         CancellationToken timeout
     );
 
-    /// <returns>The continuation token, or null after the last page.</returns>
+    /// <summary>Adds one page of objects to a listing.</summary>
+    /// <returns>The continuation token, or <c>null</c> after the last page.</returns>
     private protected abstract Task<string?> ListPageAsync(
         string prefix,
         string? page,
@@ -104,19 +109,19 @@ public abstract class ObjectStoreTarget : IBackupTarget
 
     private protected abstract Task RemoveAsync(string key, CancellationToken timeout);
 
-    /// <summary>Classifies an exception of the SDK. Returns null for any other.</summary>
+    /// <summary>Classifies an SDK exception. Returns <c>null</c> for any other exception.</summary>
     private protected abstract (BackupFailure, string)? FailureOf(Exception e);
 
-    /// <summary>A truncated body is a failed request, not a damaged object.</summary>
+    /// <summary>Reads a response body. A truncated body counts as a failed request, not as a damaged object.</summary>
     static async Task<byte[]> ReadBodyAsync(Stream body, long bytes, CancellationToken timeout)
     {
-        // The server chooses the length, so memory grows only with what has arrived.
+        // The length that the server declared is untrusted, so the buffer grows only as data arrives.
         using var content = new MemoryStream((int)Math.Clamp(bytes, 0, 1 << 20));
         var buffer = new byte[64 << 10];
         while (content.Length <= bytes && await body.ReadAsync(buffer, timeout) is > 0 and var count)
             content.Write(buffer, 0, count);
         return content.Length == bytes
             ? content.ToArray()
-            : throw new IOException($"the answer ended after {content.Length} of {bytes} bytes");
+            : throw new IOException($"the response ended after {content.Length} of {bytes} bytes");
     }
 }

@@ -8,33 +8,34 @@ using Amazon.S3.Model;
 
 namespace Store.Agent.Targets;
 
-/// <summary>
-/// A bucket of S3, or of a server that speaks like it.
-/// </summary>
+/// <summary>A backup target in a bucket of Amazon S3 or an S3-compatible server.</summary>
 /// <remarks>
-/// Other servers than Amazon's often refuse the checksums that its client adds by itself. They get Content-MD5, which
-/// all of them know, and which buckets with Object Lock demand. A manifest is put with If-None-Match. A server that
-/// does not know it overwrites, which does no harm: names are never used twice.
+/// S3-compatible servers often reject the checksums that the AWS SDK adds by default. Requests to such servers use
+/// Content-MD5 instead, which all servers support and which buckets with Object Lock require. Manifests are uploaded
+/// with If-None-Match. A server that ignores this header overwrites the object, which is harmless because names are
+/// never reused.
 /// </remarks>
 public sealed class S3Target : ObjectStoreTarget
 {
     readonly LocationOptions.S3 options;
-    readonly int pageMax;
+    readonly int pageSize;
     readonly AmazonS3Client client;
 
-    /// <param name="pageMax">The number of objects in one page of a listing.</param>
-    public S3Target(LocationOptions.S3 options, int pageMax = 1000)
+    /// <summary>Creates a target for an S3 bucket.</summary>
+    /// <param name="pageSize">The maximum number of objects in one page of a listing.</param>
+    public S3Target(LocationOptions.S3 options, int pageSize = 1000)
         : base($"s3://{options.Bucket}/{options.Prefix}", options, ConnectorFor(options))
     {
         this.options = options;
-        this.pageMax = pageMax;
+        this.pageSize = pageSize;
         var config = new AmazonS3Config
         {
             ForcePathStyle = options.PathStyle,
-            Timeout = options.RequestMax,
-            // Repeated here, where the body of an answer is part of it.
+            Timeout = options.RequestTimeout,
+            // SDK retries are disabled because RequestRetrier retries each request, including reading its response
+            // body.
             MaxErrorRetry = 0,
-            HttpClientFactory = new Clients(Connector, options),
+            HttpClientFactory = new ClientFactory(Connector, options),
         };
         if (options.Endpoint is { } endpoint)
         {
@@ -48,7 +49,7 @@ public sealed class S3Target : ObjectStoreTarget
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region ?? "us-east-1");
         }
         client =
-            options.CredentialsFolder is { } folder ? new(new MountedCredentials(folder), config)
+            options.CredentialsDirectory is { } directory ? new(new MountedCredentials(directory), config)
             : WebIdentityCredentials.FromEnvironment(Environment.GetEnvironmentVariable) is { } identity
                 ? new(identity, config)
             : new(config);
@@ -59,12 +60,11 @@ public sealed class S3Target : ObjectStoreTarget
     static ServerConnector ConnectorFor(LocationOptions.S3 options) =>
         new(
             options.Endpoint,
-            options.CaFile,
-            "give its authority with --s3-cacert (on Kubernetes the field is s3.caSecretRef)",
+            options.CAFile,
+            "specify its CA with --s3-cacert (s3.caSecretRef on Kubernetes)",
             options.PathStyle || options.Endpoint is null
                 ? null
-                : "most servers want the bucket in the path: add --s3-path-style (on Kubernetes the field is"
-                    + " s3.pathStyle)"
+                : "most S3-compatible servers require path-style URLs: add --s3-path-style (s3.pathStyle on Kubernetes)"
         );
 
     private protected override async Task<bool> UploadAsync(
@@ -131,7 +131,7 @@ public sealed class S3Target : ObjectStoreTarget
         {
             BucketName = options.Bucket,
             Prefix = prefix,
-            MaxKeys = pageMax,
+            MaxKeys = pageSize,
             ContinuationToken = page,
         };
         var response = await client.ListObjectsV2Async(request, timeout);
@@ -150,59 +150,63 @@ public sealed class S3Target : ObjectStoreTarget
     [SuppressMessage(
         "Security",
         "CA5351:Do Not Use Broken Cryptographic Algorithms",
-        Justification = "The protocol wants it against damage on the way. Against forgery there are the agent's own"
-            + " hashes."
+        Justification = "The S3 protocol requires MD5 to detect corruption in transit. The agent's own hashes protect"
+            + " against tampering."
     )]
     static string Digest(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
 
     private protected override (BackupFailure, string)? FailureOf(Exception e) =>
         e switch
         {
-            // S3 names its error in XML. Who does not is something else.
+            // S3 returns an error code in an XML body. A response without an error code did not come from an S3 server.
             AmazonServiceException { ErrorCode: nameof(HttpStatusCode.BadRequest) } => (
                 BackupFailure.Unreachable,
-                $"the server answered with status 400{Connector.SchemeHint("https")}"
+                $"the server responded with status 400{Connector.SchemeHint("https")}"
             ),
-            // That one is lost for now. A failure of the place would keep all others from being used, too.
+            // Only this object is unavailable. Reporting a failure of the whole target would make all other backups
+            // unusable too.
             AmazonServiceException { ErrorCode: "InvalidObjectState" } => (
                 BackupFailure.Damaged,
                 RequestRetrier.Archived
             ),
-            // Amazon's client lists each place where it looked.
+            // Replace the SDK's message, which lists every credential source that it tried.
             (AmazonClientException or AmazonServiceException { StatusCode: default(HttpStatusCode) })
             and not AmazonUnmarshallingException
                 when e.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) => (
                 BackupFailure.Misconfigured,
-                "there are no credentials; give a folder with access-key-id and secret-access-key as"
-                    + " --s3-credentials-dir (on Kubernetes the field is s3.credentialsSecretRef)"
+                "no S3 credentials found; set --s3-credentials-dir to a directory that contains the files access-key-id"
+                    + " and secret-access-key (s3.credentialsSecretRef on Kubernetes)"
             ),
-            // No answer, or none that its client could read, which then has all of it in the message.
+            // There was no response, or the SDK could not parse it and included the whole body in the message.
             AmazonServiceException { StatusCode: default(HttpStatusCode) } => null,
-            AmazonServiceException answer => (
-                KindOf(answer),
-                RequestRetrier.DescribeStatus((int)answer.StatusCode, answer.ErrorCode) + HintOf(answer)
+            AmazonServiceException response => (
+                KindOf(response),
+                RequestRetrier.DescribeStatus((int)response.StatusCode, response.ErrorCode) + HintOf(response)
             ),
             AmazonClientException => (BackupFailure.Unreachable, e.Message),
             _ => null,
         };
 
-    /// <summary>In place of the server's own words.</summary>
-    static string HintOf(AmazonServiceException answer) =>
-        answer switch
+    /// <summary>Returns an explanation that replaces the server's untrusted error message.</summary>
+    static string HintOf(AmazonServiceException response) =>
+        response switch
         {
-            { ErrorCode: "InvalidAccessKeyId" } => ": the server does not know the access key",
-            { ErrorCode: "SignatureDoesNotMatch" } => ": the secret key is not that of the access key",
-            { ErrorCode: "RequestTimeTooSkewed" } => ": this machine's clock and the server's differ",
+            { ErrorCode: "InvalidAccessKeyId" } => ": the server does not recognize the access key ID",
+            { ErrorCode: "SignatureDoesNotMatch" } => ": the secret access key does not match the access key ID",
+            { ErrorCode: "RequestTimeTooSkewed" } => ": the local clock differs too much from the server's clock",
             { ErrorCode: "AuthorizationHeaderMalformed" }
             or { StatusCode: >= HttpStatusCode.Ambiguous and < HttpStatusCode.BadRequest } =>
-                ": the bucket is in another region, or behind another endpoint; give --s3-region or --s3-endpoint (on"
-                    + " Kubernetes the fields are s3.region and s3.endpoint)",
+                ": the bucket is in a different region or at a different endpoint; specify --s3-region or --s3-endpoint"
+                    + " (s3.region and s3.endpoint on Kubernetes)",
             _ => "",
         };
 
-    /// <summary>A server may refuse by quota with the status of a permission that is missing.</summary>
-    static BackupFailure KindOf(AmazonServiceException answer) =>
-        answer switch
+    /// <summary>
+    /// Classifies an S3 error. Quota errors are checked first, because a server may report them with the same status
+    /// code as an access denied error.
+    /// </summary>
+    static BackupFailure KindOf(AmazonServiceException response) =>
+        response switch
         {
             {
                 ErrorCode: "QuotaExceeded"
@@ -211,53 +215,59 @@ public sealed class S3Target : ObjectStoreTarget
                     or "XMinioAdminBucketQuotaExceeded"
             }
             or { StatusCode: HttpStatusCode.InsufficientStorage } => BackupFailure.Full,
-            // The key that the server encrypted with was disabled or deleted: what has another one is still there.
-            _ when answer.ErrorCode?.StartsWith("KMS.", StringComparison.Ordinal) is true =>
+            // The KMS key of this object was disabled or deleted. Objects that use other keys are still readable.
+            _ when response.ErrorCode?.StartsWith("KMS.", StringComparison.Ordinal) is true =>
                 BackupFailure.Misconfigured,
             { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } => BackupFailure.Denied,
             { ErrorCode: "NoSuchBucket" } => BackupFailure.Misconfigured,
             _ => BackupFailure.Unreachable,
         };
 
-    sealed class Clients(ServerConnector connections, LocationOptions.S3 options) : HttpClientFactory
+    sealed class ClientFactory(ServerConnector connector, LocationOptions.S3 options) : HttpClientFactory
     {
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-            new(new BoundedResponseHandler(connections.Handler(options.RequestMax / 6), options.Endpoint is null))
+            new(
+                new BoundedResponseHandler(
+                    connector.CreateHandler(options.RequestTimeout / 6),
+                    options.Endpoint is null
+                )
+            )
             {
                 Timeout = Timeout.InfiniteTimeSpan,
             };
     }
 
-    /// <summary>The keys of a mounted secret, read anew for each request: when they are replaced, no restart is
-    /// needed.</summary>
-    sealed class MountedCredentials(string folder) : AWSCredentials
+    /// <summary>
+    /// Reads credentials from a mounted Secret for each request, so rotating them requires no restart.
+    /// </summary>
+    sealed class MountedCredentials(string directory) : AWSCredentials
     {
         public override ImmutableCredentials GetCredentials() =>
-            new(Read("access-key-id")!, Read("secret-access-key")!, Read("session-token", orNull: true));
+            new(Read("access-key-id")!, Read("secret-access-key")!, Read("session-token", optional: true));
 
-        string? Read(string name, bool orNull = false)
+        string? Read(string name, bool optional = false)
         {
-            var path = Path.Combine(folder, name);
-            if (orNull && !File.Exists(path))
+            var path = Path.Combine(directory, name);
+            if (optional && !File.Exists(path))
                 return null;
             try
             {
                 if (File.ReadAllText(path).Trim() is { Length: > 0 } text)
                     return text;
-                // Amazon's client refuses an empty key with an exception that nobody expects.
-                return orNull
+                // The AWS SDK would reject an empty key with an unexpected exception type.
+                return optional
                     ? null
                     : throw new BackupException(
                         BackupFailure.Misconfigured,
-                        $"{path} is empty; write the key into it (on Kubernetes into the Secret)"
+                        $"{path} is empty; write the key to this file (on Kubernetes, to the Secret)"
                     );
             }
             catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
                 throw new BackupException(
                     BackupFailure.Misconfigured,
-                    $"{path} is not there; the folder needs a file access-key-id and a file secret-access-key,"
-                        + " each with the key alone (on Kubernetes the Secret needs these keys)",
+                    $"{path} does not exist; the directory must contain the files access-key-id and secret-access-key,"
+                        + $" each containing only the key (on Kubernetes, the Secret must have these keys)",
                     e
                 );
             }
@@ -265,8 +275,8 @@ public sealed class S3Target : ObjectStoreTarget
             {
                 throw new BackupException(
                     BackupFailure.Misconfigured,
-                    $"{path}: credentials cannot be read: {e.Message}; the folder needs access-key-id and"
-                        + " secret-access-key",
+                    $"{path}: cannot read credentials: {e.Message}; the directory must contain the files access-key-id"
+                        + $" and secret-access-key",
                     e
                 );
             }

@@ -5,39 +5,49 @@ using Store.Tls;
 
 namespace Store.Agent.Targets;
 
-/// <summary>Creates HTTP handlers for a remote server, and explains connection failures to the user.</summary>
-/// <param name="endpoint">Null where nobody has named one.</param>
-/// <param name="caFile">With the authorities (PEM) that the server's certificate has to be of; null for the
-/// machine's.</param>
-/// <param name="caAdvice">What to do where the machine does not know the authority.</param>
-/// <param name="hostAdvice">What to do where there is no such host, or another one answers; null where only its name
-/// can be wrong.</param>
+/// <summary>Creates HTTP handlers for a remote server and explains connection failures to the user.</summary>
+/// <param name="endpoint">The configured endpoint, or <c>null</c> if the provider's default is used.</param>
+/// <param name="caFile">
+/// The PEM bundle of CAs that verify the server's certificate, or <c>null</c> to use the system trust store.
+/// </param>
+/// <param name="caAdvice">The hint to show if the system does not trust the server's CA.</param>
+/// <param name="hostAdvice">
+/// The hint to show if the host does not exist or does not match the certificate. Pass <c>null</c> if a wrong host name
+/// is the only possible cause.
+/// </param>
 sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, string? hostAdvice = null)
 {
-    const int ReportedHostsMax = 5;
+    const int MaxReportedHosts = 5;
 
-    /// <summary>For the end of a message. A server that wants https hangs up on a request in clear, or answers with
-    /// status 400. Empty where that is the scheme already.</summary>
+    /// <summary>
+    /// Returns a message suffix that suggests a URL scheme, or an empty string if the endpoint already uses it. An
+    /// HTTPS server closes the connection or responds with status 400 when it receives a plaintext request.
+    /// </summary>
     public string SchemeHint(string scheme) =>
-        endpoint is null || endpoint.Scheme == scheme ? "" : $"; should the endpoint be {scheme}://?";
+        endpoint is null || endpoint.Scheme == scheme ? "" : $"; check whether the endpoint should use {scheme}://";
 
-    /// <param name="connectMax">Much less than a request may take: an address that nobody answers at is tried
-    /// again.</param>
-    public SocketsHttpHandler Handler(TimeSpan connectMax) =>
+    /// <summary>Creates an HTTP handler.</summary>
+    /// <param name="connectTimeout">
+    /// The connect timeout. It should be much shorter than the request timeout, so that an unresponsive address is
+    /// retried early.
+    /// </param>
+    public SocketsHttpHandler CreateHandler(TimeSpan connectTimeout) =>
         new()
         {
             AllowAutoRedirect = false,
-            ConnectTimeout = connectMax,
+            ConnectTimeout = connectTimeout,
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),
             SslOptions = SslOptions(insecureSkipVerify: false),
         };
 
-    /// <summary>An invalid certificate fails the handshake with a <see cref="BackupException"/> that says
-    /// why.</summary>
+    /// <summary>
+    /// Creates the TLS options. An invalid certificate fails the handshake with a <see cref="BackupException"/> that
+    /// explains the reason.
+    /// </summary>
     public SslClientAuthenticationOptions SslOptions(bool insecureSkipVerify) =>
         TlsClient.Options(
             certificate: null,
-            caFile is null || insecureSkipVerify ? null : () => CertificateFiles.ReadCas(caFile),
+            caFile is null || insecureSkipVerify ? null : () => CertificateFiles.ReadCACertificates(caFile),
             server =>
                 server.IsValid || insecureSkipVerify
                     ? true
@@ -50,12 +60,13 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
     string Explain(ServerCertificate server) =>
         server switch
         {
-            { MatchesHost: false } =>
-                $"is for {HostsOf(server.Certificate)}; {hostAdvice ?? "name the server as its certificate does"}",
-            { Chain.Error: not ChainError.Untrusted } => $"cannot be used: {server.Chain.Reason}",
-            _ when caFile is null => $"is signed by {server.Issuer}, which this machine does not know; {caAdvice}",
-            _ => $"is signed by {server.Issuer}, which is not in {caFile}; add it there, or have the server"
-                + " send its intermediate certificates, too",
+            { MatchesHost: false } => $"is valid only for {HostsOf(server.Certificate)};"
+                + $" {hostAdvice ?? "use a host name that matches the certificate"}",
+            { Chain.Error: not ChainError.Untrusted } => $"is invalid: {server.Chain.Reason}",
+            _ when caFile is null =>
+                $"is signed by {server.Issuer}, which is not in the system trust store; {caAdvice}",
+            _ => $"is signed by {server.Issuer}, which is not in {caFile}; add the CA to that file, or configure the"
+                + $" server to send its intermediate certificates",
         };
 
     static string HostsOf(X509Certificate2 certificate)
@@ -67,31 +78,28 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
                 .SelectMany(name => name.EnumerateDnsNames())
                 .Select(UntrustedText.Name)
                 .Concat(names.SelectMany(name => name.EnumerateIPAddresses()).Select(address => address.ToString()))
-                .DefaultIfEmpty("no host")
-                .Take(ReportedHostsMax)
+                .DefaultIfEmpty("an empty list of hosts")
+                .Take(MaxReportedHosts)
         );
     }
 
-    /// <summary>Null when it is no failure of a connection.</summary>
+    /// <summary>Classifies and describes a connection failure. Returns <c>null</c> for any other exception.</summary>
     public (BackupFailure Failure, string Message)? FailureOf(Exception e)
     {
         var causes = new List<Exception>();
         for (var cause = e; cause is not null; cause = cause.InnerException)
             causes.Add(cause);
-        // What went wrong in a handshake is said inside, and what led to it below that.
+        // A handshake error is wrapped in other exceptions and may itself wrap its cause.
         if (causes.OfType<BackupException>().FirstOrDefault() is { } known)
             return (known.Failure, known.Message);
         if (causes.Exists(cause => cause is TimeoutException))
-            return (
-                BackupFailure.Unreachable,
-                "no connection in time; is the address right, and does a firewall let it through?"
-            );
+            return (BackupFailure.Unreachable, "the connection timed out; check the address and any firewall rules");
         if (causes.Find(cause => cause is HttpRequestException or IOException) is not { } failure)
             return null;
         var error = (failure as HttpRequestException)?.HttpRequestError
             ?? (failure as HttpIOException)?.HttpRequestError;
         var reason = causes[^1].Message.TrimEnd('.');
-        var isNotThere =
+        var isHostNotFound =
             causes[^1] is SocketException
             {
                 SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain
@@ -100,13 +108,14 @@ sealed class ServerConnector(Uri? endpoint, string? caFile, string caAdvice, str
             BackupFailure.Unreachable,
             error switch
             {
-                // The message names the host, that of its cause does not.
+                // The message of the outer exception includes the host name, but the message of the inner exception
+                // does not.
                 HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError => failure.Message
-                    + (isNotThere && hostAdvice is not null ? $"; {hostAdvice}" : ""),
-                HttpRequestError.SecureConnectionError => $"TLS fails: {reason}{SchemeHint("http")}",
+                    + (isHostNotFound && hostAdvice is not null ? $"; {hostAdvice}" : ""),
+                HttpRequestError.SecureConnectionError => $"TLS handshake failed: {reason}{SchemeHint("http")}",
                 HttpRequestError.ResponseEnded => reason + SchemeHint("https"),
-                // The reason would have what was answered, whatever that is.
-                HttpRequestError.InvalidResponse => "what answers there does not speak HTTP" + SchemeHint("https"),
+                // The exception's message would include untrusted content from the response.
+                HttpRequestError.InvalidResponse => "the server's response is not valid HTTP" + SchemeHint("https"),
                 _ => reason,
             }
         );

@@ -6,14 +6,16 @@ using Amazon.SecurityToken.Model;
 namespace Store.Agent.Targets;
 
 /// <summary>
-/// AWS credentials from the pod's ServiceAccount token (IRSA). The SDK's own provider needs reflection, which Native
-/// AOT lacks.
+/// Obtains AWS credentials with the pod's ServiceAccount token (IRSA). The SDK's own provider requires reflection,
+/// which Native AOT does not support.
 /// </summary>
-/// <param name="endpoint">Of the service that gives them; Amazon's own when null.</param>
+/// <param name="endpoint">The STS endpoint, or <c>null</c> to use the AWS default.</param>
 sealed class WebIdentityCredentials(string role, string tokenFile, string session, Uri? endpoint)
     : RefreshingAWSCredentials
 {
-    /// <summary>Null where the platform offers no such token.</summary>
+    /// <summary>
+    /// Creates the credentials from environment variables. Returns <c>null</c> if no web identity token is configured.
+    /// </summary>
     public static WebIdentityCredentials? FromEnvironment(Func<string, string?> variable) =>
         variable("AWS_ROLE_ARN") is { Length: > 0 } role
         && variable("AWS_WEB_IDENTITY_TOKEN_FILE") is { Length: > 0 } file
@@ -31,7 +33,7 @@ sealed class WebIdentityCredentials(string role, string tokenFile, string sessio
     protected override async Task<CredentialsRefreshState> GenerateNewCredentialsAsync()
     {
         using var service = new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), Configuration());
-        var answer = await service.AssumeRoleWithWebIdentityAsync(
+        var response = await service.AssumeRoleWithWebIdentityAsync(
             new AssumeRoleWithWebIdentityRequest
             {
                 RoleArn = role,
@@ -39,14 +41,14 @@ sealed class WebIdentityCredentials(string role, string tokenFile, string sessio
                 WebIdentityToken = await ReadAsync(),
             }
         );
-        var given = answer.Credentials;
+        var credentials = response.Credentials;
         return new(
-            new ImmutableCredentials(given.AccessKeyId, given.SecretAccessKey, given.SessionToken),
-            given.Expiration ?? DateTime.UtcNow.AddMinutes(15)
+            new ImmutableCredentials(credentials.AccessKeyId, credentials.SecretAccessKey, credentials.SessionToken),
+            credentials.Expiration ?? DateTime.UtcNow.AddMinutes(15)
         );
     }
 
-    /// <summary>The kubelet replaces it from time to time.</summary>
+    /// <summary>Reads the token for every refresh, because the kubelet rotates it periodically.</summary>
     async Task<string> ReadAsync()
     {
         try
@@ -57,8 +59,8 @@ sealed class WebIdentityCredentials(string role, string tokenFile, string sessio
         {
             throw new BackupException(
                 BackupFailure.Misconfigured,
-                $"{tokenFile}: the ServiceAccount's token cannot be read: {e.Message};"
-                    + " AWS_WEB_IDENTITY_TOKEN_FILE names it",
+                $"{tokenFile}: cannot read the ServiceAccount token specified by AWS_WEB_IDENTITY_TOKEN_FILE:"
+                    + $" {e.Message}",
                 e
             );
         }

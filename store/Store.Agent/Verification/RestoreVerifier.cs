@@ -9,13 +9,17 @@ using Store.Storage;
 namespace Store.Agent.Verification;
 
 /// <summary>
-/// Restores the newest backup from the target into a temporary storage engine, opens it, and compares its hash with the
-/// one that the member reported for that revision.
+/// Restores the latest backup from the backup target into a temporary storage engine. It then opens the restored state
+/// and compares the hash of that state with the hash that the member reported for the same revision.
 /// </summary>
 public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, ScratchSpace scratch, TimeProvider time)
 {
-    /// <param name="reference">A backup with the member's hash, taken for this verification. Its revision is compared
-    /// even if the newest backup ends elsewhere, unless a compaction came in between.</param>
+    /// <summary>Runs a restore verification.</summary>
+    /// <param name="reference">
+    /// A backup that was taken for this verification and includes the member's hash. The hashes are compared at this
+    /// backup's revision, even if the latest backup ends at a different revision. The exception is when a compaction
+    /// occurred between the two backups.
+    /// </param>
     public async Task<VerificationResult> RunAsync(
         string cluster,
         Manifest? reference,
@@ -31,8 +35,7 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
             return Result(
                 0,
                 hashCompared: false,
-                "there is no full backup that can be restored"
-                    + (content.UnusableSummary is [var first, ..] ? $": {first}" : "")
+                "no restorable full backup exists" + (content.UnusableSummary is [var first, ..] ? $": {first}" : "")
             );
         var end = plan.Chain[^1];
         var compared =
@@ -48,12 +51,12 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
 
     async Task<string?> FindProblemAsync(RecoveryPlan plan, Manifest? compared, CancellationToken cancellationToken)
     {
-        var folder = scratch.PathOf($"drill-{plan.Chain[^1].Id}");
+        var directory = scratch.PathOf($"verification-{plan.Chain[^1].Id}");
         try
         {
             using var unpacked = await UnpackedBackups.OpenAsync(plan, reader, scratch, cancellationToken);
-            using var space = scratch.Take(plan.Chain.Sum(backup => backup.PlainBytes));
-            return await Task.Run(() => Restore(unpacked, folder, compared, cancellationToken), cancellationToken);
+            using var space = scratch.Reserve(plan.Chain.Sum(backup => backup.PlainBytes));
+            return await Task.Run(() => Restore(unpacked, directory, compared, cancellationToken), cancellationToken);
         }
         catch (Exception e) when (e is BackupException { Failure: BackupFailure.Damaged } or BackendFormatException)
         {
@@ -63,25 +66,25 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         {
             throw new BackupException(
                 BackupFailure.Full,
-                $"the disk of --scratch-dir does not take a restored state: {e.Message}",
+                $"cannot write the restored database to --scratch-dir: {e.Message}",
                 e
             );
         }
         finally
         {
-            if (Directory.Exists(folder))
-                Directory.Delete(folder, recursive: true);
+            if (Directory.Exists(directory))
+                Directory.Delete(directory, recursive: true);
         }
     }
 
     static string? Restore(
         UnpackedBackups unpacked,
-        string folder,
+        string directory,
         Manifest? compared,
         CancellationToken cancellationToken
     )
     {
-        using var data = DataDirectory.Open(folder, null);
+        using var data = DataDirectory.Open(directory, null);
         var storage = data.OpenStorage(new(1, new(1)), new(), new());
         using var engine = storage.Engine;
         using var log = storage.Log;
@@ -93,23 +96,26 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         );
         var view = StateMachine.Open(engine, new()).View;
         if (view.Revision.Value != unpacked.Plan.Until)
-            return $"the restored state stands at revision {view.Revision}, not at {unpacked.Plan.Until}";
+            return $"the restored database is at revision {view.Revision} instead of {unpacked.Plan.Until}";
         if (compared is null)
             return null;
         var hash = view.HashKv(new(compared.To)).Hash;
         return hash == compared.KvHash
             ? null
-            : $"the restored state has hash {hash} at revision {compared.To}, the member had {compared.KvHash}";
+            : $"the restored database has hash {hash} at revision {compared.To}, but the member reported"
+                + $" {compared.KvHash}";
     }
 
-    /// <summary>What cannot be read here is wrong with the backups. Whatever else the disk refuses is wrong with the
-    /// disk.</summary>
+    /// <summary>
+    /// Enumerates the rows and reports read errors as damaged backups. Any other storage error is attributed to the
+    /// scratch disk.
+    /// </summary>
     static IEnumerable<BackendPair> ReadBackups(IEnumerable<BackendPair> pairs, CancellationToken cancellationToken)
     {
         using var each = pairs.GetEnumerator();
         while (HasNext(each))
         {
-            // A large one takes minutes, in which the agent may be told to stop.
+            // Restoring a large backup takes minutes, and the agent may be stopped during that time.
             cancellationToken.ThrowIfCancellationRequested();
             yield return each.Current;
         }

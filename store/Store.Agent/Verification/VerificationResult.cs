@@ -1,12 +1,14 @@
 namespace Store.Agent.Verification;
 
 /// <summary>The result of a restore verification.</summary>
-/// <param name="Problem">Null when it succeeded.</param>
-/// <param name="WithoutPrivateKey">The backups are encrypted for a public key, and the agent still knew what with.
-/// Whether somebody has the private key, it cannot tell.</param>
+/// <param name="Problem">The error message, or <c>null</c> if the verification succeeded.</param>
+/// <param name="WithoutPrivateKey">
+/// Whether the backups use public-key encryption and were verified with cached data keys. Such a verification does not
+/// prove that the private key is still available.
+/// </param>
 public sealed record VerificationResult(
     DateTimeOffset At,
-    TimeSpan Took,
+    TimeSpan Duration,
     long Revision,
     bool HashCompared,
     string? Problem,

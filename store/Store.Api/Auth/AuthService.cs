@@ -13,12 +13,13 @@ using Store.Telemetry.Throttling;
 namespace Store.Api.Auth;
 
 /// <summary>
-/// etcdserverpb.Auth. Changes go through the log, and passwords only as hashes: in clear they live for
-/// the one request and stand nowhere else. What is only looked up is answered from a confirmed view.
+/// Implements <c>etcdserverpb.Auth</c>. Changes are replicated through the Raft log, which contains only password
+/// hashes. A plaintext password exists only in memory for the duration of its request. Lookups are served with
+/// linearizable reads.
 /// </summary>
 public sealed partial class AuthService(
     MemberIdentity identity,
-    INode loop,
+    INode node,
     ITokens tokens,
     PasswordHashing passwords,
     PeerSecurityCheck peers,
@@ -26,20 +27,22 @@ public sealed partial class AuthService(
     ILogger logger
 )
 {
-    /// <summary>Of one user or role: it is written anew, whole, with each change.</summary>
-    const long EntryBytesMax = 1 << 20;
+    /// <summary>The maximum size of one user or role, in bytes. The whole entry is rewritten on every change.</summary>
+    const long MaxEntryBytes = 1 << 20;
 
-    /// <summary>Of all users and roles. No quota counts them.</summary>
-    const long BytesMax = 32 << 20;
+    /// <summary>
+    /// The maximum total size of all users and roles, in bytes. Users and roles do not count toward any storage quota.
+    /// </summary>
+    const long MaxTotalBytes = 32 << 20;
 
-    /// <summary>In base64. bcrypt's have 60 bytes.</summary>
-    const int HashTextMax = 1_000;
+    /// <summary>The maximum length of a base64-encoded password hash. A bcrypt hash has 60 bytes.</summary>
+    const int MaxEncodedHashLength = 1_000;
 
-    readonly TokenBucket refusals = TokenBucket.ForLogLines(TimeProvider.System);
+    readonly TokenBucket failureLogLimiter = TokenBucket.ForLogLines(TimeProvider.System);
 
     public ValueTask<RpcResult> EnableAsync(AuthEnableRequest request, RpcCall call) =>
-        peers.WhyNotGuarded is { } why
-            ? new(RpcResult.Unknown("authentication is not turned on: " + why))
+        peers.AuthEnableError is { } reason
+            ? new(RpcResult.Unknown("cannot enable authentication: " + reason))
             : ProposeAsync(new() { AuthEnable = request }, call);
 
     public ValueTask<RpcResult> DisableAsync(AuthDisableRequest request, RpcCall call) =>
@@ -60,34 +63,35 @@ public sealed partial class AuthService(
             ));
 
     /// <summary>
-    /// AuthNotEnabled, AuthFailed, NoPasswordUser. The hash is checked outside the log, so it may be an old one by the
-    /// time the token is granted: then the login begins anew, as in etcd.
+    /// Verifies a password and issues a token. The password is checked before the request is proposed to Raft, so it
+    /// may have been changed by the time the token is issued. In that case, authentication is retried, as in etcd.
     /// </summary>
+    /// <returns>The token, or one of the errors AuthNotEnabled, AuthFailed, and NoPasswordUser.</returns>
     public async ValueTask<RpcResult> AuthenticateAsync(AuthenticateRequest request, RpcCall call)
     {
-        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
         while (true)
         {
-            var auth = loop.View.Auth;
+            var auth = node.View.Auth;
             if (!auth.Enabled)
                 return StoreError.AuthNotEnabled;
-            if (await CheckPasswordAsync(auth, request, call) is not StoreError.None and var wrong)
+            if (await CheckPasswordAsync(auth, request, call) is not StoreError.None and var failure)
             {
-                if (refusals.TryAcquire(out var suppressed))
-                    LoginRefused(
+                if (failureLogLimiter.TryAcquire(out var suppressed))
+                    LogAuthenticationFailed(
                         logger,
-                        AuditLineLimits.Unauthorized.Shorten(request.Name),
-                        StatusMapping.ToStatus(wrong).Detail,
+                        AuditLineLimits.Unauthorized.Truncate(request.Name),
+                        StatusMapping.ToStatus(failure).Detail,
                         suppressed
                     );
-                return wrong;
+                return failure;
             }
             var (error, token) = await tokens.IssueAsync(request.Name, auth.Revision);
             if (error != StoreError.None)
                 return error;
-            if (loop.View.Auth.Revision == auth.Revision)
-                return RpcResult.Of(new AuthenticateResponse { Header = Header(loop.View), Token = token });
+            if (node.View.Auth.Revision == auth.Revision)
+                return RpcResult.Of(new AuthenticateResponse { Header = Header(node.View), Token = token });
         }
     }
 
@@ -103,8 +107,8 @@ public sealed partial class AuthService(
 
     public async ValueTask<RpcResult> AddUserAsync(AuthUserAddRequest request, RpcCall call)
     {
-        if (RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit)
-            return unfit;
+        if (RequestValidation.CheckName(request.Name) is not StoreError.None and var invalid)
+            return invalid;
         var user = new UserPassword { Name = request.Name, NoPassword = request.Options?.NoPassword ?? false };
         if (!user.NoPassword)
         {
@@ -113,10 +117,12 @@ public sealed partial class AuthService(
                 return error;
             user.Hash = ByteString.CopyFromUtf8(hash);
         }
-        return await GrowAsync(0, new() { UserAdd = user }, call);
+        return await ProposeWithinSizeLimitsAsync(0, new() { UserAdd = user }, call);
     }
 
-    /// <summary>A client may bring the hash itself, in base64, as etcd allows.</summary>
+    /// <summary>
+    /// Changes a user's password. As in etcd, the client may send a base64-encoded hash instead of the password.
+    /// </summary>
     public async ValueTask<RpcResult> ChangePasswordAsync(AuthUserChangePasswordRequest request, RpcCall call)
     {
         var user = new UserPassword { Name = request.Name };
@@ -129,7 +135,7 @@ public sealed partial class AuthService(
         }
         else
         {
-            if (request.HashedPassword.Length > HashTextMax)
+            if (request.HashedPassword.Length > MaxEncodedHashLength)
                 return StoreError.RequestTooLarge;
             var bytes = new byte[request.HashedPassword.Length];
             if (!Convert.TryFromBase64String(request.HashedPassword, bytes, out var count))
@@ -155,18 +161,18 @@ public sealed partial class AuthService(
     public ValueTask<RpcResult> DeleteUserAsync(AuthUserDeleteRequest request, RpcCall call) =>
         ProposeAsync(new() { UserDelete = request }, call);
 
-    /// <summary>Creates the role of backup agents when it is first granted.</summary>
+    /// <summary>Grants a role to a user. The role for backup agents is created when it is first granted.</summary>
     public async ValueTask<RpcResult> GrantRoleAsync(AuthUserGrantRoleRequest request, RpcCall call)
     {
-        var answer = await GrantAsync();
-        if (answer.Error != StoreError.RoleNotFound || request.Role != AuthView.Backup)
-            return answer;
-        var made = await AddRoleAsync(new() { Name = AuthView.Backup }, call);
-        return made.Failed && made.Error != StoreError.RoleAlreadyExists ? made : await GrantAsync();
+        var response = await GrantAsync();
+        if (response.Error != StoreError.RoleNotFound || request.Role != AuthView.Backup)
+            return response;
+        var created = await AddRoleAsync(new() { Name = AuthView.Backup }, call);
+        return created.Failed && created.Error != StoreError.RoleAlreadyExists ? created : await GrantAsync();
 
         ValueTask<RpcResult> GrantAsync() =>
-            GrowAsync(
-                loop.View.Auth.Users.GetValueOrDefault(request.User)?.Bytes ?? 0,
+            ProposeWithinSizeLimitsAsync(
+                node.View.Auth.Users.GetValueOrDefault(request.User)?.Bytes ?? 0,
                 new() { UserGrantRole = request },
                 call
             );
@@ -176,9 +182,9 @@ public sealed partial class AuthService(
         ProposeAsync(new() { UserRevokeRole = request }, call);
 
     public ValueTask<RpcResult> AddRoleAsync(AuthRoleAddRequest request, RpcCall call) =>
-        RequestValidation.CheckName(request.Name) is not StoreError.None and var unfit
-            ? new(unfit)
-            : GrowAsync(0, new() { RoleAdd = request }, call);
+        RequestValidation.CheckName(request.Name) is not StoreError.None and var invalid
+            ? new(invalid)
+            : ProposeWithinSizeLimitsAsync(0, new() { RoleAdd = request }, call);
 
     public ValueTask<RpcResult> GetRoleAsync(AuthRoleGetRequest request, RpcCall call) => ReadAsync(call, view =>
         {
@@ -198,8 +204,8 @@ public sealed partial class AuthService(
         ProposeAsync(new() { RoleDelete = request }, call);
 
     public ValueTask<RpcResult> GrantPermissionAsync(AuthRoleGrantPermissionRequest request, RpcCall call) =>
-        GrowAsync(
-            loop.View.Auth.Roles.GetValueOrDefault(request.Name)?.Bytes ?? 0,
+        ProposeWithinSizeLimitsAsync(
+            node.View.Auth.Roles.GetValueOrDefault(request.Name)?.Bytes ?? 0,
             new() { RoleGrantPermission = request },
             call
         );
@@ -209,33 +215,42 @@ public sealed partial class AuthService(
 
     async ValueTask<RpcResult> ReadAsync(RpcCall call, Func<StateView, RpcResult> read)
     {
-        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
-        return read(loop.View);
+        return read(node.View);
     }
 
     /// <summary>
-    /// For what makes users and roles larger. Every member holds all of them in memory, and reads them at each start:
-    /// one that lacks the memory would never start again.
+    /// Proposes a command that increases the size of a user or role, subject to the size limits. The limits exist
+    /// because every member loads all users and roles into memory at startup. A member without enough memory for them
+    /// could never start again.
     /// </summary>
-    /// <param name="taken">By the user or role that gets more.</param>
-    ValueTask<RpcResult> GrowAsync(long taken, Command command, RpcCall call)
+    /// <param name="currentBytes">The current size of the affected user or role, in bytes.</param>
+    ValueTask<RpcResult> ProposeWithinSizeLimitsAsync(long currentBytes, Command command, RpcCall call)
     {
         var added = command.CalculateSize();
-        if (taken + added > EntryBytesMax)
-            return new(RpcResult.Unknown("one user or role may take 1 MiB: permit ranges instead of single keys"));
-        return loop.View.Auth.Bytes + added > BytesMax
-            ? new(RpcResult.Unknown("users and roles may take 32 MiB together: delete some of them first"))
+        if (currentBytes + added > MaxEntryBytes)
+            return new(
+                RpcResult.Unknown(
+                    "a user or role cannot exceed 1 MiB: grant permissions on key ranges instead of individual keys"
+                )
+            );
+        return node.View.Auth.Bytes + added > MaxTotalBytes
+            ? new(
+                RpcResult.Unknown(
+                    "the total size of users and roles cannot exceed 32 MiB: delete unused users or roles first"
+                )
+            )
             : ProposeAsync(command, call);
     }
 
-    ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call) => loop.ProposeAsync(command, call, identity);
+    ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call) => node.ProposeAsync(command, call, identity);
 
-    ResponseHeader Header(StateView view) => identity.Header(view.Revision, loop.Status);
+    ResponseHeader Header(StateView view) => identity.Header(view.Revision, node.Status);
 
     static Protocol.Authpb.Permission RootPermission =>
         new() { PermType = Protocol.Authpb.Permission.Types.Type.Readwrite, RangeEnd = ByteString.CopyFrom(0) };
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "invalid authentication was requested")]
-    static partial void LoginRefused(ILogger logger, string user, string error, int suppressed);
+    static partial void LogAuthenticationFailed(ILogger logger, string user, string error, int suppressed);
 }

@@ -5,45 +5,50 @@ using Store.Node.Replication;
 namespace Store.Api.Auth;
 
 /// <summary>
-/// Members trust the user names in each other's proposals, so any client of the peer port can write as root.
-/// Authentication therefore needs peer certificates, unless only local processes can reach that port.
+/// Checks that the peer port is secured when authentication is enabled. Members trust the user names in each other's
+/// proposals, so any client that can reach the peer port can write as root. Authentication therefore requires peer
+/// certificates, unless only local processes can reach that port.
 /// </summary>
 /// <remarks>
-/// 1. It is refused where somebody decides: when authentication is turned on (`etcdctl auth enable`), and when a member
-/// that was alone gets others. Not at the start: that would stop a cluster that runs so since long at its first
-/// upgrade, or, worse, all of its members after a power failure. A member that starts so says it in its log.
-/// 2. `--allow-open-peers` is for networks in which something else, such as a NetworkPolicy, keeps everybody but
-/// members off the port.
-/// 3. Loopback is left alone, like files of this user's own, and with it the scripts and tests that run a cluster on
-///    one machine.
-/// 4. A member that is alone lets nobody speak as a member (<see cref="PeerServer"/>), so it needs no certificates for
-/// that.
+/// 1. The check is enforced on two administrative actions: enabling authentication (<c>etcdctl auth enable</c>) and
+///    adding a member to a single-member cluster. At startup, the member only logs a warning. Failing at startup would
+///    take down a long-running cluster on its first upgrade, or prevent all members from restarting after a power
+///    failure.
+/// 2. <c>--allow-unauthenticated-peers</c> is intended for networks in which another mechanism, such as a
+///    NetworkPolicy, restricts the peer port to members.
+/// 3. Loopback addresses are trusted in the same way as the user's own files, so scripts and tests that run a cluster
+///    on one machine are not affected.
+/// 4. A single-member cluster accepts no peer traffic (see <see cref="PeerServer"/>), so it does not need peer
+///    certificates.
 /// </remarks>
-/// <param name="openUrl">A peer URL that accepts unauthenticated peers; null if there is none, or if that is
-/// allowed.</param>
-public sealed class PeerSecurityCheck(Uri? openUrl, INode loop)
+/// <param name="unauthenticatedUrl">
+/// A peer URL that accepts unauthenticated peers, or <c>null</c> if no such URL exists or unauthenticated peers are
+/// explicitly allowed.
+/// </param>
+public sealed class PeerSecurityCheck(Uri? unauthenticatedUrl, INode node)
 {
-    public const string Flag = "allow-open-peers";
+    public const string Flag = "allow-unauthenticated-peers";
 
-    /// <summary>Null when members may be trusted; else what is wrong, and what to do.</summary>
+    /// <summary>A description of the problem and its fix, or <c>null</c> if peers can be trusted.</summary>
     string? Problem =>
-        openUrl is { } url
-            ? $"members do not have to prove who they are: whoever reaches {url.OriginalString.TrimEnd('/')}"
-                + " could write as root; give --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and"
-                + " --peer-client-cert-auth to all members, or, where nobody else reaches their peer ports,"
-                + $" --{Flag}"
+        unauthenticatedUrl is { } url
+            ? $"peer connections are not authenticated, so any client that can reach {url.OriginalString.TrimEnd('/')}"
+                + $" could write as root; set --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and"
+                + $" --peer-client-cert-auth on all members, or set --{Flag} if only members can reach the peer ports"
             : null;
 
-    /// <summary>Why authentication may not be turned on.</summary>
-    public string? WhyNotGuarded => loop.View.Cluster.Members.Count > 1 ? Problem : null;
+    /// <summary>The reason why authentication cannot be enabled, or <c>null</c> if it can be enabled.</summary>
+    public string? AuthEnableError => node.View.Cluster.Members.Count > 1 ? Problem : null;
 
-    /// <summary>Why a member that is alone may not get others.</summary>
-    public string? WhyNotJoined => loop.View is { Auth.Enabled: true, Cluster.Members.Count: 1 } ? Problem : null;
+    /// <summary>
+    /// The reason why a member cannot be added to a single-member cluster, or <c>null</c> if a member can be added.
+    /// </summary>
+    public string? MemberAddError => node.View is { Auth.Enabled: true, Cluster.Members.Count: 1 } ? Problem : null;
 
-    /// <summary>What a member has to say when it serves with authentication on.</summary>
-    public string? Warning => loop.View.Auth.Enabled ? WhyNotGuarded : null;
+    /// <summary>The warning to log if authentication is enabled and the member's peer port is not secured.</summary>
+    public string? Warning => node.View.Auth.Enabled ? AuthEnableError : null;
 
-    public static bool IsOpen(Uri url, bool requiresCertificate) =>
+    public static bool AcceptsUnauthenticatedPeers(Uri url, bool requiresCertificate) =>
         !(
             UnixSockets.IsUnix(url)
             || url.Host == "localhost"

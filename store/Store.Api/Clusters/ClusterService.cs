@@ -11,23 +11,23 @@ using Store.State;
 
 namespace Store.Api.Clusters;
 
-/// <summary>etcdserverpb.Cluster. The replica decides which membership changes are allowed.</summary>
-public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecurityCheck peers)
+/// <summary>Implements <c>etcdserverpb.Cluster</c>. The replica decides which membership changes are allowed.</summary>
+public sealed class ClusterService(MemberIdentity identity, INode node, PeerSecurityCheck peers)
 {
     public async ValueTask<RpcResult> ListAsync(MemberListRequest request, RpcCall call)
     {
-        if (request.Linearizable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
+        if (request.Linearizable && await node.ReadIndexAsync(call) is not StoreError.None and var error)
             return error;
         return RpcResult.Of(new MemberListResponse { Header = Header(), Members = { Members } });
     }
 
     public async ValueTask<RpcResult> AddAsync(MemberAddRequest request, RpcCall call)
     {
-        if (peers.WhyNotJoined is { } why)
-            return RpcResult.Unknown("the member is not added while authentication is on: " + why);
+        if (peers.MemberAddError is { } reason)
+            return RpcResult.Unknown("cannot add a member while authentication is enabled: " + reason);
         var member = new Member
         {
-            ID = NewId(loop.View.Cluster).Value,
+            ID = NewId(node.View.Cluster).Value,
             IsLearner = request.IsLearner,
             PeerURLs = { MemberUrls.Normalize(request.PeerURLs) },
         };
@@ -49,10 +49,10 @@ public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecu
     {
         if (!MemberUrls.AreValid(request.PeerURLs))
             return StoreError.MemberBadUrls;
-        if (!loop.View.Cluster.Members.TryGetValue(new(request.ID), out var old))
+        if (!node.View.Cluster.Members.TryGetValue(new(request.ID), out var old))
             return StoreError.MemberNotFound;
-        // Everything but the addresses stays: an update that forgot IsLearner would make the learner a voter.
-        var member = MemberResponses.Of(old);
+        // Keep all fields except the peer URLs. An update that dropped IsLearner would turn a learner into a voter.
+        var member = MemberResponses.ToMessage(old);
         member.PeerURLs.Clear();
         member.PeerURLs.Add(MemberUrls.Normalize(request.PeerURLs));
         return await ChangeAsync(ConfigChangeKind.Update, member, call, () =>
@@ -66,7 +66,7 @@ public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecu
             new MemberPromoteResponse { Header = Header(), Members = { Members } }
         );
         if (result.Failed)
-            ClusterMetrics.LearnerPromotionFailures.Of(("Reason", result.Status.Detail)).Add();
+            ClusterMetrics.LearnerPromotionFailures.WithLabels(("Reason", result.Status.Detail)).Add();
         else
             ClusterMetrics.LearnerPromotions.Add();
         return result;
@@ -74,17 +74,17 @@ public sealed class ClusterService(MemberIdentity identity, INode loop, PeerSecu
 
     async ValueTask<RpcResult> ChangeAsync(ConfigChangeKind kind, Member member, RpcCall call, Func<IMessage> respond)
     {
-        var reply = await loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
+        var reply = await node.ChangeMembershipAsync(kind, new MemberChange { Member = member }, call.Aborted);
         var error = reply.Error != StoreError.None ? reply.Error : reply.Result?.Error ?? StoreError.None;
         return error == StoreError.None ? RpcResult.Of(respond()) : error;
     }
 
-    /// <summary>Without a revision, as etcd leaves it.</summary>
-    ResponseHeader Header() => identity.Header(default, loop.Status);
+    /// <summary>Creates a response header without a revision, as etcd does for this service.</summary>
+    ResponseHeader Header() => identity.Header(default, node.Status);
 
-    IEnumerable<Member> Members => MemberResponses.All(loop.View.Cluster);
+    IEnumerable<Member> Members => MemberResponses.All(node.View.Cluster);
 
-    /// <summary>Any number that no member has or had.</summary>
+    /// <summary>Generates a random ID that no current or removed member uses.</summary>
     static NodeId NewId(ClusterView cluster)
     {
         while (true)

@@ -11,28 +11,33 @@ using Store.State;
 
 namespace Store.Api.Concurrency;
 
-/// <summary>The stream of the Election service: the leader now, whatever it proclaims, and whoever comes after
-/// it.</summary>
-public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentity identity, FlowController flow)
+/// <summary>
+/// Implements the Observe stream of the Election service. The stream reports the current leader, every value that the
+/// leader proclaims, and each subsequent leader.
+/// </summary>
+public sealed class ElectionObservers(LockQueue queue, INode node, MemberIdentity identity, FlowController flow)
 {
     public async Task ObserveAsync(LeaderRequest request, RpcCall call)
     {
         while (true)
         {
             using var watch = await SendLeaderAsync(request.Name, call);
-            // Null means that the events were compacted: read the queue again.
+            // A null watch means that the events were compacted, so the queue must be read again.
             if (watch is not null)
                 await FollowAsync(watch, call);
         }
     }
 
-    /// <summary>Sends the current leader, or waits for the next one. Its value is released afterwards, because it may
-    /// be large and the stream may be idle for days.</summary>
-    /// <returns>The later changes of the leader's key.</returns>
+    /// <summary>
+    /// Sends the current leader to the client. If the election has no leader, waits until one is elected. The memory
+    /// for the leader's value is released afterward, because the value may be large and the stream may be idle for
+    /// days.
+    /// </summary>
+    /// <returns>A watch for later changes to the leader's key.</returns>
     async Task<InternalWatch?> SendLeaderAsync(ByteString name, RpcCall call)
     {
         long seen;
-        var found = await queue.FirstAsync(name, call);
+        var found = await queue.ReadFirstAsync(name, call);
         try
         {
             if (found.Message is not TxnResponse response)
@@ -47,7 +52,7 @@ public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentit
         }
         if (await NextAsync(name, seen + 1, call.Aborted) is not { } put)
             return null;
-        using var held = await ReserveAsync(put, call);
+        using var permit = await ReserveAsync(put, call);
         return await SendAndWatchAsync(KeyValue.Parser.ParseFrom(put.KeyValue.Span), seen, call);
     }
 
@@ -80,14 +85,17 @@ public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentit
             {
                 if (change.IsDelete)
                     return;
-                using var held = await ReserveAsync(change, call);
+                using var permit = await ReserveAsync(change, call);
                 var proclaimed = KeyValue.Parser.ParseFrom(change.KeyValue.Span);
                 await SendAsync(proclaimed, proclaimed.ModRevision, call);
             }
         }
     }
 
-    /// <summary>A large value is in memory twice: as the message, and in the response buffer.</summary>
+    /// <summary>
+    /// Reserves memory for sending an event. A large value is held in memory twice, once in the message and once in the
+    /// response buffer.
+    /// </summary>
     ValueTask<FairLimiter.Permit> ReserveAsync(StoredEvent change, RpcCall call) =>
         change.KeyValue.Length <= WatchOutput.SmallEventBytes
             ? default
@@ -96,7 +104,7 @@ public sealed class ElectionObservers(LockQueue queue, INode loop, MemberIdentit
     Task SendAsync(KeyValue leader, long revision, RpcCall call)
     {
         call.Stream!.ThrowIfRevoked();
-        var response = new LeaderResponse { Header = identity.Header(new(revision), loop.Status), Kv = leader };
+        var response = new LeaderResponse { Header = identity.Header(new(revision), node.Status), Kv = leader };
         return flow.SendTimeout.SendAsync(call.Stream.WriteAsync(response, call.Aborted));
     }
 }

@@ -5,8 +5,10 @@ using Store.Rpc.Calls;
 
 namespace Store.Api.Concurrency;
 
-/// <summary>The unary methods of v3electionpb.Election. The first key in the queue is the leader's, and holds the
-/// value that it proclaims.</summary>
+/// <summary>
+/// Implements the unary methods of <c>v3electionpb.Election</c>. The first key in the queue belongs to the leader and
+/// contains the value that the leader proclaimed.
+/// </summary>
 public sealed class ElectionService(LockQueue queue)
 {
     const string NotLeader = "election: not leader";
@@ -14,8 +16,10 @@ public sealed class ElectionService(LockQueue queue)
     public static RpcResult RequireLeader(LeaderKey? leader) =>
         leader is null ? RpcResult.Unknown("\"leader\" field must be provided") : default;
 
-    /// <summary>Returns once the caller is elected. A second campaign with the same lease keeps its position and
-    /// proclaims the new value.</summary>
+    /// <summary>
+    /// Waits until the caller is elected. If the caller campaigns again with the same lease, it keeps its position in
+    /// the queue and proclaims the new value.
+    /// </summary>
     public ValueTask<RpcResult> CampaignAsync(CampaignRequest request, RpcCall call) =>
         queue.WithLeaseAsync(request.Lease, call, lease => CampaignAsync(request, lease, call));
 
@@ -26,16 +30,19 @@ public sealed class ElectionService(LockQueue queue)
 
     public async ValueTask<RpcResult> LeaderAsync(LeaderRequest request, RpcCall call)
     {
-        var found = await queue.FirstAsync(request.Name, call);
+        var found = await queue.ReadFirstAsync(request.Name, call);
         if (found.Message is not TxnResponse response)
             return found.AsUnknown();
         if (response.Responses[0].ResponseRange.Kvs is [var first])
-            return found.With(new LeaderResponse { Header = response.Header, Kv = first });
+            return found.WithMessage(new LeaderResponse { Header = response.Header, Kv = first });
         found.Release();
         return RpcResult.Unknown("election: no leader");
     }
 
-    /// <summary>As in etcd, it is not an error to resign twice, or after another candidate was elected.</summary>
+    /// <summary>
+    /// Resigns leadership. As in etcd, resigning twice or resigning after another candidate was elected is not an
+    /// error.
+    /// </summary>
     public async ValueTask<RpcResult> ResignAsync(ResignRequest request, RpcCall call)
     {
         var result = await queue.DequeueAsync(request.Leader.Key, request.Leader.Rev, call);

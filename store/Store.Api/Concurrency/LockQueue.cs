@@ -14,13 +14,15 @@ using Store.State;
 namespace Store.Api.Concurrency;
 
 /// <summary>
-/// The queue behind locks and elections. Each client puts a key "name/lease" under its lease, and the lowest create
-/// revision is the owner. The keys are ordinary keys, so clients of Go's concurrency package share the queue.
+/// The wait queue that implements locks and elections. Each client creates a key "name/lease" that is attached to its
+/// lease. The client whose key has the lowest create revision holds the lock or is the leader. These are ordinary keys,
+/// so clients that use etcd's Go concurrency package share the same queue.
 /// </summary>
 /// <remarks>
-/// "a/7f" was created at revision 5, "a/80" at 8, "a/81" at 9. The third waits for the deletion of the second, not of
-/// the first: each release wakes one. The second gives up while the first still holds: the third looks again, finds the
-/// first, and waits for that.
+/// For example, "a/7f" was created at revision 5, "a/80" at revision 8, and "a/81" at revision 9. The third client
+/// waits for the deletion of the second key, not the first, so each release wakes only one waiter. If the second client
+/// cancels while the first client still holds the lock, the third client reads the queue again and waits for the
+/// deletion of the first key.
 /// </remarks>
 public sealed class LockQueue(
     KvService kv,
@@ -28,22 +30,27 @@ public sealed class LockQueue(
     WatchFeed feed,
     AccessControl access,
     FlowController flow,
-    INode loop
+    INode node
 )
 {
-    /// <summary>Of a lease granted because the caller has brought none; nobody renews it, as in etcd.</summary>
-    const long LeaseSeconds = 60;
+    /// <summary>
+    /// The TTL of the lease that is granted when the caller does not provide a lease. As in etcd, it is never renewed.
+    /// </summary>
+    const long DefaultLeaseTtlSeconds = 60;
 
     static ByteString Prefix(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
 
-    /// <summary>The lease in hexadecimal, negative ones with a sign, as Go prints them.</summary>
+    /// <summary>
+    /// Returns the queue key for a lease. The lease ID is formatted as in Go: in hexadecimal, with a sign if it is
+    /// negative.
+    /// </summary>
     public static ByteString Key(ByteString name, long lease) =>
         ByteString.CopyFrom([
             .. Prefix(name).Span,
             .. Encoding.ASCII.GetBytes(lease < 0 ? $"-{-lease:x}" : $"{lease:x}"),
         ]);
 
-    /// <summary>The one in front.</summary>
+    /// <summary>Creates an operation that reads the first key in the queue.</summary>
     public static RequestOp First(ByteString name) => InQueue(name, RangeRequest.Types.SortOrder.Ascend);
 
     static RequestOp Get(ByteString key) => new() { RequestRange = new() { Key = key } };
@@ -61,25 +68,28 @@ public sealed class LockQueue(
 
     public static RequestOp Delete(ByteString key) => new() { RequestDeleteRange = new() { Key = key } };
 
-    /// <summary>Creates the key, or reads it if it exists. Then runs the other operations.</summary>
+    /// <summary>Creates the key, or reads it if it already exists, and then runs the additional operations.</summary>
     public Task<RpcResult> EnqueueAsync(
         ByteString key,
         ByteString value,
         long lease,
         RpcCall call,
-        params RequestOp[] then
+        params RequestOp[] additionalOperations
     ) =>
         RunAsync(
             new()
             {
                 Compare = { CreatedAt(key, 0) },
-                Success = { Put(key, value, lease), then },
-                Failure = { Get(key), then },
+                Success = { Put(key, value, lease), additionalOperations },
+                Failure = { Get(key), additionalOperations },
             },
             call
         );
 
-    /// <summary>Returns the key's position from the response of <see cref="EnqueueAsync"/>.</summary>
+    /// <summary>
+    /// Returns the key's create revision from the response of <see cref="EnqueueAsync"/>. The create revision
+    /// determines the key's position in the queue.
+    /// </summary>
     public static long CreateRevision(TxnResponse enqueued) =>
         enqueued.Succeeded ? enqueued.Header.Revision : enqueued.Responses[0].ResponseRange.Kvs[0].CreateRevision;
 
@@ -89,27 +99,40 @@ public sealed class LockQueue(
     public Task<RpcResult> DequeueAsync(ByteString key, long revision, RpcCall call) =>
         RunAsync(new() { Compare = { CreatedAt(key, revision) }, Success = { Delete(key) } }, call);
 
-    /// <summary>A transaction that has found who stands in front. It may hold memory for that, until it is
-    /// released.</summary>
-    public ValueTask<RpcResult> FirstAsync(ByteString name, RpcCall call) =>
+    /// <summary>Reads the first key in the queue. The result may hold a memory permit until it is released.</summary>
+    public ValueTask<RpcResult> ReadFirstAsync(ByteString name, RpcCall call) =>
         RunStepAsync(new() { Success = { First(name) } }, call);
 
-    /// <summary>Continues with the given lease, or with a new one if it is 0.</summary>
+    /// <summary>
+    /// Invokes the <paramref name="next"/> callback with the given lease. If the lease ID is 0, a new lease is granted
+    /// first.
+    /// </summary>
     public async ValueTask<RpcResult> WithLeaseAsync(long lease, RpcCall call, Func<long, ValueTask<RpcResult>> next)
     {
         if (lease != 0)
             return await next(lease);
-        var request = new LeaseGrantRequest { TTL = LeaseSeconds };
+        var request = new LeaseGrantRequest { TTL = DefaultLeaseTtlSeconds };
         RpcResult result;
         using (await AcquireAsync(call, call.Aborted))
             result = await access.RunAsync(call, RequiredAccess.GrantLease, () => leases.GrantAsync(request, call));
         return result.Message is LeaseGrantResponse granted ? await next(granted.ID) : result.AsUnknown();
     }
 
-    /// <summary>Waits until the key is first in the queue, and returns the header of the read that showed it.</summary>
-    /// <param name="gone">The error text if the key is deleted meanwhile, such as when its lease expires.</param>
-    /// <exception cref="OperationCanceledException">The caller has gone. Its key is still there.</exception>
-    public async Task<RpcResult> WaitAsync(ByteString name, ByteString key, long revision, string gone, RpcCall call)
+    /// <summary>
+    /// Waits until the key is first in the queue. Returns the response header of the read that confirmed the key's
+    /// position.
+    /// </summary>
+    /// <param name="keyDeletedMessage">
+    /// The error message to return if the key is deleted during the wait, for example because its lease expired.
+    /// </param>
+    /// <exception cref="OperationCanceledException">The call was canceled. The caller's key is not deleted.</exception>
+    public async Task<RpcResult> WaitAsync(
+        ByteString name,
+        ByteString key,
+        long revision,
+        string keyDeletedMessage,
+        RpcCall call
+    )
     {
         while (true)
         {
@@ -119,32 +142,33 @@ public sealed class LockQueue(
             if (result.Message is not TxnResponse response)
                 return result;
             if (response.Responses[1].ResponseRange.Kvs is not [var own] || own.CreateRevision != revision)
-                return RpcResult.Unknown(gone);
+                return RpcResult.Unknown(keyDeletedMessage);
             if (response.Responses[0].ResponseRange.Kvs is not [var before])
                 return RpcResult.Of(response.Header);
-            call.Trace?.Enter(RequestSteps.Clients);
-            if (await DeletedAsync(before.Key, key, response.Header.Revision + 1, call) is { } denied)
+            call.Trace?.Enter(RequestSteps.WaitingForClients);
+            if (await WaitForDeletionAsync(before.Key, key, response.Header.Revision + 1, call) is { } denied)
                 return denied;
             call.Trace?.Enter(RequestSteps.Working);
         }
     }
 
-    /// <summary>What happens from the revision on to one key, or to a whole queue.</summary>
-    public InternalWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Of(key.Span, []));
+    /// <summary>Watches a single key, starting at the given revision.</summary>
+    public InternalWatch WatchKey(ByteString key, long start) => new(feed, start, WatchRange.Create(key.Span, []));
 
     public InternalWatch WatchQueue(ByteString name, long start) =>
-        new(feed, start, WatchRange.Of(Prefix(name).Span, EndOf(name).Span));
+        new(feed, start, WatchRange.Create(Prefix(name).Span, PrefixEnd(name).Span));
 
-    /// <summary>Waits until one of the two keys is deleted. Returns the rejection if the caller loses access to its
-    /// own key.</summary>
-    async Task<RpcResult?> DeletedAsync(ByteString predecessor, ByteString own, long start, RpcCall call)
+    /// <summary>
+    /// Waits until either key is deleted. Returns an error result if the caller loses access to its own key.
+    /// </summary>
+    async Task<RpcResult?> WaitForDeletionAsync(ByteString predecessor, ByteString own, long start, RpcCall call)
     {
         var required = RequiredAccess.Restore(own, ByteString.Empty);
         using var watch = new InternalWatch(
             feed,
             start,
-            WatchRange.Of(predecessor.Span, []),
-            WatchRange.Of(own.Span, [])
+            WatchRange.Create(predecessor.Span, []),
+            WatchRange.Create(own.Span, [])
         );
         var bearer = await access.AdmitAsync(call.Http, required);
         if (bearer.Error != StoreError.None)
@@ -154,12 +178,12 @@ public sealed class LockQueue(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, authorization.Revoked);
         try
         {
-            // Null means that events were compacted: the caller reads the queue again.
+            // A null result means that the events were compacted, so the caller must read the queue again.
             while (await watch.NextAsync(ended.Token) is { } events && !events.Any(e => e.IsDelete)) { }
         }
         catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {
-            // The caller keeps its place in the queue if the permission that it lost was an unrelated one.
+            // The caller keeps its position in the queue if the revoked permission is unrelated to its key.
         }
         if (authorization.IsValid)
             return null;
@@ -167,7 +191,9 @@ public sealed class LockQueue(
         return error == StoreError.None ? default(RpcResult?) : call.Method.Denial(error);
     }
 
-    /// <summary>Returns a <see cref="TxnResponse"/>, or a failure with the code Unknown, as etcd does.</summary>
+    /// <summary>
+    /// Runs a transaction and returns a <see cref="TxnResponse"/>. As in etcd, failures have the status code Unknown.
+    /// </summary>
     public async Task<RpcResult> RunAsync(TxnRequest request, RpcCall call)
     {
         var result = await RunStepAsync(request, call);
@@ -175,25 +201,32 @@ public sealed class LockQueue(
         return result.Message is TxnResponse response ? RpcResult.Of(response) : result.AsUnknown();
     }
 
-    /// <summary>Each step is a transaction of the caller's own, with the caller's permissions, as in etcd: watches
-    /// follow only what a step has read.</summary>
+    /// <summary>
+    /// Runs one step of a lock or election operation as a transaction with the caller's permissions, as etcd does.
+    /// Watches are opened only on keys that such a transaction has already read.
+    /// </summary>
     async ValueTask<RpcResult> RunStepAsync(TxnRequest request, RpcCall call)
     {
         // A canceled call must still delete its key.
-        var leaves = request.Success is [{ RequestDeleteRange: not null }];
-        using var turn = await AcquireAsync(call, leaves ? CancellationToken.None : call.Aborted);
-        return await access.RunAsync(call, RequiredAccess.Of(request), () =>
+        var isDequeue = request.Success is [{ RequestDeleteRange: not null }];
+        using var permit = await AcquireAsync(call, isDequeue ? CancellationToken.None : call.Aborted);
+        return await access.RunAsync(call, RequiredAccess.For(request), () =>
             kv.ValidateTxn(request) is { Failed: true } invalid ? new(invalid) : kv.TxnAsync(request, call)
         );
     }
 
-    /// <summary>A long-running call holds no permit, so each of its steps takes one, as a request would.</summary>
+    /// <summary>
+    /// Acquires a request permit for one step of a lock or election operation. Long-running calls do not hold a permit
+    /// while they wait, so each step acquires its own permit like an ordinary request.
+    /// </summary>
     ValueTask<FairLimiter.Permit> AcquireAsync(RpcCall call, CancellationToken cancellationToken) =>
-        loop.HasLeader && call.Method.Flow == FlowClass.LongRunning
+        node.HasLeader && call.Method.Flow == FlowClass.LongRunning
             ? call.AcquireAsync(flow.Requests, 1, cancellationToken)
             : default;
 
-    /// <summary>Revision 0 means that the key does not exist.</summary>
+    /// <summary>
+    /// Creates a comparison on the create revision of a key. Revision 0 means that the key does not exist.
+    /// </summary>
     static Compare CreatedAt(ByteString key, long revision) =>
         new()
         {
@@ -208,13 +241,13 @@ public sealed class LockQueue(
             RequestRange = new()
             {
                 Key = Prefix(name),
-                RangeEnd = EndOf(name),
+                RangeEnd = PrefixEnd(name),
                 Limit = 1,
                 SortTarget = RangeRequest.Types.SortTarget.Create,
                 SortOrder = order,
             },
         };
 
-    /// <summary>The end of all keys that begin with "name/".</summary>
-    static ByteString EndOf(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/' + 1]);
+    /// <summary>Returns the range end for all keys with the prefix "name/".</summary>
+    static ByteString PrefixEnd(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/' + 1]);
 }

@@ -5,8 +5,10 @@ using Store.Rpc.Calls;
 
 namespace Store.Api.Concurrency;
 
-/// <summary>v3lockpb.Lock. A lock is held while its key exists, so at most as long as its lease. Holders that act
-/// outside the store need the key's create revision as a fencing token.</summary>
+/// <summary>
+/// Implements <c>v3lockpb.Lock</c>. A lock is held while its key exists, so it cannot outlive its lease. A lock holder
+/// that accesses resources outside the store must use the key's create revision as a fencing token.
+/// </summary>
 public sealed class LockService(LockQueue queue)
 {
     public ValueTask<RpcResult> LockAsync(LockRequest request, RpcCall call) =>

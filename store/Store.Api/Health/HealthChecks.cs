@@ -14,21 +14,23 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Api.Health;
 
-/// <summary>/health, /livez and /readyz as etcd answers them: kubelets, load balancers and
-/// kube-apiserver read the bodies.</summary>
-public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
+/// <summary>
+/// Serves /health, /livez, and /readyz. The response bodies match etcd's, because kubelets, load balancers, and
+/// kube-apiserver read them.
+/// </summary>
+public sealed class HealthChecks(INode node, TimeSpan timeout, ILogger logger)
 {
-    /// <summary>Anybody may ask, and as often as they like.</summary>
-    readonly TokenBucket failures = TokenBucket.ForLogLines(TimeProvider.System);
+    /// <summary>Rate-limits failure logs, because any client can call these endpoints at any rate.</summary>
+    readonly TokenBucket failureLogLimiter = TokenBucket.ForLogLines(TimeProvider.System);
 
     Check Serializable => new("serializable_read", _ => new(SerializableProblem()));
 
     Check[] Ready =>
         [
-            new("data_corruption", _ => new(loop.IsCorrupt ? "alarm activated: CORRUPT" : loop.Status.RecoveryText)),
+            new("data_corruption", _ => new(node.IsCorrupt ? "alarm activated: CORRUPT" : node.Status.RecoveryText)),
             Serializable,
             new("linearizable_read", LinearizableProblemAsync),
-            new("non_learner", _ => new(loop.IsLearner ? "failed due to the member being a learner" : null)),
+            new("non_learner", _ => new(node.IsLearner ? "failed due to the member being a learner" : null)),
         ];
 
     sealed record Check(string Name, Func<CancellationToken, ValueTask<string?>> ProblemAsync);
@@ -44,17 +46,20 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
         var excluded = http.Request.Query["exclude"];
         var serializable = http.Request.Query["serializable"] == "true";
         var problem = AlarmProblem(excluded)
-            ?? (serializable ? null : loop.Status.RecoveryText)
+            ?? (serializable ? null : node.Status.RecoveryText)
             ?? LeaderProblem(serializable)
             ?? await RangeProblemAsync(serializable, http.RequestAborted);
         if (problem is null)
             HealthMetrics.Successes.Add();
         else
             HealthMetrics.Failures.Add();
-        await AnswerAsync(http, problem is null, HealthBody(problem) + (problem is null ? "" : "\n"));
+        await RespondAsync(http, problem is null, HealthBody(problem) + (problem is null ? "" : "\n"));
     }
 
-    /// <summary>etcd's two fields, in its order. The reason may be any exception's message, so it is escaped.</summary>
+    /// <summary>
+    /// Formats the /health response with etcd's two fields in the same order. The reason is escaped because it can be
+    /// an arbitrary exception message.
+    /// </summary>
     public static string HealthBody(string? problem)
     {
         var reason = JsonEncodedText.Encode(problem ?? "", JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
@@ -63,16 +68,16 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
 
     string? AlarmProblem(StringValues excluded)
     {
-        foreach (var alarm in loop.Alarms)
+        foreach (var alarm in node.Alarms)
         {
-            // The alarm of another member does not affect this one.
-            if (alarm.Alarm == AlarmType.Corrupt && !loop.IsCorrupt)
+            // A corruption alarm for another member does not affect the health of this member.
+            if (alarm.Alarm == AlarmType.Corrupt && !node.IsCorrupt)
                 continue;
             var name = alarm.Alarm.ToString().ToUpperInvariant();
             if (excluded.Contains(name))
                 continue;
-            if (failures.TryAcquire(out var suppressed))
-                HealthLog.HealthWithAlarm(logger, MaintenanceService.TextOf(alarm), suppressed);
+            if (failureLogLimiter.TryAcquire(out var suppressed))
+                HealthLog.HealthWithAlarm(logger, MaintenanceService.FormatAlarm(alarm), suppressed);
             return "ALARM " + name;
         }
 
@@ -81,9 +86,9 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
 
     string? LeaderProblem(bool serializable)
     {
-        if (serializable || loop.ExpectsLeader)
+        if (serializable || node.ExpectsLeader)
             return null;
-        if (failures.TryAcquire(out var suppressed))
+        if (failureLogLimiter.TryAcquire(out var suppressed))
             HealthLog.HealthWithoutLeader(logger, suppressed);
         return "RAFT NO LEADER";
     }
@@ -93,21 +98,25 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
         var problem = serializable ? SerializableProblem() : await LinearizableProblemAsync(cancellationToken);
         if (problem is null)
             return null;
-        if (failures.TryAcquire(out var suppressed))
+        if (failureLogLimiter.TryAcquire(out var suppressed))
             HealthLog.HealthWithoutReads(logger, problem, suppressed);
         return "RANGE ERROR:" + problem;
     }
 
-    /// <summary>?verbose lists every check, ?exclude=name leaves one out, /readyz/name asks one alone.</summary>
+    /// <summary>
+    /// Serves /livez or /readyz. <c>?verbose</c> lists every check, <c>?exclude=name</c> skips a check, and
+    /// <c>/readyz/name</c> runs a single check.
+    /// </summary>
     async Task ProbeAsync(HttpContext http, string name, Check[] checks)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
         var excluded = http.Request.Query["exclude"];
-        // With ?degraded=true, a member that serves what it can of a corrupt state stays behind its load balancer.
+        // With ?degraded=true, a member whose data is partially corrupt stays in the load balancer as long as it still
+        // serves the intact data.
         if (
             http.Request.Query["degraded"] == "true"
-            && loop is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false }
+            && node is { Condition: StateCondition.Degraded, View.Cluster.IsCorrupt: false }
         )
             excluded = StringValues.Concat(excluded, "data_corruption");
         var single = http.Request.Path.Value![$"/{name}".Length..].Trim('/');
@@ -128,7 +137,7 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
             HealthMetrics.Record(name, check.Name, problem is null);
         }
 
-        if (!healthy && failures.TryAcquire(out var suppressed))
+        if (!healthy && failureLogLimiter.TryAcquire(out var suppressed))
             HealthLog.HealthCheckFailed(
                 logger,
                 http.Request.Path,
@@ -137,13 +146,16 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
                 suppressed
             );
         if (healthy)
-            await AnswerAsync(http, healthy, http.Request.Query.ContainsKey("verbose") ? details + "ok\n" : "ok\n");
-        else // An empty line follows, as Go's http.Error has it.
-            await AnswerAsync(http, healthy, details + "\n");
+            await RespondAsync(http, healthy, http.Request.Query.ContainsKey("verbose") ? details + "ok\n" : "ok\n");
+        else // Append an empty line, as Go's http.Error does.
+            await RespondAsync(http, healthy, details + "\n");
     }
 
-    /// <summary>As text, JSON as well: etcd leaves the type to Go, which finds text.</summary>
-    static Task AnswerAsync(HttpContext http, bool healthy, string body) =>
+    /// <summary>
+    /// Writes the response with a plain text content type, even if the body is JSON. This matches etcd, which relies on
+    /// Go's content type detection and therefore reports JSON as plain text.
+    /// </summary>
+    static Task RespondAsync(HttpContext http, bool healthy, string body) =>
         PlainResponse.WriteAsync(
             http,
             healthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable,
@@ -151,14 +163,17 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
             body
         );
 
-    /// <summary>In etcd this check is what detects a deadlock, so a stuck replica loop is reported here too.</summary>
+    /// <summary>
+    /// Performs a serializable read and returns its error, if any. etcd uses this check to detect deadlocks, so this
+    /// method also reports a stuck replica loop.
+    /// </summary>
     string? SerializableProblem()
     {
-        if (loop.IsStuck)
-            return $"the replica loop has made no progress for {loop.Stalled.TotalSeconds:F0}s";
+        if (node.IsStuck)
+            return $"the replica loop has made no progress for {node.Stalled.TotalSeconds:F0}s";
         try
         {
-            var result = loop.View.Range(
+            var result = node.View.Range(
                 new RangeRequest
                 {
                     Key = ByteString.CopyFromUtf8("health"),
@@ -170,7 +185,8 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
         }
         catch (EngineException exception) when (exception.IsCorruption)
         {
-            // data_corruption reports it. A failed /livez would cause a restart, which repairs nothing.
+            // The data_corruption check reports this error. Failing /livez would cause a restart, which does not repair
+            // corruption.
             return null;
         }
         catch (Exception exception)
@@ -183,7 +199,7 @@ public sealed class HealthChecks(INode loop, TimeSpan timeout, ILogger logger)
     {
         try
         {
-            var error = await loop.ReadIndexAsync(cancellationToken).AsTask().WaitAsync(timeout, cancellationToken);
+            var error = await node.ReadIndexAsync(cancellationToken).AsTask().WaitAsync(timeout, cancellationToken);
             return error == StoreError.None ? SerializableProblem() : StatusMapping.ToStatus(error).Detail;
         }
         catch (TimeoutException)

@@ -3,10 +3,10 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Api.Health;
 
-/// <summary>The newest outcome of each health check and how often it was asked.</summary>
+/// <summary>Tracks the latest result of each health check and the number of times it has run.</summary>
 public static class HealthMetrics
 {
-    static readonly ConcurrentDictionary<(string Type, string Name), bool> Newest = [];
+    static readonly ConcurrentDictionary<(string Type, string Name), bool> LatestResults = [];
 
     static readonly Labeled<Counter> Checks = MetricRegistry.LabeledCounter(
         "etcd_server_healthchecks_total",
@@ -25,12 +25,15 @@ public static class HealthMetrics
 
     static HealthMetrics() =>
         MetricRegistry.Add("etcd_server_healthcheck", "gauge", "The result of each kind of healthcheck.", () =>
-            Newest.Select(c => new Sample(Labels.Of(("type", c.Key.Type), ("name", c.Key.Name)), c.Value ? 1 : 0))
+            LatestResults.Select(c => new Sample(
+                Labels.Format(("type", c.Key.Type), ("name", c.Key.Name)),
+                c.Value ? 1 : 0
+            ))
         );
 
     public static void Record(string type, string name, bool healthy)
     {
-        Newest[(type, name)] = healthy;
-        Checks.Of(("type", type), ("name", name), ("status", healthy ? "success" : "error")).Add();
+        LatestResults[(type, name)] = healthy;
+        Checks.WithLabels(("type", type), ("name", name), ("status", healthy ? "success" : "error")).Add();
     }
 }

@@ -5,16 +5,16 @@ using Store.Rpc.Http;
 
 namespace Store.Api.Health;
 
-/// <summary>GET /version.</summary>
+/// <summary>Serves <c>GET /version</c>.</summary>
 public static class VersionEndpoint
 {
-    public static async Task ServeAsync(HttpContext http, INode loop)
+    public static async Task ServeAsync(HttpContext http, INode node)
     {
         if (!await PlainResponse.AcceptGetAsync(http))
             return;
-        var view = loop.View.Cluster;
+        var view = node.View.Cluster;
         var cluster = view.Version is { Length: > 0 } agreed ? agreed : "not_decided";
-        var (etcd, storage, own) = (ServerVersion.Etcd, ServerVersion.StorageOf(view), ServerVersion.Own);
+        var (etcd, storage, own) = (ServerVersion.Etcd, ServerVersion.StorageOf(view), ServerVersion.Product);
         await PlainResponse.WriteAsync(
             http,
             StatusCodes.Status200OK,

@@ -4,7 +4,9 @@ using Store.Rpc.FlowControl;
 
 namespace Store.Api.Kv;
 
-/// <summary>A range response whose rows have been read already. It owns the permit for their memory.</summary>
+/// <summary>
+/// A range response whose rows are already in memory. The response owns the memory permit for those rows.
+/// </summary>
 sealed class BufferedRange(RangeEncoder encoder, IReadOnlyList<ReadOnlyMemory<byte>> rows, FairLimiter.Permit memory)
     : EncodedResponse
 {

@@ -25,7 +25,7 @@ public static class KvMetrics
         "Total number of txns seen by this member."
     );
 
-    // etcd 3.5 exports the number of ranges under both names.
+    // etcd 3.5 also exports the number of range requests under this second metric name.
     static KvMetrics() =>
         MetricRegistry.Counter("etcd_debugging_mvcc_range_total", "Total number of ranges seen by this member.", () =>
             Ranges.Value

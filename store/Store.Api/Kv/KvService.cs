@@ -10,155 +10,180 @@ using Store.State;
 
 namespace Store.Api.Kv;
 
-/// <summary>etcdserverpb.KV: reads from the published view, writes through the log.</summary>
-public sealed class KvService(ApiOptions options, MemberIdentity identity, INode loop, FlowController flow)
+/// <summary>
+/// Implements <c>etcdserverpb.KV</c>. Reads are served from the published state view, and writes are replicated through
+/// the Raft log.
+/// </summary>
+public sealed class KvService(ApiOptions options, MemberIdentity identity, INode node, FlowController flow)
 {
-    /// <summary>A range of at most so many rows does not ask for admission: it is small unless its values are
-    /// huge.</summary>
-    const long RowsWithoutAdmission = 100;
+    /// <summary>
+    /// The maximum number of rows that a range request can return without a memory permit. Such a response is small
+    /// unless its values are very large.
+    /// </summary>
+    const long MaxRowsWithoutPermit = 100;
 
-    /// <summary>An answer that takes no more memory is bounded by the number of requests alone.</summary>
+    /// <summary>
+    /// The maximum size of a response that needs no memory permit. The request concurrency limit already bounds the
+    /// total memory of such responses.
+    /// </summary>
     const long SmallResponseBytes = 128 << 10;
 
-    /// <summary>To look at so few keys takes a millisecond at most.</summary>
-    const long LooksAlwaysLight = 10_000;
+    /// <summary>
+    /// The maximum number of keys that a request can scan without a permit. A scan of this size takes at most one
+    /// millisecond.
+    /// </summary>
+    const long MaxKeysScannedWithoutPermit = 10_000;
 
-    /// <summary>The memory of a decoded comparison or operation, and of its response.</summary>
+    /// <summary>The estimated memory for one decoded comparison or operation and its response, in bytes.</summary>
     const int TxnPartBytes = 320;
 
-    /// <summary>This many parts are covered by what every call is charged.</summary>
+    /// <summary>
+    /// The number of comparisons and operations that a transaction can contain before additional memory is charged to
+    /// the call.
+    /// </summary>
     const int FreeTxnParts = 8;
 
     static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
     readonly FairLimiter memory = flow.Bytes.Responses;
-    readonly long deletedKeysMax = options.Memory.DeletedKeys;
+    readonly long maxDeletedKeys = options.Memory.DeletedKeys;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult> RangeAsync(RangeRequest request, RpcCall call)
     {
         KvMetrics.Ranges.Add();
-        if (await ReadyToReadAsync(request.Serializable, call) is not StoreError.None and var notReady)
+        if (await WaitUntilReadableAsync(request.Serializable, call) is not StoreError.None and var notReady)
             return notReady;
 
         var (rows, bytes) = Estimate(request);
         if (bytes > StreamedRange.MemoryBytes)
             return await StreamRangeAsync(request, rows, call);
 
-        FairLimiter.Permit lease = default;
+        FairLimiter.Permit permit = default;
         if (bytes > 0)
-            lease = await call.AcquireAsync(memory, bytes);
-        // Whoever writes the answer gives the lease back. Until there is an answer that falls to us, also when the read
-        // throws: else it would be lost for ever.
-        var answered = false;
+            permit = await call.AcquireAsync(memory, bytes);
+        // The response takes ownership of the permit. If no response is created, including when the read throws, the
+        // permit must be released here or it would leak.
+        var hasResponse = false;
         try
         {
-            using var turn = await AcquireScanAsync(request, call);
-            var result = loop.View.Range(request, Math.Max(SmallResponseBytes, 4 * bytes));
+            using var scanPermit = await AcquireScanAsync(request, call);
+            var result = node.View.Range(request, Math.Max(SmallResponseBytes, 4 * bytes));
             if (result.Error == StoreError.None)
             {
-                answered = true;
-                var encoder = new RangeEncoder(identity, result.Revision, loop.Status, result.More, result.Count);
-                return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, lease));
+                hasResponse = true;
+                var encoder = new RangeEncoder(identity, result.Revision, node.Status, result.More, result.Count);
+                return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, permit));
             }
-            if (result.Error != StoreError.AnswerTooLarge)
+            if (result.Error != StoreError.ResponseTooLarge)
                 return result.Error;
         }
         finally
         {
-            if (!answered)
-                lease.Dispose();
+            if (!hasResponse)
+                permit.Dispose();
         }
-        // Its values are larger than most.
+        // The values are larger than estimated, so stream the response instead.
         return await StreamRangeAsync(request, rows, call);
     }
 
-    /// <summary>A large range is not collected: it is read while it is written.</summary>
-    /// <param name="rows">Of those that are sorted or filtered, each is held meanwhile without its value.</param>
+    /// <summary>
+    /// Streams a large range. Rows are read as the response is written, instead of being buffered first.
+    /// </summary>
+    /// <param name="rows">
+    /// The estimated number of rows. If the range is sorted or filtered, each row is kept in memory without its value.
+    /// </param>
     async ValueTask<RpcResult> StreamRangeAsync(RangeRequest request, long rows, RpcCall call)
     {
-        var lease = await call.AcquireAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
+        var permit = await call.AcquireAsync(memory, StreamedRange.MemoryBytesFor(request, rows));
         PinnedView? view = null;
-        var answered = false;
+        var hasResponse = false;
         try
         {
-            using var turn = await AcquireScanAsync(request, call);
-            view = flow.PinnedViews.Pin(loop, call.Http);
-            // A response cannot end with an error status in the middle of its message.
-            if (loop.Condition != StateCondition.Healthy)
-                await Task.Run(() => RangeRows.ReadThrough(view, request, memory.Budget), call.Aborted);
+            using var scanPermit = await AcquireScanAsync(request, call);
+            view = flow.PinnedViews.Pin(node, call.Http);
+            // A response cannot fail with an error status in the middle of a message, so check for corruption before
+            // sending.
+            if (node.Condition != StateCondition.Healthy)
+                await Task.Run(() => RangeRows.Drain(view, request, memory.Budget), call.Aborted);
             var error = RangeRows.Begin(view, request, memory.Budget, out var range);
             if (error != StoreError.None)
                 return error;
-            answered = true;
-            var encoder = new RangeEncoder(identity, range!.Revision, loop.Status, range.More, range.Count);
-            return RpcResult.Of(new StreamedRange(encoder, view, range, lease));
+            hasResponse = true;
+            var encoder = new RangeEncoder(identity, range!.Revision, node.Status, range.More, range.Count);
+            return RpcResult.Of(new StreamedRange(encoder, view, range, permit));
         }
         finally
         {
-            if (!answered)
+            if (!hasResponse)
             {
                 view?.Dispose();
-                lease.Dispose();
+                permit.Dispose();
             }
         }
     }
 
     /// <summary>
-    /// For the largest of a million keys all of them are looked at, and perhaps read from the disk. Some such requests
-    /// would leave no thread to others. Whoever has its turn waits for nothing else.
+    /// Acquires a scan permit if the request sorts or filters many keys. Even if the request returns only the first of
+    /// a million sorted keys, all of the keys must be scanned, possibly from disk. A few such requests would exhaust
+    /// the thread pool. A request never waits for another resource while it holds a scan permit.
     /// </summary>
     ValueTask<FairLimiter.Permit> AcquireScanAsync(RangeRequest request, RpcCall call) =>
-        RequestValidation.IsSearch(request) && loop.View.KeysOf(request) > LooksAlwaysLight
+        RequestValidation.RequiresFullScan(request) && node.View.CountKeysInRange(request) > MaxKeysScannedWithoutPermit
             ? call.AcquireAsync(flow.Work.Scans)
             : default;
 
     public ValueTask<RpcResult> PutAsync(PutRequest request, RpcCall call)
     {
         KvMetrics.Puts.Add();
-        if (loop.View.Crowded.KeysOf(request.Lease) >= deletedKeysMax)
+        if (node.View.LargeLeases.KeyCountOf(request.Lease) >= maxDeletedKeys)
             return new(StoreError.LeaseTooLarge);
-        return ProposeWeighedAsync(new() { Put = request }, call);
+        return ProposeWithCostCheckAsync(new() { Put = request }, call);
     }
 
     public ValueTask<RpcResult> DeleteRangeAsync(DeleteRangeRequest request, RpcCall call)
     {
         KvMetrics.Deletes.Add();
-        return ProposeWeighedAsync(new() { DeleteRange = request }, call);
+        return ProposeWithCostCheckAsync(new() { DeleteRange = request }, call);
     }
 
-    /// <summary>Rejects a transaction with too many parts before it is decoded, and charges the others.</summary>
+    /// <summary>
+    /// Rejects a transaction that has too many comparisons and operations, without decoding it. For any other
+    /// transaction, the memory needed for decoding is charged to the call.
+    /// </summary>
     public StoreError LimitTxnParts(ReadOnlySequence<byte> request, RpcCall call)
     {
-        var most = TxnOperationCount.Most(options.TxnOperationsMax);
-        var parts = TxnOperationCount.Count(request, most);
-        return parts > most ? StoreError.TooManyOperations
+        var maxParts = TxnOperationCount.MaxCount(options.MaxTxnOperations);
+        var parts = TxnOperationCount.Count(request, maxParts);
+        return parts > maxParts ? StoreError.TooManyOperations
             : parts > FreeTxnParts && !call.TryCharge(parts * TxnPartBytes) ? StoreError.TooManyRequests
             : StoreError.None;
     }
 
-    public RpcResult ValidateTxn(TxnRequest request) => RequestValidation.CheckTxn(request, options.TxnOperationsMax);
+    public RpcResult ValidateTxn(TxnRequest request) => RequestValidation.CheckTxn(request, options.MaxTxnOperations);
 
-    /// <summary>
-    /// A transaction that only reads needs no log. Nor does a compare-and-swap that is lost already: when the newest
-    /// state here takes a path without writes, the read is confirmed and then the path taken; only a path that writes
-    /// is proposed, and there it is decided anew. With users it is always proposed unless it could not write at all:
-    /// whether one may read is then checked with what is read. So it is under NOSPACE, which refuses what might have
-    /// written, too.
-    /// </summary>
+    /// <summary>Executes a transaction. Read-only transactions bypass the Raft log.</summary>
+    /// <remarks>
+    /// A compare-and-swap whose comparison already fails also bypasses the Raft log. If the latest local state selects
+    /// a branch without writes, the transaction runs as a linearizable read. The transaction is proposed only if the
+    /// selected branch writes, and its comparisons are evaluated again when it is applied. There are two exceptions in
+    /// which every transaction that could write is proposed. The first is an authenticated user, whose read permissions
+    /// must be checked against the same state that is read. The second is an active NOSPACE alarm, which must reject
+    /// every transaction that could write.
+    /// </remarks>
     public ValueTask<RpcResult> TxnAsync(TxnRequest request, RpcCall call)
     {
         KvMetrics.Txns.Add();
-        if (loop.View.Crowded.KeysOf(request) >= deletedKeysMax)
+        if (node.View.LargeLeases.KeyCountOf(request) >= maxDeletedKeys)
             return new(StoreError.LeaseTooLarge);
-        var weight = loop.View.Weigh(request, memory.Budget);
-        if (weight.Looks > CommandCost.LooksMax)
+        var cost = node.View.EstimateCost(request, memory.Budget);
+        if (cost.KeyVisits > CommandCost.MaxKeyVisits)
             return new(StoreError.TransactionTooLong);
-        return IsLight(weight) ? RunTxnAsync(request, call) : RunHeavyTxnAsync(weight, request, call);
+        return IsCheap(cost) ? RunTxnAsync(request, call) : RunExpensiveTxnAsync(cost, request, call);
     }
 
-    ValueTask<RpcResult> RunHeavyTxnAsync(CommandCost weight, TxnRequest request, RpcCall call) =>
-        RunHeavyAsync(weight, call, () => RunTxnAsync(request, call));
+    ValueTask<RpcResult> RunExpensiveTxnAsync(CommandCost cost, TxnRequest request, RpcCall call) =>
+        RunExpensiveAsync(cost, call, () => RunTxnAsync(request, call));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     async ValueTask<RpcResult> RunTxnAsync(TxnRequest request, RpcCall call)
@@ -166,97 +191,102 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         if (
             RequestValidation.IsReadOnly(request)
             || (
-                call.Credentials.IsNobody
-                && loop.View.Cluster is { IsFull: false, IsCorrupt: false }
-                && !loop.View.WouldWrite(request)
+                call.Credentials.IsAnonymous
+                && node.View.Cluster is { IsFull: false, IsCorrupt: false }
+                && !node.View.WouldWrite(request)
             )
         )
         {
-            var ready = await ReadyToReadAsync(RequestValidation.IsSerializable(request), call);
+            var ready = await WaitUntilReadableAsync(RequestValidation.IsSerializable(request), call);
             if (ready != StoreError.None)
                 return ready;
-            if (loop.View.Txn(request, memory.Budget) is { } read)
+            if (node.View.Txn(request, memory.Budget) is { } read)
             {
                 if (read.Error != StoreError.None)
                     return read.Error;
-                identity.Stamp(read.Response!.Header, loop.Status);
+                identity.Stamp(read.Response!.Header, node.Status);
                 return RpcResult.Of(read.Response);
             }
         }
 
-        return await loop.ProposeAsync(new() { Txn = request }, call, identity);
+        return await node.ProposeAsync(new() { Txn = request }, call, identity);
     }
 
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
     {
-        var answer = await loop.ProposeAsync(new() { Compaction = request }, call, identity);
-        if (answer.Error != StoreError.None || !request.Physical)
-            return answer;
-        // `physical` asks for the space, too: the loop deletes in small pieces between its other work.
-        while (await loop.IsCompactingAsync())
+        var response = await node.ProposeAsync(new() { Compaction = request }, call, identity);
+        if (response.Error != StoreError.None || !request.Physical)
+            return response;
+        // A physical compaction also waits until the old revisions are deleted. The replica loop deletes them in small
+        // batches between other work.
+        while (await node.IsCompactingAsync())
         {
-            // Deleting is paused while the state is corrupt.
-            if (loop.Condition != StateCondition.Healthy)
-                return loop.CorruptReadError;
+            // The deletion of old revisions is paused while the member's state is corrupt.
+            if (node.Condition != StateCondition.Healthy)
+                return node.CorruptReadError;
             await Task.Delay(CompactionPollInterval, call.Aborted);
         }
-        return answer;
+        return response;
     }
 
-    /// <summary>What needs little memory and time to be applied and answered need not ask for it.</summary>
-    bool IsLight(CommandCost weight) =>
-        weight.AnswerCost <= Math.Min(SmallResponseBytes, memory.Budget / 256)
-        && weight.Deletions <= deletedKeysMax
-        && weight.Looks <= LooksAlwaysLight;
+    /// <summary>Returns whether a command is cheap enough, in memory and time, to run without a permit.</summary>
+    bool IsCheap(CommandCost cost) =>
+        cost.ResponseCost <= Math.Min(SmallResponseBytes, memory.Budget / 256)
+        && cost.Deletions <= maxDeletedKeys
+        && cost.KeyVisits <= MaxKeysScannedWithoutPermit;
 
-    ValueTask<RpcResult> ProposeWeighedAsync(Command command, RpcCall call)
+    ValueTask<RpcResult> ProposeWithCostCheckAsync(Command command, RpcCall call)
     {
-        var weight = loop.View.Weigh(command, memory.Budget);
-        return IsLight(weight) ? loop.ProposeAsync(command, call, identity) : ProposeHeavyAsync(weight, command, call);
+        var cost = node.View.EstimateCost(command, memory.Budget);
+        return IsCheap(cost) ? node.ProposeAsync(command, call, identity) : ProposeExpensiveAsync(cost, command, call);
     }
 
-    ValueTask<RpcResult> ProposeHeavyAsync(CommandCost weight, Command command, RpcCall call) =>
-        RunHeavyAsync(weight, call, () => loop.ProposeAsync(command, call, identity));
+    ValueTask<RpcResult> ProposeExpensiveAsync(CommandCost cost, Command command, RpcCall call) =>
+        RunExpensiveAsync(cost, call, () => node.ProposeAsync(command, call, identity));
 
     /// <summary>
-    /// Refuses what this member could not hold. In the log it would be too late: every member has to apply what stands
-    /// there, again at each start. What is let in holds the memory of its answer until that is on its way.
+    /// Runs an expensive command, or rejects it if it exceeds the memory limits of this member. The limits must be
+    /// checked before the command is proposed, because every member must apply each log entry and may have to replay it
+    /// at every restart. An admitted command holds a memory permit until its response is sent.
     /// </summary>
-    async ValueTask<RpcResult> RunHeavyAsync(CommandCost weight, RpcCall call, Func<ValueTask<RpcResult>> run)
+    async ValueTask<RpcResult> RunExpensiveAsync(CommandCost cost, RpcCall call, Func<ValueTask<RpcResult>> run)
     {
-        if (weight.AnswerCost > memory.Budget)
-            return StoreError.AnswerTooLarge;
-        if (weight.Deletions > deletedKeysMax)
+        if (cost.ResponseCost > memory.Budget)
+            return StoreError.ResponseTooLarge;
+        if (cost.Deletions > maxDeletedKeys)
             return StoreError.TooManyDeletions;
-        // Everybody's writes wait while keys are looked at. Who asks for as many looks as there may be has one such
-        // transaction under way at a time.
-        var looksCost = memory.Budget * weight.Looks / CommandCost.LooksMax;
-        return await call.WithMemoryAsync(memory, Math.Max(weight.AnswerCost, looksCost), run);
+        // Scanning keys blocks all other writes. A transaction is charged the same fraction of the memory budget as it
+        // uses of the scan limit, so that transactions at the limit run one at a time.
+        var scanCost = memory.Budget * cost.KeyVisits / CommandCost.MaxKeyVisits;
+        return await call.WithMemoryAsync(memory, Math.Max(cost.ResponseCost, scanCost), run);
     }
 
-    async ValueTask<StoreError> ReadyToReadAsync(bool serializable, RpcCall call)
+    async ValueTask<StoreError> WaitUntilReadableAsync(bool serializable, RpcCall call)
     {
         if (!serializable)
         {
-            call.Trace?.Enter(RequestSteps.Leader);
-            if (await loop.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
+            call.Trace?.Enter(RequestSteps.WaitingForLeader);
+            if (await node.ReadIndexAsync(CancellationToken.None) is not StoreError.None and var notReady)
                 return notReady;
         }
-        if (call.Connection?.Memory is { } buffers && !await buffers.WaitForRoomAsync(options.RequestTimeout))
+        if (call.Connection?.Memory is { } buffers && !await buffers.WaitForCapacityAsync(options.RequestTimeout))
             return StoreError.TooManyRequests;
         call.Trace?.Enter(RequestSteps.Reading);
         return StoreError.None;
     }
 
-    /// <summary>Zero for a range that is small by its shape. A count in the index (O(log n)) tells the share of the
-    /// live bytes that it may return.</summary>
+    /// <summary>
+    /// Estimates the number of rows and bytes that a range request returns. The estimated size is zero if the request
+    /// itself guarantees a small result. Otherwise, the keys in the range are counted in the index in O(log n) time,
+    /// and the count is multiplied by the average size of a live key and its value.
+    /// </summary>
     (long Rows, long Bytes) Estimate(RangeRequest request)
     {
         if (request.RangeEnd.IsEmpty || request.CountOnly)
             return (1, 0);
-        if (request.Limit is > 0 and <= RowsWithoutAdmission)
+        if (request.Limit is > 0 and <= MaxRowsWithoutPermit)
             return (request.Limit, 0);
-        var view = loop.View;
+        var view = node.View;
         var rows = view.Range(
             new()
             {
@@ -267,6 +297,6 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
         ).Count;
         if (request.Limit > 0)
             rows = Math.Min(rows, request.Limit);
-        return (rows, rows <= RowsWithoutAdmission ? 0 : view.LiveBytes / Math.Max(1, view.KeyCount) * rows);
+        return (rows, rows <= MaxRowsWithoutPermit ? 0 : view.LiveBytes / Math.Max(1, view.KeyCount) * rows);
     }
 }

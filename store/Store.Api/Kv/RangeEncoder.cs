@@ -7,8 +7,10 @@ using Store.State;
 
 namespace Store.Api.Kv;
 
-/// <summary>Encodes a RangeResponse without protobuf objects. Rows are stored in their wire format, so they are copied
-/// once, from the engine's memory into the response buffer.</summary>
+/// <summary>
+/// Encodes a RangeResponse without creating protobuf objects. Rows are stored in their wire format, so they are copied
+/// directly from the storage engine's memory into the response buffer.
+/// </summary>
 readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftStatus raft, bool more, long count)
 {
     // The field numbers and wire types of RangeResponse and ResponseHeader.
@@ -39,20 +41,22 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
 
     public static int RowBytes(int length) => 1 + CodedOutputStream.ComputeLengthSize(length) + length;
 
-    /// <summary>Writes the rows, and waits for the client whenever a piece is buffered.</summary>
-    /// <returns>False if the client has gone.</returns>
+    /// <summary>
+    /// Writes the rows and flushes them to the client whenever <paramref name="chunkBytes"/> bytes are buffered.
+    /// </summary>
+    /// <returns><c>false</c> if the client has disconnected.</returns>
     public static async ValueTask<bool> WriteRowsAsync(
         PipeWriter writer,
         IReadOnlyList<ReadOnlyMemory<byte>> rows,
         SendTimeout timeout,
-        int pieceBytes,
+        int chunkBytes,
         CancellationToken cancellationToken = default
     )
     {
         for (var next = 0; next < rows.Count; )
         {
             next = WriteBatch(writer, rows, next);
-            if (writer.UnflushedBytes >= pieceBytes && !await timeout.FlushAsync(writer, cancellationToken))
+            if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer, cancellationToken))
                 return false;
         }
         return true;
@@ -60,27 +64,28 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
 
     public void WriteHeader(PipeWriter writer)
     {
-        // Five varints take less than 128 bytes, so their length takes one.
+        // The header's five varint fields occupy less than 128 bytes, so its length prefix fits in one byte.
         var length = HeaderBytes;
         var span = writer.GetSpan(2 + length);
         (span[0], span[1]) = (HeaderTag, (byte)length);
-        var at = 2 + WriteField(span[2..], ClusterTag, identity.ClusterId);
-        at += WriteField(span[at..], MemberTag, identity.MemberId.Value);
-        at += WriteField(span[at..], RevisionTag, (ulong)revision.Value);
-        at += WriteField(span[at..], TermTag, raft.Term.Value);
-        writer.Advance(at + WriteField(span[at..], LeaderTag, raft.Leader.Value));
+        var offset = 2 + WriteField(span[2..], ClusterTag, identity.ClusterId);
+        offset += WriteField(span[offset..], MemberTag, identity.MemberId.Value);
+        offset += WriteField(span[offset..], RevisionTag, (ulong)revision.Value);
+        offset += WriteField(span[offset..], TermTag, raft.Term.Value);
+        writer.Advance(offset + WriteField(span[offset..], LeaderTag, raft.Leader.Value));
     }
 
     public void WriteTail(PipeWriter writer)
     {
         var span = writer.GetSpan(TailBytes);
-        var at = WriteField(span, MoreTag, more ? 1UL : 0);
-        writer.Advance(at + WriteField(span[at..], CountTag, (ulong)count));
+        var offset = WriteField(span, MoreTag, more ? 1UL : 0);
+        writer.Advance(offset + WriteField(span[offset..], CountTag, (ulong)count));
     }
 
-    /// <summary>Writes at least one row into a single span, because getting a span costs more than copying a
-    /// row.</summary>
-    /// <returns>The index of the first row that remains.</returns>
+    /// <summary>
+    /// Writes one or more rows into a single span, because requesting a span costs more than copying a row.
+    /// </summary>
+    /// <returns>The index of the first unwritten row.</returns>
     static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, int next)
     {
         var (end, bytes) = (next + 1, RowBytes(rows[next].Length));
@@ -98,7 +103,7 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
         return end;
     }
 
-    /// <summary>proto3 omits a field whose value is zero.</summary>
+    /// <summary>Writes a varint field unless its value is zero, which proto3 omits.</summary>
     static int WriteField(Span<byte> span, byte tag, ulong value)
     {
         if (value == 0)

@@ -9,28 +9,30 @@ using Store.State;
 
 namespace Store.Api.Kv;
 
-/// <summary>KV.RangeStream: sends a range in chunks, and reads each when the client has taken the previous
-/// one.</summary>
-public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiOptions options, FlowController flow)
+/// <summary>
+/// Implements <c>KV.RangeStream</c>, which sends a range in chunks. Each chunk is read only after the client has
+/// received the previous chunk.
+/// </summary>
+public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiOptions options, FlowController flow)
 {
-    /// <summary>Of the only field of RangeStreamResponse: its number and wire type, and the length.</summary>
-    const int WrapperBytesMax = 1 + 10;
+    /// <summary>The maximum size of the tag and length prefix of the only field in RangeStreamResponse.</summary>
+    const int MaxWrapperBytes = 1 + 10;
     const byte ResponseTag = 1 << 3 | 2;
 
     public async Task RangeStreamAsync(RangeRequest request, RpcCall call)
     {
         KvMetrics.Ranges.Add();
-        if (!request.Serializable && await loop.ReadIndexAsync(call) is not StoreError.None and var error)
+        if (!request.Serializable && await node.ReadIndexAsync(call) is not StoreError.None and var error)
             throw StatusMapping.ToException(error);
-        // A chunk, its rows in the connection's buffer, and what is known of those that were sorted.
-        using var held = await call.AcquireAsync(
+        // Reserve memory for one chunk, its copy in the connection's buffer, and the row metadata of a sorted range.
+        using var permit = await call.AcquireAsync(
             flow.Bytes.Responses,
-            4L * options.RequestBytesMax + StreamedRange.FoundBytes(request, loop.View.KeyCount)
+            4L * options.MaxRequestBytes + StreamedRange.SortBufferBytes(request, node.View.KeyCount)
         );
-        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();
         var budget = flow.Bytes.Responses.Budget;
-        RangeChunks.Begin(view, request, options.RequestBytesMax, budget, out var chunks).ThrowIfFailed();
+        RangeChunks.Begin(view, request, options.MaxRequestBytes, budget, out var chunks).ThrowIfFailed();
         while (chunks!.Next() is { } chunk)
         {
             if (!await SendAsync(chunk, view.View.Revision, call))
@@ -38,12 +40,12 @@ public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiO
         }
     }
 
-    /// <summary>False when the client is gone.</summary>
+    /// <summary>Sends one chunk. Returns <c>false</c> if the client has disconnected.</summary>
     async ValueTask<bool> SendAsync(RangeChunk chunk, Revision revision, RpcCall call)
     {
         var (writer, timeout) = (call.Http.Response.BodyWriter, flow.SendTimeout);
-        // Only the last chunk has the header and the count.
-        RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, loop.Status, chunk.More, chunk.Count) : null;
+        // Only the last chunk includes the header and the count.
+        RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, node.Status, chunk.More, chunk.Count) : null;
         var size = chunk.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
         WriteStart(writer, size);
         envelope?.WriteHeader(writer);
@@ -55,10 +57,12 @@ public sealed class RangeStreamService(INode loop, MemberIdentity identity, ApiO
         return await timeout.FlushAsync(writer, call.Aborted);
     }
 
-    /// <summary>gRPC's prefix and the field that holds the RangeResponse.</summary>
+    /// <summary>
+    /// Writes the gRPC message prefix, followed by the tag and length of the field that contains the RangeResponse.
+    /// </summary>
     static void WriteStart(PipeWriter writer, long responseBytes)
     {
-        Span<byte> wrapper = stackalloc byte[WrapperBytesMax];
+        Span<byte> wrapper = stackalloc byte[MaxWrapperBytes];
         wrapper[0] = ResponseTag;
         wrapper = wrapper[..(1 + Varint.Write(wrapper[1..], (ulong)responseBytes))];
         GrpcFrame.WritePrefix(writer, wrapper.Length + responseBytes);

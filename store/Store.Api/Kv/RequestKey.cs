@@ -3,16 +3,19 @@ using Store.State;
 
 namespace Store.Api.Kv;
 
-/// <summary>Finds the key in the first bytes of an encoded request of etcdserverpb.KV.</summary>
+/// <summary>Extracts the key from the first bytes of an encoded <c>etcdserverpb.KV</c> request.</summary>
 static class RequestKey
 {
     const int LengthDelimited = 2;
 
-    /// <summary>For Range, Put and DeleteRange. A truncated key ends with "...".</summary>
-    public static string OfFirstField(ReadOnlySpan<byte> request) => Text(Field(request, 1));
+    /// <summary>Returns the key of a Range, Put, or DeleteRange request. A truncated key ends with "...".</summary>
+    public static string FromFirstField(ReadOnlySpan<byte> request) => Text(Field(request, 1));
 
-    /// <summary>Of the first comparison, or else of the first operation.</summary>
-    public static string OfTxn(ReadOnlySpan<byte> txn)
+    /// <summary>
+    /// Returns the key of the first comparison in a transaction. If the transaction has no comparisons, returns the key
+    /// of its first operation.
+    /// </summary>
+    public static string FromTxn(ReadOnlySpan<byte> txn)
     {
         const int Compare = 1,
             Success = 2,
@@ -24,13 +27,13 @@ static class RequestKey
         var operation = Field(txn, Success).Bytes;
         if (operation.IsEmpty)
             operation = Field(txn, Failure).Bytes;
-        // Which operation it is tells the field that it stands in. The key is the first field of each.
+        // The field number identifies the type of the operation. In every type, the key is the first field.
         for (var kind = 1; kind < NestedTxn; kind++)
         {
             if (Field(operation.Span, kind).Bytes is { IsEmpty: false } request)
                 return Text(Field(request.Span, 1));
         }
-        return Field(operation.Span, NestedTxn).Bytes is { IsEmpty: false } nested ? OfTxn(nested.Span) : "";
+        return Field(operation.Span, NestedTxn).Bytes is { IsEmpty: false } nested ? FromTxn(nested.Span) : "";
     }
 
     static string Text((ReadOnlyMemory<byte> Bytes, bool IsWhole) key) =>
@@ -44,7 +47,7 @@ static class RequestKey
         return text.ToString();
     }
 
-    static (ReadOnlyMemory<byte> Bytes, bool IsWhole) Field(ReadOnlySpan<byte> message, int wanted)
+    static (ReadOnlyMemory<byte> Bytes, bool IsWhole) Field(ReadOnlySpan<byte> message, int fieldNumber)
     {
         while (Varint.TryRead(ref message, out var tag))
         {
@@ -53,7 +56,7 @@ static class RequestKey
             if ((tag & 7) != LengthDelimited)
                 continue;
             var length = (int)Math.Min((ulong)message.Length, value);
-            if ((int)(tag >> 3) == wanted)
+            if ((int)(tag >> 3) == fieldNumber)
                 return (message[..length].ToArray(), (ulong)length == value);
             message = message[length..];
         }

@@ -8,30 +8,37 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.Api.Kv;
 
-/// <summary>A range response of any size. Each piece is read when the client has taken the previous one, so the
-/// response
-/// needs the memory of one piece. It owns the view and the permit.</summary>
+/// <summary>
+/// A range response of any size that is read in chunks. Each chunk is read after the client has received the previous
+/// chunk, so memory use does not depend on the size of the range. The response owns the pinned state view and the
+/// memory permit.
+/// </summary>
 sealed class StreamedRange(RangeEncoder encoder, PinnedView view, RangeRows range, FairLimiter.Permit memory)
     : EncodedResponse
 {
-    /// <summary>A piece, what the transport has buffered, and the pages of keys behind them.</summary>
+    /// <summary>
+    /// The memory reserved for one chunk, the transport's buffer, and the underlying key pages, in bytes.
+    /// </summary>
     public const long MemoryBytes = 1 << 20;
 
-    /// <summary>Rows that were read, and lie in the response until the client has taken them: twice this. Many such
-    /// answers may wait for clients that take nothing.</summary>
-    const int PieceBytes = 64 << 10;
+    /// <summary>
+    /// The size of one chunk, in bytes. A response uses twice this much memory until the client has received the chunk.
+    /// Chunks are kept small because many responses may be waiting for stalled clients at the same time.
+    /// </summary>
+    const int ChunkBytes = 64 << 10;
 
-    /// <summary>What is known of a row that waits for its turn in a sorted range.</summary>
-    const long FoundRowBytes = 64;
+    /// <summary>The size of the metadata kept for each row of a sorted range until the row is sent, in bytes.</summary>
+    const long SortEntryBytes = 64;
 
     public override long SizeBytes { get; } = encoder.EnvelopeBytes + range.KeyValueBytes;
 
-    /// <param name="rows">That the range has, or its limit.</param>
-    public static long MemoryBytesFor(RangeRequest request, long rows) => MemoryBytes + FoundBytes(request, rows);
+    /// <summary>Returns the memory to reserve for a streamed range, in bytes.</summary>
+    /// <param name="rows">The number of rows in the range, or the limit of the request.</param>
+    public static long MemoryBytesFor(RangeRequest request, long rows) => MemoryBytes + SortBufferBytes(request, rows);
 
-    /// <summary>Of rows that have to be found before the first of them is written.</summary>
-    public static long FoundBytes(RangeRequest request, long rows) =>
-        request.SortOrder == SortOrder.None && request.SortTarget == SortTarget.Key ? 0 : FoundRowBytes * rows;
+    /// <summary>Returns the memory needed to sort the rows before the first row is written, in bytes.</summary>
+    public static long SortBufferBytes(RangeRequest request, long rows) =>
+        request.SortOrder == SortOrder.None && request.SortTarget == SortTarget.Key ? 0 : SortEntryBytes * rows;
 
     public override void Dispose()
     {
@@ -42,8 +49,8 @@ sealed class StreamedRange(RangeEncoder encoder, PinnedView view, RangeRows rang
     public override async ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout)
     {
         encoder.WriteHeader(writer);
-        while (range.Next(PieceBytes) is { Count: > 0 } rows)
-            if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, PieceBytes))
+        while (range.Next(ChunkBytes) is { Count: > 0 } rows)
+            if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, ChunkBytes))
                 return;
         encoder.WriteTail(writer);
     }

@@ -9,36 +9,42 @@ using Store.State;
 
 namespace Store.Api.Leases;
 
-/// <summary>etcdserverpb.Lease: grants and revokes go through the log, the time left
-/// is the leader's to tell.</summary>
-public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimiter memory)
+/// <summary>
+/// Implements <c>etcdserverpb.Lease</c>. Grants and revocations are replicated through the Raft log, and only the
+/// leader tracks the remaining TTL.
+/// </summary>
+public sealed class LeaseService(MemberIdentity identity, INode node, FairLimiter memory)
 {
-    /// <summary>Keys or leases that the loop is asked about at a time: everybody's writes wait meanwhile.</summary>
-    const int PageMax = 1_000;
+    /// <summary>
+    /// The maximum number of keys or leases to read from the replica loop at a time. All writes are blocked during each
+    /// read.
+    /// </summary>
+    const int PageSize = 1_000;
 
-    /// <summary>Memory for what stands around a key or a lease in an answer.</summary>
-    const long RowCost = 100;
+    /// <summary>The memory overhead of each key or lease in a response, in bytes.</summary>
+    const long RowOverheadBytes = 100;
 
     public ValueTask<RpcResult> GrantAsync(LeaseGrantRequest request, RpcCall call)
     {
-        // Chosen here and not at apply: every member must come to the same id.
-        // Positive, as etcd's own are: some clients print ids as signed numbers.
+        // Generate the lease ID before proposing, because every member must apply the same ID. As in etcd, the ID is
+        // positive, because some clients print IDs as signed numbers.
         while (request.ID == 0)
             request.ID = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
-        return loop.ProposeAsync(new() { LeaseGrant = request }, call, identity);
+        return node.ProposeAsync(new() { LeaseGrant = request }, call, identity);
     }
 
     public ValueTask<RpcResult> RevokeAsync(LeaseRevokeRequest request, RpcCall call) =>
-        loop.ProposeAsync(new() { LeaseRevoke = request }, call, identity);
+        node.ProposeAsync(new() { LeaseRevoke = request }, call, identity);
 
     /// <summary>Each request renews one lease. A lease that does not exist is reported with TTL 0.</summary>
     public async Task KeepAliveAsync(RequestStream<LeaseKeepAliveRequest> requests, RpcCall call)
     {
         while (await requests.MoveNext(call.Aborted))
         {
-            // The header comes first: it must not show a revision at which the lease may have expired.
+            // Create the header before renewing, so that it cannot report a revision at which the lease may have
+            // expired.
             var response = new LeaseKeepAliveResponse { Header = Header(), ID = requests.Current.ID };
-            var renewal = await loop.RenewLeaseAsync(new(response.ID), call.Aborted);
+            var renewal = await node.RenewLeaseAsync(new(response.ID), call.Aborted);
             if (renewal.Error is not (StoreError.None or StoreError.LeaseNotFound))
                 throw StatusMapping.ToException(renewal.Error);
             response.TTL = renewal.Error == StoreError.None ? renewal.TtlSeconds : 0;
@@ -48,7 +54,7 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
 
     public async ValueTask<RpcResult> TimeToLiveAsync(LeaseTimeToLiveRequest request, RpcCall call)
     {
-        var lease = await loop.LeaseTimeToLiveAsync(new(request.ID), call.Aborted);
+        var lease = await node.LeaseTimeToLiveAsync(new(request.ID), call.Aborted);
         var response = new LeaseTimeToLiveResponse { Header = Header(), ID = request.ID };
         switch (lease.Error)
         {
@@ -57,7 +63,7 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
                 response.TTL = lease.RemainingSeconds;
                 return request.Keys ? await WithKeysAsync(response, call) : RpcResult.Of(response);
             case StoreError.LeaseNotFound:
-                // Not an error to etcd's clients.
+                // etcd clients expect a TTL of -1 for an unknown lease, not an error.
                 response.TTL = -1;
                 return RpcResult.Of(response);
             default:
@@ -65,18 +71,21 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
         }
     }
 
-    /// <summary>There may be millions. Nobody else waits for more than a page of them, and the client holds their
-    /// memory until it has taken the answer.</summary>
+    /// <summary>
+    /// Adds the keys attached to a lease to the response. A lease can have millions of keys, so they are read one page
+    /// at a time to avoid blocking other requests. The call holds a memory permit until the client has received the
+    /// response.
+    /// </summary>
     async ValueTask<RpcResult> WithKeysAsync(LeaseTimeToLiveResponse response, RpcCall call)
     {
         var id = new LeaseId(response.ID);
-        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
-        var cost = await loop.ReadLeasesAsync(leases =>
-            leases.Find(id) is { } lease ? lease.KeyCount * RowCost + 2 * lease.KeyBytes : 0
+        var cost = await node.ReadLeasesAsync(leases =>
+            leases.Find(id) is { } lease ? lease.KeyCount * RowOverheadBytes + 2 * lease.KeyBytes : 0
         );
         if (cost > memory.Budget)
-            return StoreError.AnswerTooLarge;
+            return StoreError.ResponseTooLarge;
         return await call.WithMemoryAsync(memory, cost, () => AddKeysAsync(id, response, call));
     }
 
@@ -85,55 +94,58 @@ public sealed class LeaseService(MemberIdentity identity, INode loop, FairLimite
         var last = ReadOnlyMemory<byte>.Empty;
         while (true)
         {
-            var page = await loop.ReadLeasesAsync(leases => leases.Find(id)?.KeysBehind(last.Span, PageMax) ?? []);
-            // Keys may have been attached since the pipeline checked the permission.
-            if (call.CheckRead(loop.View.Auth, page) is not StoreError.None and var denied)
+            var page = await node.ReadLeasesAsync(leases => leases.Find(id)?.KeysAfter(last.Span, PageSize) ?? []);
+            // Check the permission again, because keys may have been attached to the lease since the request was
+            // authorized.
+            if (call.CheckRead(node.View.Auth, page) is not StoreError.None and var denied)
                 return denied;
             response.Keys.Add(page.Select(key => UnsafeByteOperations.UnsafeWrap(key)));
-            if (page.Count < PageMax)
+            if (page.Count < PageSize)
                 return RpcResult.Of(response);
             last = page[^1];
             call.Aborted.ThrowIfCancellationRequested();
         }
     }
 
-    /// <summary>As this member knows them. etcd sorts them by expiry at the leader; elsewhere nobody knows that, and
-    /// they come by id.</summary>
+    /// <summary>
+    /// Lists the leases known to this member. As in etcd, the leader sorts them by expiration time. Other members do
+    /// not know the expiration times and sort by ID.
+    /// </summary>
     public async ValueTask<RpcResult> ListAsync(LeaseLeasesRequest request, RpcCall call)
     {
-        var cost = loop.View.LeaseCount * RowCost;
+        var cost = node.View.LeaseCount * RowOverheadBytes;
         if (cost > memory.Budget)
-            return StoreError.AnswerTooLarge;
+            return StoreError.ResponseTooLarge;
         return await call.WithMemoryAsync(memory, cost, async () =>
         {
-            var ids = await InOrderOfExpiryAsync(call.Aborted);
+            var ids = await ListByExpirationAsync(call.Aborted);
             var response = new LeaseLeasesResponse { Header = Header() };
             response.Leases.Add(ids.Select(id => new LeaseStatus { ID = id.Value }));
             return RpcResult.Of(response);
         });
     }
 
-    async Task<LeaseId[]> InOrderOfExpiryAsync(CancellationToken cancellationToken)
+    async Task<LeaseId[]> ListByExpirationAsync(CancellationToken cancellationToken)
     {
         LeaseId[] ids;
-        using (var view = loop.View.Pin())
+        using (var view = node.View.Pin())
             ids = [.. view.Leases.Select(lease => lease.Id).Order()];
-        if (!loop.IsLeader)
+        if (!node.IsLeader)
             return ids;
-        var left = new long[ids.Length];
-        for (var first = 0; first < ids.Length; first += PageMax)
+        var remainingSeconds = new long[ids.Length];
+        for (var first = 0; first < ids.Length; first += PageSize)
         {
-            var (from, to) = (first, Math.Min(first + PageMax, ids.Length));
-            await loop.ReadLeasesAsync(leases =>
+            var (from, to) = (first, Math.Min(first + PageSize, ids.Length));
+            await node.ReadLeasesAsync(leases =>
             {
                 for (var i = from; i < to; i++)
-                    left[i] = leases.TimeToLive(ids[i]).RemainingSeconds;
+                    remainingSeconds[i] = leases.TimeToLive(ids[i]).RemainingSeconds;
                 return true;
             });
             cancellationToken.ThrowIfCancellationRequested();
         }
-        return [.. ids.Zip(left).OrderBy(lease => lease.Second).Select(lease => lease.First)];
+        return [.. ids.Zip(remainingSeconds).OrderBy(lease => lease.Second).Select(lease => lease.First)];
     }
 
-    ResponseHeader Header() => identity.Header(loop.View.Revision, loop.Status);
+    ResponseHeader Header() => identity.Header(node.View.Revision, node.Status);
 }

@@ -4,70 +4,79 @@ using Store.State;
 namespace Store.Api.Maintenance;
 
 /// <summary>
-/// HashKV of the revisions of the last compactions, as it was right before them. A monitor asks all members for the
-/// hash of one revision, and would take a compaction of just that revision between two answers for damage. It reads
-/// everything to sum that up, so it does while there is somebody who asks for hashes; etcd does always.
+/// Caches the HashKV result for each recent compaction revision. The hash is computed on the state just before the
+/// compaction. Monitoring tools request the hash of one revision from all members. Without this cache, they would
+/// report corruption if that revision were compacted between two responses. Hashing reads the whole keyspace, so unlike
+/// etcd, the member computes these hashes only if a client has requested a hash recently.
 /// </summary>
 public sealed class CompactionHashes(TimeProvider time)
 {
-    /// <summary>As many as etcd keeps.</summary>
-    const int KeptMax = 10;
+    /// <summary>The number of hashes to retain, which is the same as in etcd.</summary>
+    const int MaxCachedHashes = 10;
 
-    /// <summary>Each keeps a thread and the disk busy, and a client may compact a thousand times a second. Of the
-    /// compactions that come meanwhile there is no hash.</summary>
-    internal const int RunningMax = 2;
+    /// <summary>
+    /// The maximum number of concurrent hash computations. Each computation uses a thread and disk bandwidth, and a
+    /// client can request a thousand compactions per second. No hash is computed for a compaction that occurs while the
+    /// limit is reached.
+    /// </summary>
+    internal const int MaxConcurrentHashes = 2;
 
-    static readonly TimeSpan InterestMax = TimeSpan.FromHours(1);
+    static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(1);
 
     readonly Lock gate = new();
-    readonly Queue<(Revision At, Task<HashResult> Hash)> kept = [];
-    long? askedTimestamp;
+    readonly Queue<(Revision At, Task<HashResult> Hash)> cache = [];
+    long? lastRequestTimestamp;
     int running;
 
-    public static CompactionHashes Of(INode loop, TimeProvider time)
+    public static CompactionHashes Create(INode node, TimeProvider time)
     {
         var hashes = new CompactionHashes(time);
-        loop.Published += hashes.Follow;
+        node.Published += hashes.OnViewPublished;
         return hashes;
     }
 
-    /// <summary>Null for a revision at which nothing was compacted lately.</summary>
+    /// <summary>
+    /// Returns the cached hash for a revision, or <c>null</c> if no recent compaction had that revision.
+    /// </summary>
     public Task<HashResult>? Find(Revision revision)
     {
         lock (gate)
         {
-            askedTimestamp = time.GetTimestamp();
-            return kept.FirstOrDefault(hash => hash.At == revision).Hash;
+            lastRequestTimestamp = time.GetTimestamp();
+            return cache.FirstOrDefault(hash => hash.At == revision).Hash;
         }
     }
 
-    /// <summary>Before anything is deleted for the compactions of the view.</summary>
-    internal void Follow(StateView view)
+    /// <summary>
+    /// Starts a hash computation for each compaction in a newly published view, before the compacted revisions are
+    /// deleted.
+    /// </summary>
+    internal void OnViewPublished(StateView view)
     {
         if (view.Compactions is [])
             return;
         lock (gate)
         {
-            if (askedTimestamp is not { } asked || time.GetElapsedTime(asked) > InterestMax)
+            if (lastRequestTimestamp is not { } lastRequest || time.GetElapsedTime(lastRequest) > IdleTimeout)
                 return;
             foreach (var compaction in view.Compactions)
                 if (
-                    running < RunningMax
+                    running < MaxConcurrentHashes
                     && compaction.At > Revision.None
-                    && !kept.Any(hash => hash.At == compaction.At)
+                    && !cache.Any(hash => hash.At == compaction.At)
                 )
-                    Keep(view.Pin(), compaction);
+                    StartHash(view.Pin(), compaction);
         }
     }
 
-    void Keep(PinnedView view, Compaction compaction)
+    void StartHash(PinnedView view, Compaction compaction)
     {
-        if (kept.Count == KeptMax)
-            kept.Dequeue();
+        if (cache.Count == MaxCachedHashes)
+            cache.Dequeue();
         running++;
-        kept.Enqueue((compaction.At, Task.Run(Sum)));
+        cache.Enqueue((compaction.At, Task.Run(ComputeHash)));
 
-        HashResult Sum()
+        HashResult ComputeHash()
         {
             try
             {

@@ -12,25 +12,25 @@ using Store.State;
 
 namespace Store.Api.Maintenance;
 
-/// <summary>etcdserverpb.Maintenance.</summary>
-/// <param name="size">What the state takes.</param>
-/// <param name="lastWrite">When something was last written to the log.</param>
-/// <param name="giveBack">Has the engine give back what deleted rows take.</param>
+/// <summary>Implements <c>etcdserverpb.Maintenance</c>.</summary>
+/// <param name="size">Returns the size of the state.</param>
+/// <param name="lastWrite">Returns the time of the last write to the Raft log.</param>
+/// <param name="reclaimSpace">Instructs the storage engine to reclaim the space of deleted rows.</param>
 public sealed class MaintenanceService(
     ApiOptions options,
     MemberIdentity identity,
-    INode loop,
+    INode node,
     Func<StoreSize> size,
     Func<DateTime> lastWrite,
-    Action giveBack,
+    Action reclaimSpace,
     CompactionHashes hashes,
     FlowController flow
 )
 {
-    /// <summary>Answers without a quorum, and on learners.</summary>
+    /// <summary>Returns the status of this member. The method works without a quorum and on learners.</summary>
     public ValueTask<RpcResult> StatusAsync(StatusRequest request, RpcCall call)
     {
-        var (view, raft, bytes) = (loop.View, loop.Status, size());
+        var (view, raft, bytes) = (node.View, node.Status, size());
         var response = new StatusResponse
         {
             Header = Header(view, raft),
@@ -42,10 +42,10 @@ public sealed class MaintenanceService(
             RaftIndex = raft.Commit.Value,
             RaftTerm = raft.Term.Value,
             RaftAppliedIndex = view.Applied.Value,
-            IsLearner = loop.IsLearner,
+            IsLearner = node.IsLearner,
             IsRecovering = raft.Recovery is RecoveryPhase.WaitingForQuorum or RecoveryPhase.CatchingUp,
-            IsRebuilding = loop.IsRebuilding,
-            IsMemoryFull = view.ResidentBytes >= StatePressure.EntriesBytesMax(options.Memory.State),
+            IsRebuilding = node.IsRebuilding,
+            IsMemoryFull = view.ResidentBytes >= StatePressure.MaxEntriesBytes(options.Memory.State),
             StorageVersion = ServerVersion.StorageOf(view.Cluster),
             DowngradeInfo = new()
             {
@@ -63,13 +63,16 @@ public sealed class MaintenanceService(
             response.Errors.Add(recovery);
         if (response.IsMemoryFull)
             response.Errors.Add(StatusMapping.ToStatus(StoreError.StateMemoryFull).Detail);
-        response.Alarms.AddRange(loop.Alarms);
-        response.Errors.AddRange(response.Alarms.Select(TextOf));
+        response.Alarms.AddRange(node.Alarms);
+        response.Errors.AddRange(response.Alarms.Select(FormatAlarm));
         return new(RpcResult.Of(response));
     }
 
-    /// <summary>As Go prints the message: without what is zero, and with a blank behind each field.</summary>
-    internal static string TextOf(AlarmMember alarm) =>
+    /// <summary>
+    /// Formats an alarm as Go prints the protobuf message: zero values are omitted, and each field is followed by a
+    /// space.
+    /// </summary>
+    internal static string FormatAlarm(AlarmMember alarm) =>
         $"{(alarm.MemberID == 0 ? "" : $"memberID:{alarm.MemberID} ")}alarm:{alarm.Alarm.ToString().ToUpperInvariant()}"
         + " ";
 
@@ -77,23 +80,23 @@ public sealed class MaintenanceService(
     {
         if (request.Action == AlarmRequest.Types.AlarmAction.Get)
         {
-            if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
+            if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
                 return notReady;
-            var view = loop.View;
-            var response = new AlarmResponse { Header = Header(view, loop.Status) };
-            // As etcd: of all members, whichever is asked for.
+            var view = node.View;
+            var response = new AlarmResponse { Header = Header(view, node.Status) };
+            // As in etcd, return the alarms of all members regardless of the requested member ID.
             response.Alarms.Add(
                 view.Cluster.Alarms.Where(a => request.Alarm == AlarmType.None || a.Alarm == request.Alarm)
             );
             return RpcResult.Of(response);
         }
 
-        return await loop.ProposeAsync(new() { Alarm = request }, call, identity);
+        return await node.ProposeAsync(new() { Alarm = request }, call, identity);
     }
 
     /// <summary>
-    /// The engine gives space back by itself, some time after a compaction. This asks for it now, and stops nobody
-    /// meanwhile.
+    /// Reclaims unused space immediately, without blocking other requests. The storage engine also reclaims space
+    /// automatically some time after a compaction.
     /// </summary>
     public async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
     {
@@ -101,21 +104,21 @@ public sealed class MaintenanceService(
         MaintenanceMetrics.DefragsRunning.Set(1);
         try
         {
-            await Task.Run(giveBack);
+            await Task.Run(reclaimSpace);
         }
         finally
         {
             MaintenanceMetrics.DefragsRunning.Set(0);
         }
         MaintenanceMetrics.DefragSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
-        return RpcResult.Of(new DefragmentResponse { Header = Header(loop.View, loop.Status) });
+        return RpcResult.Of(new DefragmentResponse { Header = Header(node.View, node.Status) });
     }
 
     public async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        var (view, raft) = (loop.View, loop.Status);
-        var hash = await SumAsync(view, default, call);
+        var (view, raft) = (node.View, node.Status);
+        var hash = await ComputeHashAsync(view, default, call);
         MaintenanceMetrics.HashSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
@@ -125,8 +128,8 @@ public sealed class MaintenanceService(
     public async ValueTask<RpcResult> HashKvAsync(HashKVRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        var (view, raft) = (loop.View, loop.Status);
-        var hash = await (hashes.Find(new(request.Revision)) ?? SumAsync(view, new(request.Revision), call));
+        var (view, raft) = (node.View, node.Status);
+        var hash = await (hashes.Find(new(request.Revision)) ?? ComputeHashAsync(view, new(request.Revision), call));
         MaintenanceMetrics.HashRevisionSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return hash.Error != StoreError.None
             ? hash.Error
@@ -141,31 +144,36 @@ public sealed class MaintenanceService(
             );
     }
 
-    /// <summary>It walks every row: not on the connection's turn, and only while the caller waits.</summary>
-    async Task<HashResult> SumAsync(StateView view, Revision revision, RpcCall call)
+    /// <summary>
+    /// Computes the hash of the keyspace. This scans every row, so it runs on the thread pool instead of the
+    /// connection's thread and stops if the call is canceled.
+    /// </summary>
+    async Task<HashResult> ComputeHashAsync(StateView view, Revision revision, RpcCall call)
     {
-        using var turn = await call.AcquireAsync(flow.Work.Hashes, 1);
-        var gone = call.Aborted;
-        return await Task.Run(() => view.HashKvUnlessGone(revision, () => gone.IsCancellationRequested), gone);
+        using var permit = await call.AcquireAsync(flow.Work.Hashes, 1);
+        var aborted = call.Aborted;
+        return await Task.Run(() => view.HashKvCancelable(revision, () => aborted.IsCancellationRequested), aborted);
     }
 
     public async ValueTask<RpcResult> MoveLeaderAsync(MoveLeaderRequest request, RpcCall call)
     {
-        var raft = loop.Status;
+        var raft = node.Status;
         if (raft.Role != RaftRole.Leader)
             return StoreError.NotLeader;
         var target = new NodeId(request.TargetID);
         if (!raft.Config.Voters.Contains(target))
             return StoreError.BadLeaderTransferee;
         var error =
-            target == identity.MemberId ? StoreError.None : await loop.TransferLeadershipAsync(target, call.Aborted);
+            target == identity.MemberId ? StoreError.None : await node.TransferLeadershipAsync(target, call.Aborted);
         if (error != StoreError.None)
             return error;
-        return RpcResult.Of(new MoveLeaderResponse { Header = Header(loop.View, loop.Status) });
+        return RpcResult.Of(new MoveLeaderResponse { Header = Header(node.View, node.Status) });
     }
 
-    /// <summary>The response tells the cluster version as it was when the request was taken: "3.7", without the last
-    /// number.</summary>
+    /// <summary>
+    /// Validates, enables, or cancels a downgrade. The response contains the major and minor cluster version, such as
+    /// "3.7", at the time the request was received.
+    /// </summary>
     public async ValueTask<RpcResult> DowngradeAsync(DowngradeRequest request, RpcCall call)
     {
         if (!Enum.IsDefined(request.Action))
@@ -174,16 +182,16 @@ public sealed class MaintenanceService(
         var target = cancel ? "" : Downgrades.Normalize(request.Version);
         if (target is null)
             return StoreError.WrongDowngradeVersionFormat;
-        if (await loop.ReadIndexAsync(call) is not StoreError.None and var notReady)
+        if (await node.ReadIndexAsync(call) is not StoreError.None and var notReady)
             return notReady;
-        var cluster = loop.View.Cluster;
-        var refused = cancel ? Downgrades.CheckCancel(cluster) : Downgrades.Check(cluster, target);
-        if (refused != StoreError.None)
-            return refused;
+        var cluster = node.View.Cluster;
+        var rejected = cancel ? Downgrades.CheckCancel(cluster) : Downgrades.Check(cluster, target);
+        if (rejected != StoreError.None)
+            return rejected;
         if (request.Action != DowngradeRequest.Types.DowngradeAction.Validate)
         {
             var command = new Command { Downgrade = new() { Version = target } };
-            var reply = await loop.ProposeAsync(command, call);
+            var reply = await node.ProposeAsync(command, call);
             if (reply.Error != StoreError.None)
                 return reply.Error;
             if (reply.Result!.Error != StoreError.None)
@@ -191,7 +199,7 @@ public sealed class MaintenanceService(
         }
 
         var version = string.Join('.', cluster.Version.Split('.').Take(2));
-        return RpcResult.Of(new DowngradeResponse { Header = Header(loop.View, loop.Status), Version = version });
+        return RpcResult.Of(new DowngradeResponse { Header = Header(node.View, node.Status), Version = version });
     }
 
     ResponseHeader Header(StateView view, RaftStatus raft) => identity.Header(view.Revision, raft);

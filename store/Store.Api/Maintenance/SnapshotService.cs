@@ -13,11 +13,12 @@ using Store.Telemetry.Logging;
 namespace Store.Api.Maintenance;
 
 /// <summary>
-/// The stream of etcd's Maintenance service: the whole state as a file in etcd's own format, from one moment, while
-/// writes go on; then the SHA-256 of all that. What is held in memory is a page for each level of the
-/// file's trees, or a file of up to 16 MiB (<see cref="BoltImage"/>).
+/// Implements <c>Maintenance.Snapshot</c>. The service streams a consistent point-in-time copy of the state in etcd's
+/// file format, followed by the SHA-256 hash of the file. Writes are not blocked. A file of up to 16 MiB is held in
+/// memory in full. For a larger file, only one page per level of its B+ trees is held in memory (see
+/// <see cref="BoltImage"/>).
 /// </summary>
-public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowController flow, ILogger logger)
+public sealed class SnapshotService(INode node, MemberIdentity identity, FlowController flow, ILogger logger)
 {
     public const int HashBytes = SHA256.HashSizeInBytes;
     const int BlobBytes = 32 * 1024;
@@ -25,17 +26,18 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
     public async Task SnapshotAsync(SnapshotRequest request, RpcCall call)
     {
         var started = Stopwatch.GetTimestamp();
-        using var turn = await call.AcquireAsync(flow.Work.Snapshots);
-        using var view = flow.PinnedViews.Pin(loop, call.Http);
+        using var permit = await call.AcquireAsync(flow.Work.Snapshots);
+        using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();
-        var buckets = EtcdBackend.Of(view);
-        // Reads everything once: not on the connection's turn.
+        var buckets = EtcdBackend.Buckets(view);
+        // Computing the file layout reads the whole state, so run it on the thread pool instead of the connection's
+        // thread.
         using var layout = await Task.Run(
             () => BoltImage.Measure(buckets, call.Aborted, flow.SnapshotBufferBytes),
             call.Aborted
         );
-        var header = identity.Header(view.View.Revision, loop.Status);
-        var (total, size) = (layout.SizeBytes, ByteSize.Of(layout.SizeBytes));
+        var header = identity.Header(view.View.Revision, node.Status);
+        var (total, size) = (layout.SizeBytes, ByteSize.Format(layout.SizeBytes));
         SnapshotServiceLog.DatabaseSending(logger, total, size);
         await SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, left) =>
             flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(header, blob, left), call.Aborted))
@@ -46,10 +48,12 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
         SnapshotServiceLog.DatabaseSent(logger, total, size, GoDuration.Format(took));
     }
 
-    /// <summary>The pieces in blobs of one size, then their hash.</summary>
-    /// <param name="send">A blob, and how many bytes come after it.</param>
+    /// <summary>Sends the data in fixed-size blobs, followed by its hash.</summary>
+    /// <param name="send">
+    /// Sends one blob. The second argument is the number of bytes that remain after the blob.
+    /// </param>
     public static async Task SendAsync(
-        IEnumerable<ReadOnlyMemory<byte>> pieces,
+        IEnumerable<ReadOnlyMemory<byte>> chunks,
         long sizeBytes,
         Func<ReadOnlyMemory<byte>, long, Task> send
     )
@@ -57,9 +61,9 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var blob = new byte[BlobBytes];
         var (filled, left) = (0, sizeBytes);
-        foreach (var piece in pieces)
+        foreach (var chunk in chunks)
         {
-            for (var rest = piece; !rest.IsEmpty; )
+            for (var rest = chunk; !rest.IsEmpty; )
             {
                 var count = Math.Min(rest.Length, BlobBytes - filled);
                 rest[..count].CopyTo(blob.AsMemory(filled));
@@ -84,7 +88,10 @@ public sealed class SnapshotService(INode loop, MemberIdentity identity, FlowCon
         }
     }
 
-    /// <summary>The blob is on its way when the write returns, and its memory may be used again.</summary>
+    /// <summary>
+    /// Creates a response without copying the blob. The blob has been serialized by the time the write returns, so its
+    /// buffer can then be reused.
+    /// </summary>
     static SnapshotResponse Response(ResponseHeader header, ReadOnlyMemory<byte> blob, long left) =>
         new()
         {

@@ -25,15 +25,15 @@ using AlarmAction = Store.Protocol.Etcdserverpb.AlarmRequest.Types.AlarmAction;
 namespace Store.Api.Methods;
 
 /// <summary>
-/// The method table of etcd's API. A row gives the kind and the request type, which identify the method, its handler,
-/// the required permission, its <see cref="MethodTraits"/> and its gateway routes. <see cref="RpcMethod"/> describes
-/// the optional columns.
+/// The method table of the etcd API. Each row identifies a method by its call kind and request type. The row also
+/// specifies the method's handler, required permission, <see cref="MethodTraits"/>, and gateway routes. See
+/// <see cref="RpcMethod"/> for the optional properties.
 /// </summary>
 public static class EtcdMethods
 {
     const MethodTraits TimedWrite = Writes | Timed | Traced;
 
-    /// <summary>The services that the health service knows.</summary>
+    /// <summary>The services whose status the health service reports.</summary>
     public static ImmutableArray<ServiceDescriptor> Services { get; } =
     [
         .. RpcReflection.Descriptor.Services,
@@ -41,42 +41,42 @@ public static class EtcdMethods
         .. ElectionReflection.Descriptor.Services,
     ];
 
-    public static RpcMethod[] Rows(KvService kv, RangeStreamService ranges)
+    public static RpcMethod[] Methods(KvService kv, RangeStreamService ranges)
     {
-        var readsRange = Require<RangeRequest>(RequiredAccess.Of);
+        var readsRange = Require<RangeRequest>(RequiredAccess.For);
         return
         [
             new Unary<RangeRequest>(kv.RangeAsync, readsRange, Timed | Traced, "kv/range")
             {
                 Validate = request => RequestValidation.CheckRange(request),
-                OnLearnersIf = request => request.Serializable,
-                SlowLogKey = RequestKey.OfFirstField,
+                LearnerFilter = request => request.Serializable,
+                SlowLogKey = RequestKey.FromFirstField,
             },
             new ServerStream<RangeRequest>(ranges.RangeStreamAsync, readsRange, Traced)
             {
                 Validate = request => RangeChunks.Check(request),
             },
-            new Unary<PutRequest>(kv.PutAsync, Require<PutRequest>(RequiredAccess.Of), TimedWrite, "kv/put")
+            new Unary<PutRequest>(kv.PutAsync, Require<PutRequest>(RequiredAccess.For), TimedWrite, "kv/put")
             {
                 Validate = request => RequestValidation.CheckPut(request),
-                SlowLogKey = RequestKey.OfFirstField,
+                SlowLogKey = RequestKey.FromFirstField,
             },
             new Unary<DeleteRangeRequest>(
                 kv.DeleteRangeAsync,
-                Require<DeleteRangeRequest>(RequiredAccess.Of),
+                Require<DeleteRangeRequest>(RequiredAccess.For),
                 TimedWrite,
                 "kv/deleterange"
             )
             {
                 Validate = request => RequestValidation.CheckDeleteRange(request),
-                SlowLogKey = RequestKey.OfFirstField,
+                SlowLogKey = RequestKey.FromFirstField,
             },
-            new Unary<TxnRequest>(kv.TxnAsync, Require<TxnRequest>(RequiredAccess.Of), TimedWrite, "kv/txn")
+            new Unary<TxnRequest>(kv.TxnAsync, Require<TxnRequest>(RequiredAccess.For), TimedWrite, "kv/txn")
             {
                 BeforeDecoding = kv.LimitTxnParts,
                 Validate = kv.ValidateTxn,
-                OnLearnersIf = RequestValidation.IsSerializable,
-                SlowLogKey = RequestKey.OfTxn,
+                LearnerFilter = RequestValidation.IsSerializable,
+                SlowLogKey = RequestKey.FromTxn,
             },
             new Unary<CompactionRequest>(kv.CompactAsync, Require(RequiredAccess.Compact), TimedWrite, "kv/compaction")
             {
@@ -85,7 +85,7 @@ public static class EtcdMethods
         ];
     }
 
-    public static RpcMethod[] Rows(WatchService watch) =>
+    public static RpcMethod[] Methods(WatchService watch) =>
         [
             new Duplex<WatchRequest>(watch.WatchAsync, Require<WatchRequest>(WatchService.AccessOf), Traced, "watch")
             {
@@ -97,7 +97,7 @@ public static class EtcdMethods
             },
         ];
 
-    public static RpcMethod[] Rows(LeaseService leases) =>
+    public static RpcMethod[] Methods(LeaseService leases) =>
         [
             new Unary<LeaseGrantRequest>(
                 leases.GrantAsync,
@@ -142,7 +142,7 @@ public static class EtcdMethods
             ),
         ];
 
-    public static RpcMethod[] Rows(ClusterService cluster) =>
+    public static RpcMethod[] Methods(ClusterService cluster) =>
         [
             new Unary<MemberAddRequest>(cluster.AddAsync, RootOnly, Writes, "cluster/member/add")
             {
@@ -155,7 +155,7 @@ public static class EtcdMethods
             new Unary<MemberListRequest>(cluster.ListAsync, AnyUser, WhileRebuilding, "cluster/member/list"),
         ];
 
-    public static RpcMethod[] Rows(MaintenanceService member, SnapshotService snapshots) =>
+    public static RpcMethod[] Methods(MaintenanceService member, SnapshotService snapshots) =>
         [
             new Unary<AlarmRequest>(
                 member.AlarmAsync,
@@ -171,7 +171,7 @@ public static class EtcdMethods
             new Unary<HashKVRequest>(member.HashKvAsync, RootOnly, None, "maintenance/hashkv"),
             new ServerStream<SnapshotRequest>(
                 snapshots.SnapshotAsync,
-                Require(RequiredAccess.BackUp),
+                Require(RequiredAccess.Backup),
                 OnLearners,
                 "maintenance/snapshot"
             ),
@@ -184,7 +184,7 @@ public static class EtcdMethods
             new Unary<DowngradeRequest>(member.DowngradeAsync, RootOnly, Writes, "maintenance/downgrade"),
         ];
 
-    public static RpcMethod[] Rows(AuthService auth)
+    public static RpcMethod[] Methods(AuthService auth)
     {
         const MethodTraits Read = ManagesAuth | Timed,
             Write = Read | Writes;
@@ -220,39 +220,41 @@ public static class EtcdMethods
         ];
     }
 
-    /// <summary>As in etcd, each step of these handlers is a transaction, and <see cref="LockQueue"/> checks the
-    /// permissions for its keys.</summary>
-    public static RpcMethod[] Rows(LockService locks, ElectionService elections, ElectionObservers observers)
+    /// <summary>
+    /// As in etcd, these handlers run each step as a transaction. <see cref="LockQueue"/> checks the permissions for
+    /// the keys in each transaction.
+    /// </summary>
+    public static RpcMethod[] Methods(LockService locks, ElectionService elections, ElectionObservers observers)
     {
         const MethodTraits Write = Writes | UntypedErrors;
         var readsQueue = Require<LeaderRequest>(request =>
-            RequiredAccess.Of(LockQueue.First(request.Name).RequestRange)
+            RequiredAccess.For(LockQueue.First(request.Name).RequestRange)
         );
         return
         [
             new Unary<LockRequest>(locks.LockAsync, AnyUser, Write, "lock/lock")
             {
                 Flow = FlowClass.LongRunning,
-                Subject = request => Written(request, request.Name),
+                Subject = request => WriteSubject(request, request.Name),
             },
             new Unary<UnlockRequest>(locks.UnlockAsync, AnyUser, Write, "lock/unlock")
             {
-                Subject = request => Written(request, request.Key),
+                Subject = request => WriteSubject(request, request.Key),
             },
             new Unary<CampaignRequest>(elections.CampaignAsync, AnyUser, Write, "election/campaign")
             {
                 Flow = FlowClass.LongRunning,
-                Subject = request => Written(request, request.Name),
+                Subject = request => WriteSubject(request, request.Name),
             },
             new Unary<ProclaimRequest>(elections.ProclaimAsync, AnyUser, Write, "election/proclaim")
             {
                 Validate = request => ElectionService.RequireLeader(request.Leader),
-                Subject = request => Written(request, request.Leader?.Key),
+                Subject = request => WriteSubject(request, request.Leader?.Key),
             },
             new Unary<ResignRequest>(elections.ResignAsync, AnyUser, Write, "election/resign")
             {
                 Validate = request => ElectionService.RequireLeader(request.Leader),
-                Subject = request => Written(request, request.Leader?.Key),
+                Subject = request => WriteSubject(request, request.Leader?.Key),
             },
             new Unary<LeaderRequest>(elections.LeaderAsync, AnyUser, UntypedErrors, "election/leader")
             {
@@ -264,7 +266,7 @@ public static class EtcdMethods
             },
         ];
 
-        static AuditSubject Written(IMessage request, ByteString? key) =>
+        static AuditSubject WriteSubject(IMessage request, ByteString? key) =>
             new(
                 request,
                 new(AccessKind.Keys) { Keys = [new(Writes: true, key ?? ByteString.Empty, ByteString.Empty)] }
@@ -274,8 +276,11 @@ public static class EtcdMethods
             new(request, RequiredAccess.Read(request.Name, ByteString.Empty));
     }
 
-    /// <summary>gRPC's standard services. Health checks are not audited, because probes call them constantly.</summary>
-    public static RpcMethod[] Rows(HealthService health)
+    /// <summary>
+    /// Returns the rows for the standard gRPC services. Health checks are not audited, because probes call them
+    /// constantly.
+    /// </summary>
+    public static RpcMethod[] Methods(HealthService health)
     {
         const MethodTraits Standard = OnLearners | Unmetered;
         ServiceDescriptor[] described = [.. Services, .. HealthReflection.Descriptor.Services];

@@ -1,14 +1,14 @@
 namespace Store.Api.Tokens;
 
-/// <summary>How logins are remembered (--auth-token, --auth-token-ttl).</summary>
+/// <summary>The settings for authentication tokens (<c>--auth-token</c> and <c>--auth-token-ttl</c>).</summary>
 public sealed record AuthTokenOptions
 {
-    /// <summary>How long a simple token lives without being used.</summary>
+    /// <summary>The idle time after which a simple token expires.</summary>
     public TimeSpan SimpleTimeToLive { get; init; } = TimeSpan.FromSeconds(300);
 
-    /// <summary>Null for simple tokens.</summary>
+    /// <summary>The key for JSON Web Tokens, or <c>null</c> to use simple tokens.</summary>
     public TokenKey? Key { get; init; }
 
-    /// <summary>How long a signed token lives, however it is used.</summary>
+    /// <summary>The lifetime of a signed token. Using the token does not extend its lifetime.</summary>
     public TimeSpan SignedTimeToLive { get; init; } = TimeSpan.FromMinutes(5);
 }

@@ -6,28 +6,31 @@ using Store.State;
 namespace Store.Api.Tokens;
 
 /// <summary>
-/// Signed tokens: no member has to remember them. They carry the auth revision of their login, so that after any change
-/// of users and roles their bearer hears "revision of auth store is old", as in etcd, and logs in anew.
+/// Issues and verifies signed tokens, which members do not need to store. A token contains the auth revision at which
+/// it was issued. As in etcd, after any change to users or roles, the client receives "revision of auth store is old"
+/// and must authenticate again.
 /// </summary>
-public sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive, TimeProvider time) : ITokens
+public sealed class JsonWebTokens(INode node, TokenKey key, TimeSpan timeToLive, TimeProvider time) : ITokens
 {
-    const int VerifiedMax = 1000;
+    const int MaxCachedTokens = 1000;
 
-    /// <summary>A signature costs more than a read. Only what was right is kept.</summary>
+    /// <summary>A cache of valid tokens, because verifying a signature costs more than serving a read.</summary>
     readonly ConcurrentDictionary<string, TokenClaims> verified = new(StringComparer.Ordinal);
 
     public async ValueTask<AuthResult> IdentifyAsync(string token, CancellationToken cancellationToken)
     {
         if (Verify(token) is not { } claims)
             return AuthResult.Invalid;
-        // (1) A user is added, and logs in at another member; (2) its token comes here before that was applied here.
+        // Another member may have issued the token for a new user, and this member may not have applied the log entry
+        // that creates the user yet.
         if (
-            (claims.Revision > loop.View.Auth.Revision || !IsOfThisCluster(claims))
-            && await loop.ReadIndexAsync(cancellationToken) is not StoreError.None and var error
+            (claims.Revision > node.View.Auth.Revision || !MatchesIncarnation(claims))
+            && await node.ReadIndexAsync(cancellationToken) is not StoreError.None and var error
         )
             return new(error, default);
-        // A password that was changed ends a login here, too; in etcd such a token still administers until it expires.
-        return IsOfThisCluster(claims) && loop.View.Auth.IsLoggedIn(claims.User, claims.Revision)
+        // A password change invalidates the token. This differs from etcd, where the token remains valid for
+        // administrative calls until it expires.
+        return MatchesIncarnation(claims) && node.View.Auth.IsAuthenticated(claims.User, claims.Revision)
             ? new(StoreError.None, new(claims.User, claims.Revision))
             : AuthResult.Invalid;
     }
@@ -41,17 +44,20 @@ public sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive,
 
     TokenClaims NewClaims(string user, ulong revision)
     {
-        var incarnation = loop.View.Cluster.Incarnation;
+        var incarnation = node.View.Cluster.Incarnation;
         return new(user, revision, time.GetUtcNow() + timeToLive)
         {
-            // In the first second of a cluster there is none.
+            // The cluster has no incarnation yet during the first second after bootstrap.
             Incarnation = incarnation == 0 ? null : incarnation,
         };
     }
 
-    /// <summary>Tokens of etcd, and of others with the key, do not say.</summary>
-    bool IsOfThisCluster(TokenClaims claims) =>
-        claims.Incarnation is null || claims.Incarnation == loop.View.Cluster.Incarnation;
+    /// <summary>
+    /// Returns whether the token is valid for this cluster's incarnation. Tokens issued by etcd or another holder of
+    /// the key have no incarnation claim and are accepted.
+    /// </summary>
+    bool MatchesIncarnation(TokenClaims claims) =>
+        claims.Incarnation is null || claims.Incarnation == node.View.Cluster.Incarnation;
 
     TokenClaims? Verify(string token)
     {
@@ -60,7 +66,7 @@ public sealed class JsonWebTokens(INode loop, TokenKey key, TimeSpan timeToLive,
         {
             if (JwtCodec.Read(token, key, now) is not { } read)
                 return null;
-            if (verified.Count >= VerifiedMax)
+            if (verified.Count >= MaxCachedTokens)
                 verified.Clear();
             verified[token] = claims = read;
         }

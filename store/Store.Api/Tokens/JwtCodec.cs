@@ -6,13 +6,16 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace Store.Api.Tokens;
 
-/// <summary>What etcd's signed tokens say.</summary>
-/// <param name="Revision">The auth revision of the login.</param>
-/// <param name="Expires">Null for tokens of others that never do.</param>
+/// <summary>The claims in an etcd JSON Web Token.</summary>
+/// <param name="Revision">The auth revision at which the token was issued.</param>
+/// <param name="Expires">The expiration time, or <c>null</c> for a third-party token that never expires.</param>
 readonly record struct TokenClaims(string User, ulong Revision, DateTimeOffset? Expires)
 {
-    /// <summary>The cluster's (<see cref="State.ClusterView.Incarnation"/>), which etcd does not know. A restore takes
-    /// the auth revision back: a token from before could else outlive a password that is changed afterwards.</summary>
+    /// <summary>
+    /// The cluster's <see cref="State.ClusterView.Incarnation"/>. etcd does not use this claim. A restore rolls back
+    /// the auth revision, so without this claim, a token issued before the restore could remain valid after a later
+    /// password change.
+    /// </summary>
     public ulong? Incarnation { get; init; }
 
     public bool IsValidAt(DateTimeOffset now) => Expires is not { } end || now < end;
@@ -21,11 +24,11 @@ readonly record struct TokenClaims(string User, ulong Revision, DateTimeOffset? 
 /// <summary>Writes and reads etcd's JSON Web Tokens (RFC 7519).</summary>
 static class JwtCodec
 {
-    /// <summary>The end of the year 9999.</summary>
-    const double SecondsMax = 253_402_300_799;
+    /// <summary>The Unix time of the end of the year 9999, in seconds.</summary>
+    const double MaxUnixSeconds = 253_402_300_799;
 
-    /// <summary>Larger integers are not exact as JSON numbers.</summary>
-    const double RevisionMax = 1L << 53;
+    /// <summary>The upper bound of the integers that a JSON number represents exactly.</summary>
+    const double MaxRevision = 1L << 53;
 
     static readonly JsonWebTokenHandler Handler = new() { SetDefaultTimesOnTokenCreation = false };
 
@@ -44,17 +47,20 @@ static class JwtCodec
         );
     }
 
-    /// <summary>Returns null unless the key has signed the token with the configured method, and "nbf" has passed. The
-    /// caller checks the expiry, because it caches the claims.</summary>
+    /// <summary>
+    /// Returns the claims of a token. Returns <c>null</c> if the token was not signed with the configured key and
+    /// method, or if its <c>nbf</c> time has not been reached. The caller must check the expiration time, because the
+    /// caller caches the claims.
+    /// </summary>
     public static TokenClaims? Read(string token, TokenKey key, DateTimeOffset now)
     {
         if (
             Verify(token, key)
                 is not {
                     Username: { } user,
-                    Revision: >= 0 and <= RevisionMax and var revision,
-                    Exp: null or (>= 0 and <= SecondsMax),
-                    Nbf: null or (>= 0 and <= SecondsMax),
+                    Revision: >= 0 and <= MaxRevision and var revision,
+                    Exp: null or (>= 0 and <= MaxUnixSeconds),
+                    Nbf: null or (>= 0 and <= MaxUnixSeconds),
                 } payload
             || now < DateOf(payload.Nbf)
         )
@@ -73,19 +79,21 @@ static class JwtCodec
             ValidateAudience = false,
             ValidateLifetime = false,
         };
-        // Completes synchronously, since no keys are fetched.
+        // The task completes synchronously because no keys are fetched.
         var result = Handler.ValidateTokenAsync(token, parameters).GetAwaiter().GetResult();
         if (result is not { IsValid: true, SecurityToken: JsonWebToken verified })
             return null;
         try
         {
-            // The library's own claims would turn a user name that looks like a date into a DateTime.
+            // Parse the payload directly, because the library would convert a user name that looks like a date to a
+            // DateTime.
             var claims = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(verified.EncodedPayload));
             return IsNull("exp") || IsNull("nbf") || IsNull("incarnation")
                 ? null
                 : claims.Deserialize(JwtJson.Default.JwtPayload);
 
-            // A null restriction is malformed, and must not count as an absent one.
+            // A claim that restricts the token's validity is malformed if its value is null. Such a claim must not be
+            // treated as absent.
             bool IsNull(string name) =>
                 claims.ValueKind == JsonValueKind.Object
                 && claims.TryGetProperty(name, out var claim)
@@ -101,7 +109,10 @@ static class JwtCodec
         seconds is { } value ? DateTimeOffset.UnixEpoch.AddSeconds(value) : null;
 }
 
-/// <param name="Incarnation">Written as a string, because a JSON number cannot hold 64 bits.</param>
+/// <summary>The JSON payload of a token.</summary>
+/// <param name="Incarnation">
+/// The cluster incarnation. It is written as a string, because a JSON number cannot represent every 64-bit integer.
+/// </param>
 sealed record JwtPayload(
     string? Username,
     double? Revision,

@@ -10,55 +10,60 @@ using Store.State;
 namespace Store.Api.Tokens;
 
 /// <summary>
-/// etcd's simple tokens: sixteen random letters, a dot, and the index of the log entry that made all members know them.
-/// Each member forgets them for itself when it has not seen them for a while, and all of them when it stops.
+/// Issues and verifies etcd's simple tokens. A token consists of 16 random letters, a dot, and the index of the Raft
+/// log entry that replicated the token to all members. Each member expires idle tokens independently and loses all
+/// tokens when it stops.
 /// </summary>
 public sealed class SimpleTokens : ITokens
 {
-    const int SecretLetters = 16;
+    const int SecretLength = 16;
     const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-    /// <summary>Between two searches for what has run out: as precise as etcd's.</summary>
+    /// <summary>The interval between sweeps for expired tokens, which matches etcd's resolution.</summary>
     static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    readonly INode loop;
+    readonly INode node;
     readonly TimeSpan timeToLive;
     readonly TimeProvider time;
-    readonly ConcurrentDictionary<string, Login> logins = new(StringComparer.Ordinal);
-    readonly long bytesMax;
+    readonly ConcurrentDictionary<string, TokenEntry> tokens = new(StringComparer.Ordinal);
+    readonly long maxBytes;
     long lastSweep;
 
-    /// <summary>Of the tokens at the last sweep, and of those granted since.</summary>
+    /// <summary>
+    /// The memory used by the tokens that survived the last sweep and the tokens granted since then, in bytes.
+    /// </summary>
     long bytes;
 
-    /// <param name="bytesMax">Beyond it the least recently used tokens expire early. Their clients authenticate
-    /// again.</param>
-    public SimpleTokens(INode loop, TimeSpan timeToLive, long bytesMax, TimeProvider time)
+    /// <summary>Creates the token store and subscribes to token grants.</summary>
+    /// <param name="maxBytes">
+    /// The memory limit for tokens. If the limit is exceeded, the least recently used tokens expire early and their
+    /// clients must authenticate again.
+    /// </param>
+    public SimpleTokens(INode node, TimeSpan timeToLive, long maxBytes, TimeProvider time)
     {
-        (this.loop, this.timeToLive, this.bytesMax, this.time) = (loop, timeToLive, bytesMax, time);
+        (this.node, this.timeToLive, this.maxBytes, this.time) = (node, timeToLive, maxBytes, time);
         lastSweep = time.GetTimestamp();
-        loop.TokenGranted += Remember;
+        node.TokenGranted += OnTokenGranted;
     }
 
     public async ValueTask<AuthResult> IdentifyAsync(string token, CancellationToken cancellationToken)
     {
-        // Before the search: what is applied by now was remembered before.
-        var applied = loop.View.Applied.Value;
+        // Read the applied index before the lookup, so that every token granted up to that index is already stored.
+        var applied = node.View.Applied.Value;
         if (Find(token) is { } known)
             return known;
-        if (IndexIn(token) is not { } index || index <= applied)
+        if (ParseIndex(token) is not { } index || index <= applied)
             return AuthResult.Invalid;
-        // (1) A login is answered by another member; (2) its token comes here before the entry that grants it was
-        // applied here.
-        if (await loop.ReadIndexAsync(cancellationToken) is not StoreError.None and var error)
+        // Another member may have issued the token before this member applied the entry that grants it.
+        if (await node.ReadIndexAsync(cancellationToken) is not StoreError.None and var error)
             return new(error, default);
         return Find(token) ?? AuthResult.Invalid;
     }
 
     public async Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision)
     {
-        var grant = new TokenGrant { User = user, Secret = RandomNumberGenerator.GetString(Letters, SecretLetters) };
-        var reply = await loop.ProposeAsync(new() { TokenGrant = grant });
+        var grant = new TokenGrant { User = user, Secret = RandomNumberGenerator.GetString(Letters, SecretLength) };
+        var reply = await node.ProposeAsync(new() { TokenGrant = grant });
         if (reply.Error != StoreError.None)
             return (reply.Error, "");
         return reply.Result!.Error != StoreError.None
@@ -66,52 +71,57 @@ public sealed class SimpleTokens : ITokens
             : (StoreError.None, ((AuthenticateResponse)reply.Result.Response!).Token);
     }
 
-    /// <summary>On the loop's thread, before the login is answered.</summary>
-    void Remember(GrantedToken granted)
+    /// <summary>
+    /// Stores a granted token. Runs on the replica loop's thread before the Authenticate response is sent.
+    /// </summary>
+    void OnTokenGranted(GrantedToken granted)
     {
         var now = time.GetTimestamp();
         Sweep(now);
-        var login = logins[granted.Token] = new(granted.User, granted.Revision) { LastSeen = now };
-        bytes += login.Bytes;
+        var entry = tokens[granted.Token] = new(granted.User, granted.Revision) { LastSeen = now };
+        bytes += entry.Bytes;
     }
 
-    /// <summary>Being found is being seen. What the user and the present revision then mean is settled by the view of
-    /// now.</summary>
+    /// <summary>
+    /// Looks up a token and refreshes its idle timer. The user and the auth revision are evaluated against the current
+    /// view.
+    /// </summary>
     AuthResult? Find(string token)
     {
-        if (!logins.TryGetValue(token, out var login))
+        if (!tokens.TryGetValue(token, out var entry))
             return null;
-        var (now, auth) = (time.GetTimestamp(), loop.View.Auth);
-        // Remembered a moment before the view that knows its user is published.
-        if (login.Revision > auth.Revision)
+        var (now, auth) = (time.GetTimestamp(), node.View.Auth);
+        // A token is stored shortly before the state view that contains its user is published, so the token can be
+        // newer than the current view.
+        if (entry.Revision > auth.Revision)
             return null;
-        if (time.GetElapsedTime(login.LastSeen, now) >= timeToLive || !auth.IsLoggedIn(login.User, login.Revision))
+        if (time.GetElapsedTime(entry.LastSeen, now) >= timeToLive || !auth.IsAuthenticated(entry.User, entry.Revision))
         {
-            logins.TryRemove(new(token, login));
+            tokens.TryRemove(new(token, entry));
             return AuthResult.Invalid;
         }
-        login.LastSeen = now;
-        return new(StoreError.None, new(login.User, auth.Revision));
+        entry.LastSeen = now;
+        return new(StoreError.None, new(entry.User, auth.Revision));
     }
 
     void Sweep(long now)
     {
-        if (bytes < bytesMax && time.GetElapsedTime(lastSweep, now) < SweepInterval)
+        if (bytes < maxBytes && time.GetElapsedTime(lastSweep, now) < SweepInterval)
             return;
         (lastSweep, bytes) = (now, 0);
-        foreach (var login in logins)
-            if (time.GetElapsedTime(login.Value.LastSeen, now) >= timeToLive)
-                logins.TryRemove(login);
+        foreach (var entry in tokens)
+            if (time.GetElapsedTime(entry.Value.LastSeen, now) >= timeToLive)
+                tokens.TryRemove(entry);
             else
-                bytes += login.Value.Bytes;
-        if (bytes < bytesMax)
+                bytes += entry.Value.Bytes;
+        if (bytes < maxBytes)
             return;
-        foreach (var login in logins.ToArray().OrderBy(login => login.Value.LastSeen))
-            if (bytes > bytesMax / 8 * 7 && logins.TryRemove(login))
-                bytes -= login.Value.Bytes;
+        foreach (var entry in tokens.ToArray().OrderBy(entry => entry.Value.LastSeen))
+            if (bytes > maxBytes / 8 * 7 && tokens.TryRemove(entry))
+                bytes -= entry.Value.Bytes;
     }
 
-    static ulong? IndexIn(string token)
+    static ulong? ParseIndex(string token)
     {
         var dot = token.IndexOf('.', StringComparison.Ordinal);
         return
@@ -121,13 +131,13 @@ public sealed class SimpleTokens : ITokens
             : null;
     }
 
-    sealed class Login(string user, ulong revision)
+    sealed class TokenEntry(string user, ulong revision)
     {
         long lastSeen;
 
         public string User => user;
 
-        /// <summary>With its token and its node in the dictionary.</summary>
+        /// <summary>The estimated size of this entry in bytes, including its token and its dictionary node.</summary>
         public long Bytes => 200 + sizeof(char) * user.Length;
 
         public ulong Revision => revision;

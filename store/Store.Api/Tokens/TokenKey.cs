@@ -2,16 +2,19 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace Store.Api.Tokens;
 
-/// <summary>A JWT key and its signing method, such as RS256. Thread-safe.</summary>
-/// <remarks>The library's own signature providers lack EdDSA, and reject the short HMAC secrets and RSA keys that etcd
-/// accepts. So the library calls these functions instead.</remarks>
+/// <summary>A JWT key and its signing method, such as RS256. This class is thread-safe.</summary>
+/// <remarks>
+/// The library's signature providers do not support EdDSA, and they reject the short HMAC secrets and RSA keys that
+/// etcd accepts. This class therefore supplies its own signing and verification functions.
+/// </remarks>
 public sealed class TokenKey : SecurityKey
 {
     readonly Func<byte[], byte[]>? sign;
     readonly Func<byte[], byte[], bool> verify;
 
-    /// <param name="sign">Null without a private key.</param>
-    /// <param name="verify">Takes the signed data and the signature.</param>
+    /// <summary>Creates a key from its signing and verification functions.</summary>
+    /// <param name="sign">The signing function, or <c>null</c> if no private key is available.</param>
+    /// <param name="verify">The verification function, which receives the signed data and the signature.</param>
     public TokenKey(string method, Func<byte[], byte[]>? sign, Func<byte[], byte[], bool> verify)
     {
         (Method, this.sign, this.verify) = (method, sign, verify);
@@ -20,10 +23,13 @@ public sealed class TokenKey : SecurityKey
 
     public string Method { get; }
 
-    /// <summary>Without a private key, a member verifies the tokens of other members but issues none.</summary>
+    /// <summary>
+    /// Whether a private key is available. Without a private key, a member can verify tokens from other members but
+    /// cannot issue tokens.
+    /// </summary>
     public bool CanSign => sign is not null;
 
-    /// <summary>Only the library's own providers read it.</summary>
+    /// <summary>Always zero, because only the library's built-in providers use the key size.</summary>
     public override int KeySize => 0;
 
     public byte[] Sign(byte[] data) => sign!(data);

@@ -7,16 +7,22 @@ using static Org.BouncyCastle.Math.EC.Rfc8032.Ed25519;
 
 namespace Store.Api.Tokens;
 
-/// <summary>Reads the keys of signed tokens from their files: PEM, but for the secret of the HS methods.</summary>
-/// <param name="secret">Contents of the private key's file; null when none was given.</param>
-/// <param name="publicFile">Contents of the public key's file; null when none was given. It may also be a
-/// certificate.</param>
+/// <summary>
+/// Loads JWT keys from the contents of their files. All files are PEM-encoded, except the secret of the HMAC (HS)
+/// methods.
+/// </summary>
+/// <param name="secret">The contents of the private key file, or <c>null</c> if it was not specified.</param>
+/// <param name="publicFile">
+/// The contents of the public key or certificate file, or <c>null</c> if it was not specified.
+/// </param>
 public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
 {
-    /// <exception cref="InvalidDataException">The method is none, or the keys do not fit it or each other; the message
-    /// says why.</exception>
-    /// <exception cref="CryptographicException">A file holds no key.</exception>
-    /// <exception cref="ArgumentException">A file is no PEM.</exception>
+    /// <summary>Loads the key for a signing method.</summary>
+    /// <exception cref="InvalidDataException">
+    /// The method is unknown, or the keys do not match the method or each other.
+    /// </exception>
+    /// <exception cref="CryptographicException">A file does not contain a valid key.</exception>
+    /// <exception cref="ArgumentException">A file is not PEM-encoded.</exception>
     public TokenKey Load(string method) =>
         method switch
         {
@@ -35,18 +41,20 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
 
     static HashAlgorithmName HashOf(string method) => new("SHA" + method[2..]);
 
-    /// <summary>As in etcd, the secret is the whole file, including a trailing newline.</summary>
+    /// <summary>
+    /// Creates an HMAC key. As in etcd, the secret is the whole file, including any trailing newline.
+    /// </summary>
     TokenKey Hmac(string method)
     {
         if (secret is not { Length: > 0 })
-            throw new InvalidDataException($"{method} needs priv-key, the secret's file");
+            throw new InvalidDataException($"{method} requires priv-key, the file that contains the secret");
         byte[] Sign(byte[] data) => CryptographicOperations.HmacData(HashOf(method), secret, data);
         return new(method, Sign, (data, signature) => CryptographicOperations.FixedTimeEquals(Sign(data), signature));
     }
 
     TokenKey Rsa(string method, RSASignaturePadding padding)
     {
-        var key = Pair(method, RSA.Create, static certificate => certificate.GetRSAPublicKey());
+        var key = LoadKeyPair(method, RSA.Create, static certificate => certificate.GetRSAPublicKey());
         return Synchronized(
             method,
             data => key.SignData(data, HashOf(method), padding),
@@ -56,10 +64,10 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
 
     TokenKey Ecdsa(string method, int curveBits)
     {
-        var key = Pair(method, ECDsa.Create, static certificate => certificate.GetECDsaPublicKey());
+        var key = LoadKeyPair(method, ECDsa.Create, static certificate => certificate.GetECDsaPublicKey());
         if (key.KeySize != curveBits)
             throw new InvalidDataException(
-                $"{method} needs a key on a curve of {curveBits} bits, not of {key.KeySize}"
+                $"{method} requires a key on a {curveBits}-bit curve, but the key uses a {key.KeySize}-bit curve"
             );
         return Synchronized(
             method,
@@ -68,7 +76,9 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         );
     }
 
-    /// <summary>.NET's asymmetric keys are not thread-safe.</summary>
+    /// <summary>
+    /// Creates a key that serializes its operations with a lock, because .NET's asymmetric keys are not thread-safe.
+    /// </summary>
     TokenKey Synchronized(string method, Func<byte[], byte[]> sign, Func<byte[], byte[], bool> verify)
     {
         var gate = new Lock();
@@ -83,8 +93,8 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         }
     }
 
-    /// <summary>EdDSA, which .NET lacks.</summary>
-    /// <param name="privateKey">Null to verify only.</param>
+    /// <summary>Creates an EdDSA key with BouncyCastle, because .NET does not support EdDSA.</summary>
+    /// <param name="privateKey">The private key, or <c>null</c> for a key that only verifies.</param>
     internal static TokenKey Ed25519(Ed25519PrivateKeyParameters? privateKey, Ed25519PublicKeyParameters publicKey)
     {
         return new("EdDSA", privateKey is null ? null : Sign, (data, signature) =>
@@ -105,11 +115,11 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         var signing = secret is null
             ? null
             : PrivateKeyFactory.CreateKey(Der(secret, "PRIVATE KEY")) as Ed25519PrivateKeyParameters
-                ?? throw new InvalidDataException("priv-key is no Ed25519 key");
+                ?? throw new InvalidDataException("priv-key is not an Ed25519 key");
         var given = publicFile is null
             ? null
             : PublicKeyFactory.CreateKey(Der(publicFile, "PUBLIC KEY")) as Ed25519PublicKeyParameters
-                ?? throw new InvalidDataException("pub-key is no Ed25519 key");
+                ?? throw new InvalidDataException("pub-key is not an Ed25519 key");
         var derived = signing?.GeneratePublicKey();
         if (
             derived is not null
@@ -120,11 +130,15 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         return Ed25519(signing, derived ?? given ?? throw NoKey("EdDSA"));
     }
 
-    /// <summary>The private key when there is one, which then must be the public one's.</summary>
-    TKey Pair<TKey>(string method, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
+    /// <summary>
+    /// Loads the private key if it was specified, or the public key otherwise. If both were specified, they must match.
+    /// </summary>
+    TKey LoadKeyPair<TKey>(string method, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
         where TKey : AsymmetricAlgorithm
     {
-        var given = publicFile is null ? null : Public(Encoding.UTF8.GetString(publicFile), create, fromCertificate);
+        var given = publicFile is null
+            ? null
+            : LoadPublicKey(Encoding.UTF8.GetString(publicFile), create, fromCertificate);
         if (secret is null)
             return given ?? throw NoKey(method);
         var key = create();
@@ -137,14 +151,16 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         return key;
     }
 
-    static TKey Public<TKey>(string pem, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
+    static TKey LoadPublicKey<TKey>(string pem, Func<TKey> create, Func<X509Certificate2, TKey?> fromCertificate)
         where TKey : AsymmetricAlgorithm
     {
         if (PemEncoding.TryFind(pem, out var fields) && pem[fields.Label] == "CERTIFICATE")
         {
             using var certificate = X509Certificate2.CreateFromPem(pem);
             return fromCertificate(certificate)
-                ?? throw new InvalidDataException("the certificate in pub-key is for keys of another kind");
+                ?? throw new InvalidDataException(
+                    "the key type of the certificate in pub-key does not match sign-method"
+                );
         }
 
         var key = create();
@@ -157,10 +173,11 @@ public sealed class TokenKeyFiles(byte[]? secret, byte[]? publicFile)
         var pem = Encoding.UTF8.GetString(file);
         return PemEncoding.TryFind(pem, out var fields) && pem[fields.Label] == label
             ? Convert.FromBase64String(pem[fields.Base64Data])
-            : throw new InvalidDataException($"there is no {label} in PEM");
+            : throw new InvalidDataException($"the key file does not contain a PEM-encoded {label}");
     }
 
-    static InvalidDataException NoKey(string method) => new($"{method} needs priv-key, or pub-key to verify only");
+    static InvalidDataException NoKey(string method) =>
+        new($"{method} requires priv-key (to sign and verify tokens) or pub-key (to verify tokens only)");
 
-    static InvalidDataException Mismatch() => new("pub-key and priv-key do not belong together");
+    static InvalidDataException Mismatch() => new("pub-key does not match priv-key");
 }

@@ -2,7 +2,10 @@ using System.Threading.Channels;
 
 namespace Store.Api.Watches;
 
-/// <summary>An auto-reset event for a single waiter, which never continues on the thread that calls Set.</summary>
+/// <summary>
+/// An auto-reset event for a single waiter. The waiter's continuation never runs on the thread that calls
+/// <see cref="Set"/>.
+/// </summary>
 sealed class AsyncAutoResetEvent
 {
     readonly Channel<bool> signal = Channel.CreateBounded<bool>(1);

@@ -3,52 +3,60 @@ using Store.State;
 
 namespace Store.Api.Watches;
 
-/// <summary>The process's one <see cref="WatchHub"/> and the lock around it. Held for in-memory work of microseconds
-/// only, but by threads that the system may stop meanwhile: the replica's never waits for it.</summary>
-/// <param name="newest">The newest published state. Read under the lock: an older one that came late would look like a
-/// state that was set back.</param>
-public sealed class WatchFeed(Func<(Revision Revision, IEventHistory History)> newest) : IThreadPoolWorkItem
+/// <summary>
+/// Owns the process-wide <see cref="WatchHub"/> and the lock that protects it. The lock is held only for a few
+/// microseconds of in-memory work. However, the thread that holds the lock can be preempted, so the replica's thread
+/// never acquires it.
+/// </summary>
+/// <param name="getLatest">
+/// A function that returns the latest published state. It is called under the lock, because the hub would otherwise
+/// mistake a delayed older state for a rollback.
+/// </param>
+public sealed class WatchFeed(Func<(Revision Revision, IEventHistory History)> getLatest) : IThreadPoolWorkItem
 {
     readonly Lock gate = new();
-    int announced;
+    int notificationPending;
     int streams;
-    readonly WatchHub hub = new(newest().Revision);
+    readonly WatchHub hub = new(getLatest().Revision);
 
-    /// <summary>The feed of a replica: follows every view that it publishes.</summary>
-    public static WatchFeed Of(INode loop)
+    /// <summary>Creates a feed that is notified whenever the replica publishes a new state view.</summary>
+    public static WatchFeed Create(INode node)
     {
         var feed = new WatchFeed(() =>
         {
-            var view = loop.View;
+            var view = node.View;
             return (view.Revision, view.Events);
         });
-        loop.Published += _ => feed.Announce();
+        node.Published += _ => feed.NotifyPublished();
         return feed;
     }
 
-    /// <summary>There is a newer state. Whoever watches it is woken soon, and not on this thread.</summary>
-    public void Announce()
+    /// <summary>
+    /// Signals that a newer state is available. The affected streams are woken asynchronously on the thread pool.
+    /// </summary>
+    public void NotifyPublished()
     {
-        // A stream that is counted too late for this looks at the newest state when it creates its watchers.
+        // A stream that opens after this check does not need a notification, because it reads the latest state when it
+        // creates its watchers.
         Interlocked.MemoryBarrier();
-        if (Volatile.Read(ref streams) > 0 && Interlocked.Exchange(ref announced, 1) == 0)
+        if (Volatile.Read(ref streams) > 0 && Interlocked.Exchange(ref notificationPending, 1) == 0)
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        // First this: what becomes newest from here on is announced again.
-        Interlocked.Exchange(ref announced, 0);
+        // Clear the flag first, so that any state published after this point triggers another notification.
+        Interlocked.Exchange(ref notificationPending, 0);
         Publish();
     }
 
-    /// <summary>What streams read from.</summary>
-    public IEventHistory History => newest().History;
+    /// <summary>The event history that the streams read from.</summary>
+    public IEventHistory History => getLatest().History;
 
     public void Publish()
     {
         lock (gate)
-            Follow();
+            AdvanceHub();
     }
 
     internal WatchStream Open(WatchLimits limits, Action wake)
@@ -56,7 +64,7 @@ public sealed class WatchFeed(Func<(Revision Revision, IEventHistory History)> n
         lock (gate)
         {
             var stream = new WatchStream(hub, limits, wake);
-            Count();
+            UpdateCounts();
             return stream;
         }
     }
@@ -66,40 +74,41 @@ public sealed class WatchFeed(Func<(Revision Revision, IEventHistory History)> n
         lock (gate)
         {
             stream.Close();
-            Count();
+            UpdateCounts();
         }
     }
 
     /// <summary>
-    /// One turn's part under the lock. A watcher that starts "now" must start behind every write acknowledged before,
-    /// so requests first bring the hub to the newest state: (1) a put is applied and acknowledged; (2) its client
-    /// creates a watcher; (3) the replica tells the hub of the put.
+    /// Runs the part of a watch stream's loop that requires the lock. The hub is advanced to the latest state before
+    /// requests are processed, because a watcher without a start revision must start after every acknowledged write.
+    /// Otherwise, a client could receive the response to a put and create a watcher before the replica has notified the
+    /// hub of that put.
     /// </summary>
-    internal void Take(WatchStream stream, IReadOnlyList<Action<WatchStream>> requests)
+    internal void Synchronize(WatchStream stream, IReadOnlyList<Action<WatchStream>> requests)
     {
         if (requests.Count == 0)
         {
             lock (gate)
-                stream.Take();
+                stream.Advance();
             return;
         }
         lock (gate)
         {
-            Follow();
+            AdvanceHub();
             foreach (var request in requests)
                 request(stream);
-            stream.Take();
-            Count();
+            stream.Advance();
+            UpdateCounts();
         }
     }
 
-    void Follow()
+    void AdvanceHub()
     {
-        var (revision, history) = newest();
+        var (revision, history) = getLatest();
         hub.Publish(revision, history);
     }
 
-    void Count()
+    void UpdateCounts()
     {
         Interlocked.Exchange(ref streams, hub.StreamCount);
         WatchMetrics.Watchers.Set(hub.WatcherCount);

@@ -1,21 +1,24 @@
 namespace Store.Api.Watches;
 
-/// <summary>Some of a response's events: from <paramref name="First"/>, <paramref name="Count"/> of them.</summary>
+/// <summary>
+/// A contiguous range of the events in a watch response. <paramref name="First"/> is the index of the first event, and
+/// <paramref name="Count"/> is the number of events.
+/// </summary>
 readonly record struct WatchFragment(int First, int Count, bool More);
 
 /// <summary>
-/// How a response is cut when its watcher allows it, as etcd does it: not at all while it stays below the limit or has
-/// a single event; else each fragment takes events as long as it stays below the limit, and at least one. All but the
-/// last say that more follows.
+/// Splits a watch response into fragments as etcd does, for watchers that allow fragmentation. A response that is below
+/// the size limit or has a single event is not split. Otherwise, each fragment contains as many events as fit within
+/// the limit, but at least one event. Every fragment except the last has the <c>fragment</c> flag set.
 /// </summary>
 static class WatchFragments
 {
-    /// <param name="envelopeBytes">The response without events, and without the field that says that more
-    /// follows.</param>
-    /// <param name="fieldBytes">What each event takes in the response, its tag and length included.</param>
-    public static IEnumerable<WatchFragment> Cut(long envelopeBytes, IReadOnlyList<long> fieldBytes, long limit)
+    /// <summary>Returns the fragments of a response.</summary>
+    /// <param name="envelopeBytes">The size of the response without its events and the <c>fragment</c> field.</param>
+    /// <param name="fieldBytes">The encoded size of each event, including its tag and length prefix.</param>
+    public static IEnumerable<WatchFragment> Split(long envelopeBytes, IReadOnlyList<long> fieldBytes, long limit)
     {
-        const int MoreBytes = 2;
+        const int FragmentFlagBytes = 2;
         var total = envelopeBytes + fieldBytes.Sum();
         if (total < limit || fieldBytes.Count < 2)
         {
@@ -25,7 +28,7 @@ static class WatchFragments
         for (var first = 0; first < fieldBytes.Count; )
         {
             var count = 1;
-            var size = envelopeBytes + MoreBytes + fieldBytes[first];
+            var size = envelopeBytes + FragmentFlagBytes + fieldBytes[first];
             while (first + count < fieldBytes.Count && size + fieldBytes[first + count] < limit)
                 size += fieldBytes[first + count++];
             yield return new(first, count, first + count < fieldBytes.Count);

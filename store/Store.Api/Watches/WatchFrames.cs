@@ -15,7 +15,7 @@ namespace Store.Api.Watches;
 /// </summary>
 sealed class WatchFrames(MemberIdentity identity) : IDisposable
 {
-    const int VarintBytesMax = 10;
+    const int MaxVarintBytes = 10;
 
     // Field numbers and wire types in etcdserverpb.WatchResponse and mvccpb.Event.
     const byte WatchIdTag = 2 << 3,
@@ -25,13 +25,16 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         KeyValueTag = 2 << 3 | 2,
         PreviousTag = 3 << 3 | 2;
 
-    /// <summary>A larger buffer was for a large event, and goes with that.</summary>
-    const int KeptBytesMax = 64 << 10;
+    /// <summary>
+    /// The maximum size of a buffer that is reused, in bytes. A larger buffer is returned to the pool after its event
+    /// is written.
+    /// </summary>
+    const int MaxRetainedBufferBytes = 64 << 10;
 
-    // All watchers of one revision get the same header. Encoding it for each of them costs 15 % of the throughput.
+    // All watchers of a revision share the same header. Encoding it once per watcher would reduce throughput by 15%.
     readonly WatchResponse envelope = new() { Header = new() };
-    readonly byte[] header = new byte[2 + 5 * (1 + VarintBytesMax)];
-    (Revision, Term, NodeId)? headerOf;
+    readonly byte[] header = new byte[2 + 5 * (1 + MaxVarintBytes)];
+    (Revision, Term, NodeId)? cachedHeaderKey;
     int headerBytes;
 
     byte[] buffer = [];
@@ -44,11 +47,13 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     public void Clear()
     {
         length = 0;
-        if (buffer.Length > KeptBytesMax)
+        if (buffer.Length > MaxRetainedBufferBytes)
             Dispose();
     }
 
-    /// <summary>Gives the buffer back while there is nothing to say: an idle stream holds none.</summary>
+    /// <summary>
+    /// Returns the buffer to the pool, so that an idle stream does not hold a buffer. The instance remains usable.
+    /// </summary>
     public void Dispose()
     {
         if (buffer.Length > 0)
@@ -57,17 +62,17 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         length = 0;
     }
 
-    /// <summary>A whole response without events.</summary>
-    public void WriteNotice(in WatchAnswer answer, RaftStatus raft)
+    /// <summary>Writes a complete response that has no events.</summary>
+    public void WriteNotice(in WatchReply response, RaftStatus raft)
     {
         var notice = new WatchResponse
         {
-            Header = identity.Header(answer.Revision, raft),
-            WatchId = answer.WatchId,
-            Created = answer.Kind is WatchAnswerKind.Created or WatchAnswerKind.Refused,
-            Canceled = answer.Kind is WatchAnswerKind.Canceled or WatchAnswerKind.Compacted or WatchAnswerKind.Refused,
-            CompactRevision = answer.Kind == WatchAnswerKind.Compacted ? answer.CompactRevision.Value : 0,
-            CancelReason = ReasonOf(answer),
+            Header = identity.Header(response.Revision, raft),
+            WatchId = response.WatchId,
+            Created = response.Kind is WatchReplyKind.Created or WatchReplyKind.Rejected,
+            Canceled = response.Kind is WatchReplyKind.Canceled or WatchReplyKind.Compacted or WatchReplyKind.Rejected,
+            CompactRevision = response.Kind == WatchReplyKind.Compacted ? response.CompactRevision.Value : 0,
+            CancelReason = ReasonOf(response),
         };
         var size = notice.CalculateSize();
         WritePrefix(size, size);
@@ -75,23 +80,26 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         length += size;
     }
 
-    /// <summary>The start of a response; exactly the announced bytes of events must follow.</summary>
-    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool moreFollows, long eventBytes)
+    /// <summary>
+    /// Writes the start of a response. The caller must then write exactly <paramref name="eventBytes"/> bytes of
+    /// events.
+    /// </summary>
+    public void WriteEventsStart(long watchId, Revision revision, RaftStatus raft, bool isFragment, long eventBytes)
     {
-        var size = EnvelopeBytes(watchId, revision, raft) + (moreFollows ? 2 : 0);
+        var size = EnvelopeBytes(watchId, revision, raft) + (isFragment ? 2 : 0);
         WritePrefix(size + eventBytes, size);
         header.AsSpan(0, headerBytes).CopyTo(buffer.AsSpan(length));
         length += headerBytes;
         if (watchId != 0)
             WriteField(WatchIdTag, (ulong)watchId);
-        if (moreFollows)
+        if (isFragment)
             WriteField(FragmentTag, 1);
     }
 
     public void WriteEvent(in WatchEvent change, bool withPrevious)
     {
         var size = EventBytes(change, withPrevious);
-        Reserve(1 + VarintBytesMax + size);
+        Reserve(1 + MaxVarintBytes + size);
         WriteField(EventTag, (ulong)size);
         if (change.Stored.IsDelete)
             WriteField(EventTypeTag, 1);
@@ -100,15 +108,15 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
             WriteBytes(PreviousTag, change.ReadPrevious().Span);
     }
 
-    /// <summary>What the response takes without its events.</summary>
+    /// <summary>Returns the encoded size of a response without its events, in bytes.</summary>
     public int EnvelopeBytes(long watchId, Revision revision, RaftStatus raft)
     {
-        if (headerOf != (revision, raft.Term, raft.Leader))
+        if (cachedHeaderKey != (revision, raft.Term, raft.Leader))
             EncodeHeader(revision, raft);
         return headerBytes + (watchId == 0 ? 0 : 1 + Varint.Size((ulong)watchId));
     }
 
-    /// <summary>What the event takes in a response, tag and length included.</summary>
+    /// <summary>Returns the encoded size of an event in bytes, including its tag and length prefix.</summary>
     public static int EventFieldBytes(in WatchEvent change, bool withPrevious) =>
         FieldBytes(EventBytes(change, withPrevious));
 
@@ -123,11 +131,14 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     {
         identity.Stamp(envelope.Header, raft);
         envelope.Header.Revision = revision.Value;
-        (headerOf, headerBytes) = ((revision, raft.Term, raft.Leader), envelope.CalculateSize());
+        (cachedHeaderKey, headerBytes) = ((revision, raft.Term, raft.Leader), envelope.CalculateSize());
         envelope.WriteTo(header.AsSpan(0, headerBytes));
     }
 
-    /// <param name="nextBytes">The part of the message that the caller writes next.</param>
+    /// <summary>Writes the gRPC message prefix.</summary>
+    /// <param name="nextBytes">
+    /// The number of bytes to reserve for the part of the message that the caller writes next.
+    /// </param>
     void WritePrefix(long messageBytes, int nextBytes)
     {
         Reserve(GrpcFrame.PrefixBytes + nextBytes);
@@ -160,15 +171,15 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         buffer = larger;
     }
 
-    static string ReasonOf(in WatchAnswer answer) =>
-        answer.Refusal switch
+    static string ReasonOf(in WatchReply response) =>
+        response.Rejection switch
         {
-            WatchRefusal.NegativeStart => StatusMapping.ToStatus(StoreError.Compacted).Detail,
-            WatchRefusal.EmptyRange => "mvcc: watcher range is empty",
-            // Here etcd sends the whole of what Go prints for the status.
-            WatchRefusal.Denied => $"rpc error: code = {StatusMapping.ToStatus(answer.Denied).StatusCode} desc ="
-                + $" {StatusMapping.ToStatus(answer.Denied).Detail}",
-            WatchRefusal.DuplicateId => "mvcc: duplicate watch ID provided on the WatchStream",
+            WatchRejection.NegativeStart => StatusMapping.ToStatus(StoreError.Compacted).Detail,
+            WatchRejection.EmptyRange => "mvcc: watcher range is empty",
+            // For a denied watch, etcd sends the gRPC status formatted as a Go error string.
+            WatchRejection.Denied => $"rpc error: code = {StatusMapping.ToStatus(response.Denied).StatusCode} desc ="
+                + $" {StatusMapping.ToStatus(response.Denied).Detail}",
+            WatchRejection.DuplicateId => "mvcc: duplicate watch ID provided on the WatchStream",
             _ => "",
         };
 }

@@ -2,7 +2,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Api.Watches;
 
-/// <summary>Metrics of watch streams.</summary>
+/// <summary>The metrics for watch streams.</summary>
 public static class WatchMetrics
 {
     public static readonly Counter Watchers = MetricRegistry.Gauge(
@@ -20,7 +20,7 @@ public static class WatchMetrics
         "Total number of events sent by this member."
     );
 
-    /// <summary>Labels: Type (send or receive), API.</summary>
+    /// <summary>The number of failed streams, with the labels <c>Type</c> (send or receive) and <c>API</c>.</summary>
     public static readonly Labeled<Counter> StreamFailures = MetricRegistry.LabeledCounter(
         "etcd_network_server_stream_failures_total",
         "The total number of stream failures from the local server."

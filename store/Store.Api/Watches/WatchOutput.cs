@@ -9,13 +9,16 @@ using Store.State;
 namespace Store.Api.Watches;
 
 /// <summary>
-/// Brings a stream's answers to its client, straight into the response's pipe: many responses share one write, and one
-/// large response is written in pieces. Waiting for the write is waiting for the client.
+/// Writes the responses of a watch stream directly to the HTTP response pipe. Small responses are batched into one
+/// write, and a large response is written in chunks. Each write waits until the client has read enough data, which
+/// provides backpressure.
 /// </summary>
-/// <param name="fragmentBytes">From this size on a response is cut, if its watcher allows it. No event is much
-/// larger.</param>
-/// <param name="memory">For large events that the client has not taken yet.</param>
-/// <param name="sendTimeout">With those.</param>
+/// <param name="fragmentBytes">
+/// The size at which a response is fragmented, if its watcher allows fragmentation. A single event is never much larger
+/// than this size.
+/// </param>
+/// <param name="memory">The limiter for the memory used by large events that the client has not yet received.</param>
+/// <param name="sendTimeout">The send timeout that applies while memory is reserved for large events.</param>
 sealed class WatchOutput(
     PipeWriter body,
     MemberIdentity identity,
@@ -25,64 +28,80 @@ sealed class WatchOutput(
     SendTimeout sendTimeout
 ) : IDisposable
 {
-    const int WriteBytes = 32 << 10;
+    const int FlushThresholdBytes = 32 << 10;
 
-    /// <summary>A larger event takes memory. Without it a client could have thousands of streams, and each would hold
-    /// the same megabyte for it.</summary>
+    /// <summary>
+    /// The maximum size of an event that needs no memory permit, in bytes. Without permits, a client could open
+    /// thousands of streams that each buffer a copy of the same large event.
+    /// </summary>
     public const int SmallEventBytes = 64 << 10;
 
-    /// <summary>The events of one turn take memory as well if they are more than this together.</summary>
-    public const int SmallPieceBytes = 2 * SmallEventBytes;
+    /// <summary>The maximum total size of a batch of events that needs no memory permit, in bytes.</summary>
+    public const int SmallBatchBytes = 2 * SmallEventBytes;
 
     readonly WatchFrames frames = new(identity);
-    FairLimiter.Permit held;
+    FairLimiter.Permit permit;
 
     public GrpcMetrics? Metrics { get; init; }
 
-    /// <summary>There is memory for any event.</summary>
-    public bool HoldsMemory { get; private set; }
+    /// <summary>Whether a memory permit is currently held for the events being written.</summary>
+    public bool HasMemoryPermit { get; private set; }
 
-    /// <summary>Before events are read that are not in memory: afterwards each stream has them for itself.</summary>
-    public Task HoldAsync(CancellationToken cancellationToken) => HoldAsync(fragmentBytes, cancellationToken);
+    /// <summary>
+    /// Reserves memory for the largest possible event. Call this method before reading events from disk, because each
+    /// stream gets its own copy of those events.
+    /// </summary>
+    public Task ReserveMemoryAsync(CancellationToken cancellationToken) =>
+        ReserveMemoryAsync(fragmentBytes, cancellationToken);
 
-    /// <summary>Nothing is left to be written.</summary>
+    /// <summary>Releases the memory permit after all events have been written.</summary>
     public void Release()
     {
-        held.Dispose();
-        held = default;
-        HoldsMemory = false;
+        permit.Dispose();
+        permit = default;
+        HasMemoryPermit = false;
     }
 
-    /// <summary>Empties the answers. False when the client is gone.</summary>
-    /// <exception cref="SendTimeoutException">A large event is unread while others wait for memory.</exception>
+    /// <summary>
+    /// Writes the responses and clears the list. Returns <c>false</c> if the client has disconnected.
+    /// </summary>
+    /// <exception cref="SendTimeoutException">
+    /// The client did not read a large event in time while other streams were waiting for memory.
+    /// </exception>
     public async ValueTask<bool> WriteAsync(
-        List<WatchAnswer> answers,
+        List<WatchReply> responses,
         long eventBytes,
         CancellationToken cancellationToken
     )
     {
-        if (HoldsMemory && eventBytes <= SmallPieceBytes && !answers.Exists(HasLarge))
+        if (HasMemoryPermit && eventBytes <= SmallBatchBytes && !responses.Exists(HasLargeEvent))
             Release();
         var raft = status();
-        for (var i = 0; i < answers.Count; i++)
+        for (var i = 0; i < responses.Count; i++)
         {
-            if (answers[i].Kind != WatchAnswerKind.Events)
+            if (responses[i].Kind != WatchReplyKind.Events)
             {
                 Metrics?.Sent();
-                frames.WriteNotice(answers[i], raft);
+                frames.WriteNotice(responses[i], raft);
             }
-            else if (answers[i].MayFragment && !await WriteFragmentsAsync(answers[i], raft, cancellationToken))
+            else if (responses[i].MayFragment && !await WriteFragmentsAsync(responses[i], raft, cancellationToken))
                 return false;
             else if (
-                !answers[i].MayFragment
-                && !await WriteEventsAsync(answers[i], new(0, answers[i].Events!.Count, false), raft, cancellationToken)
+                !responses[i].MayFragment
+                && !await WriteEventsAsync(
+                    responses[i],
+                    new(0, responses[i].Events!.Count, false),
+                    raft,
+                    cancellationToken
+                )
             )
                 return false;
-            if (frames.Length >= WriteBytes && !await FlushAsync(cancellationToken))
+            if (frames.Length >= FlushThresholdBytes && !await FlushAsync(cancellationToken))
                 return false;
         }
-        // From here on the bytes are the transport's: a client that does not read must not keep the events as well.
-        answers.Clear();
+        // The transport now has its own copy of the bytes. Release the events, so that they do not also stay in memory
+        // while a client is stalled.
+        responses.Clear();
         Release();
         var delivered = await FlushAsync(cancellationToken);
         frames.Dispose();
@@ -95,75 +114,83 @@ sealed class WatchOutput(
         frames.Dispose();
     }
 
-    /// <summary>Twice: there is the event, and its copy in the response.</summary>
-    public async Task HoldAsync(long eventBytes, CancellationToken cancellationToken)
+    /// <summary>
+    /// Reserves twice the size of the events, because both the events and the encoded response are held in memory.
+    /// </summary>
+    public async Task ReserveMemoryAsync(long eventBytes, CancellationToken cancellationToken)
     {
-        held = await memory.AcquireAsync(cancellationToken, 2L * eventBytes);
-        HoldsMemory = true;
+        permit = await memory.AcquireAsync(cancellationToken, 2L * eventBytes);
+        HasMemoryPermit = true;
     }
 
-    static bool HasLarge(WatchAnswer answer) =>
-        answer.Events is { } events
-        && events.Any(change => WatchFrames.EventFieldBytes(change, answer.WithPrevious) > SmallEventBytes);
+    static bool HasLargeEvent(WatchReply response) =>
+        response.Events is { } events
+        && events.Any(change => WatchFrames.EventFieldBytes(change, response.WithPrevious) > SmallEventBytes);
 
-    async ValueTask<bool> WriteFragmentsAsync(WatchAnswer answer, RaftStatus raft, CancellationToken cancellationToken)
+    async ValueTask<bool> WriteFragmentsAsync(WatchReply response, RaftStatus raft, CancellationToken cancellationToken)
     {
-        long[] sizes = [.. answer.Events!.Select(change => WatchFrames.EventFieldBytes(change, answer.WithPrevious))];
-        var envelopeBytes = frames.EnvelopeBytes(answer.WatchId, answer.Revision, raft);
-        foreach (var fragment in WatchFragments.Cut(envelopeBytes, sizes, fragmentBytes))
+        long[] sizes =
+        [
+            .. response.Events!.Select(change => WatchFrames.EventFieldBytes(change, response.WithPrevious)),
+        ];
+        var envelopeBytes = frames.EnvelopeBytes(response.WatchId, response.Revision, raft);
+        foreach (var fragment in WatchFragments.Split(envelopeBytes, sizes, fragmentBytes))
         {
-            if (!await WriteEventsAsync(answer, fragment, raft, cancellationToken))
+            if (!await WriteEventsAsync(response, fragment, raft, cancellationToken))
                 return false;
         }
         return true;
     }
 
     async ValueTask<bool> WriteEventsAsync(
-        WatchAnswer answer,
+        WatchReply response,
         WatchFragment fragment,
         RaftStatus raft,
         CancellationToken cancellationToken
     )
     {
-        var events = answer.Events!;
+        var events = response.Events!;
         var end = fragment.First + fragment.Count;
         var bytes = 0L;
         for (var i = fragment.First; i < end; i++)
-            bytes += WatchFrames.EventFieldBytes(events[i], answer.WithPrevious);
+            bytes += WatchFrames.EventFieldBytes(events[i], response.WithPrevious);
         Metrics?.Sent();
         WatchMetrics.Events.Add(fragment.Count);
-        frames.WriteEventsStart(answer.WatchId, answer.Revision, raft, fragment.More, bytes);
+        frames.WriteEventsStart(response.WatchId, response.Revision, raft, fragment.More, bytes);
         for (var i = fragment.First; i < end; i++)
         {
-            var size = WatchFrames.EventFieldBytes(events[i], answer.WithPrevious);
-            if (size > SmallEventBytes && !HoldsMemory)
+            var size = WatchFrames.EventFieldBytes(events[i], response.WithPrevious);
+            if (size > SmallEventBytes && !HasMemoryPermit)
             {
-                // What was said before does not wait for it.
+                // Flush the earlier responses so that they are not delayed by the wait for memory.
                 if (!await FlushAsync(cancellationToken))
                     return false;
-                await HoldAsync(size, cancellationToken);
+                await ReserveMemoryAsync(size, cancellationToken);
             }
-            frames.WriteEvent(events[i], answer.WithPrevious);
-            if (frames.Length >= WriteBytes && !await FlushAsync(cancellationToken))
+            frames.WriteEvent(events[i], response.WithPrevious);
+            if (frames.Length >= FlushThresholdBytes && !await FlushAsync(cancellationToken))
                 return false;
         }
         return true;
     }
 
-    /// <summary>False when the client is gone. Kestrel says so of every empty write.</summary>
+    /// <summary>
+    /// Flushes the buffered frames and returns <c>false</c> if the client has disconnected. Empty writes are skipped,
+    /// because Kestrel reports every empty write as a disconnect.
+    /// </summary>
     async ValueTask<bool> FlushAsync(CancellationToken cancellationToken)
     {
         if (frames.Length == 0)
             return true;
         TrafficMetrics.SentBytes.Add(frames.Length);
-        if (HoldsMemory)
+        if (HasMemoryPermit)
         {
-            var isTaken = await sendTimeout.WriteAsync(body, frames.Written, cancellationToken);
+            var isWritten = await sendTimeout.WriteAsync(body, frames.Written, cancellationToken);
             frames.Clear();
-            return isTaken;
+            return isWritten;
         }
         var flush = body.WriteAsync(frames.Written, cancellationToken);
-        // The pipe has copied the bytes when the call returns; what is waited for is room for more.
+        // The pipe has already copied the bytes when WriteAsync returns. The task only waits for buffer space.
         frames.Dispose();
         var result = await flush;
         return !result.IsCompleted && !result.IsCanceled;

@@ -8,28 +8,31 @@ using Store.State;
 
 namespace Store.Api.Watches;
 
-/// <summary>etcd's Watch service.</summary>
+/// <summary>Implements <c>etcdserverpb.Watch</c>.</summary>
 public sealed class WatchService(
     WatchFeed feed,
-    INode loop,
+    INode node,
     MemberIdentity identity,
     ApiOptions options,
     TimeProvider time,
     FlowController flow
 )
 {
-    /// <summary>Responses go directly to the HTTP body, as bytes that were encoded once for all watchers.</summary>
+    /// <summary>
+    /// Serves one watch stream. Responses are written directly to the HTTP body from bytes that were encoded once for
+    /// all watchers.
+    /// </summary>
     public async Task WatchAsync(RequestStream<WatchRequest> requests, RpcCall call)
     {
         var (http, stream) = (call.Http, call.Stream!);
         using var session = new WatchSession(
             feed,
-            OutputOf(call),
+            CreateOutput(call),
             time,
             options.WatchProgressInterval,
             WatchLimits.Default with
             {
-                MatchBytesMax = options.Memory.Responses,
+                MaxMatchBytes = options.Memory.Responses,
             },
             () => stream.IsAuthorized
         )
@@ -45,12 +48,12 @@ public sealed class WatchService(
         }
         catch (SendTimeoutException)
         {
-            // etcd's clients open another, and go on where they were.
+            // Aborting is safe because etcd clients open a new stream and resume from their last revision.
             http.Abort();
         }
         catch (OperationCanceledException)
         {
-            // A write was cut short: why is told below.
+            // A write was canceled. The reason is reported below.
         }
         await stream.EndAsync();
         await receiving;
@@ -59,20 +62,21 @@ public sealed class WatchService(
     }
 
     /// <summary>
-    /// Uses the range as the client sent it: "a" without an end is one key, and "a" to a zero byte is every key from
-    /// there on. GHSA-xg4h-6gfc-h4m8 confused the two.
+    /// Returns the permission that a watch request requires. The range is used exactly as the client sent it. The key
+    /// "a" without a range end selects a single key. The same key with a single zero byte as the range end selects
+    /// every key from "a" onward. Confusing these two cases caused GHSA-xg4h-6gfc-h4m8.
     /// </summary>
     public static RequiredAccess? AccessOf(WatchRequest request) =>
         request.CreateRequest is { } create
             ? RequiredAccess.Read(create.Key.IsEmpty ? ByteString.CopyFrom(0) : create.Key, create.RangeEnd)
             : null;
 
-    WatchOutput OutputOf(RpcCall call) =>
+    WatchOutput CreateOutput(RpcCall call) =>
         new(
             call.Http.Response.BodyWriter,
             identity,
-            () => loop.Status,
-            options.MessageBytesMax,
+            () => node.Status,
+            options.MaxMessageBytes,
             flow.Bytes.Events.For(call.Http),
             flow.EventSendTimeout
         )
@@ -80,23 +84,26 @@ public sealed class WatchService(
             Metrics = call.Method.Metrics,
         };
 
-    /// <summary>A client that has closed its side may go on listening; one that breaks the protocol ends the stream
-    /// with what was wrong.</summary>
+    /// <summary>
+    /// Reads requests from the client. A client that half-closes the stream continues to receive events. A protocol
+    /// violation terminates the stream with the corresponding error.
+    /// </summary>
     static async Task ReceiveAsync(WatchSession session, RequestStream<WatchRequest> requests, RpcStream stream)
     {
         try
         {
-            // A denied watcher is reported in its response, and the stream continues.
+            // If permission for a watcher is denied, the client receives an error response for that watcher only. The
+            // stream remains open.
             while (await requests.ReadAsync(stream.Ended) is { } denial)
                 await session.ReceiveAsync(requests.Current, denial, stream.Ended);
         }
         catch (Exception) when (stream.Ended.IsCancellationRequested)
         {
-            // The stream has ended otherwise.
+            // The stream was already closed for another reason.
         }
         catch
         {
-            WatchMetrics.StreamFailures.Of(("Type", "receive"), ("API", "watch")).Add();
+            WatchMetrics.StreamFailures.WithLabels(("Type", "receive"), ("API", "watch")).Add();
             await stream.EndAsync();
             throw;
         }

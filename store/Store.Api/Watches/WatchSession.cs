@@ -7,14 +7,16 @@ using Store.State;
 namespace Store.Api.Watches;
 
 /// <summary>
-/// One client stream from its first request to its end. A single task takes turns: apply what the client has asked,
-/// pull what is to be said, write it. A client that does not read holds up its own turns and nothing else.
+/// Serves one client watch stream for its whole lifetime. A single task repeatedly applies the client's requests,
+/// collects the pending responses, and writes them. A client that does not read blocks only its own session.
 /// </summary>
 sealed class WatchSession : IDisposable
 {
-    /// <summary>Requests that wait while the client does not read its answers; then its requests are not read
-    /// either.</summary>
-    const int RequestsMax = 64;
+    /// <summary>
+    /// The maximum number of queued requests. When the queue is full because the client is not reading responses, the
+    /// session stops reading requests.
+    /// </summary>
+    const int MaxQueuedRequests = 64;
 
     readonly WatchFeed feed;
     readonly WatchOutput output;
@@ -27,17 +29,20 @@ sealed class WatchSession : IDisposable
         WatchRequest,
         StoreError,
         long
-    )>(new BoundedChannelOptions(RequestsMax) { SingleReader = true, SingleWriter = true });
+    )>(new BoundedChannelOptions(MaxQueuedRequests) { SingleReader = true, SingleWriter = true });
     readonly List<Action<WatchStream>> requests = new(1);
-    readonly List<WatchAnswer> answers = new(1);
+    readonly List<WatchReply> responses = new(1);
     ITimer? progressTimer;
     long chargedBytes;
     volatile bool progressDue;
 
-    /// <summary>The next events are not in memory.</summary>
+    /// <summary>Whether the next events must be read from disk.</summary>
     bool readsDisk;
 
-    /// <param name="isAuthorized">Checked before each write. If it returns false, the session ends.</param>
+    /// <summary>Creates a session and opens its stream on the watch feed.</summary>
+    /// <param name="isAuthorized">
+    /// A callback that runs before each write. If it returns <c>false</c>, the session stops.
+    /// </param>
     public WatchSession(
         WatchFeed feed,
         WatchOutput output,
@@ -55,26 +60,32 @@ sealed class WatchSession : IDisposable
         stream = feed.Open(limits, wake.Set);
     }
 
-    /// <summary>Where each turn waits, so that a client with thousands of streams is served like any other.</summary>
+    /// <summary>
+    /// The limiter from which each iteration of the session loop acquires a permit. It gives a client with thousands of
+    /// streams the same share of capacity as any other client.
+    /// </summary>
     public ClientLimiter Limiter { get; init; }
 
-    /// <summary>The same of turns that read events from the disk.</summary>
+    /// <summary>The limiter for iterations that read events from disk.</summary>
     public ClientLimiter DiskLimiter { get; init; }
 
-    /// <summary>Is charged for the watchers, and for requests that wait to become watchers. Null: no limit.</summary>
+    /// <summary>
+    /// The memory account that is charged for watchers and queued requests, or <c>null</c> for no limit.
+    /// </summary>
     public ConnectionMemory? Memory { get; init; }
 
-    bool IsMemoryFull => Memory?.HasRoom(MemoryUse.LongLived) == false;
+    bool IsMemoryFull => Memory?.HasCapacity(MemoryUse.LongLived) == false;
 
-    /// <summary>Takes a request of the client; waits while too many are not worked off.</summary>
-    /// <param name="denied">Why the client may not create the watcher; None when it may.</param>
+    /// <summary>Queues a client request, and waits if the queue is full.</summary>
+    /// <param name="denied">The reason why the client may not create the watcher, or None if it is allowed.</param>
     public async ValueTask ReceiveAsync(WatchRequest request, StoreError denied, CancellationToken cancellationToken)
     {
         if (request.CreateRequest is { } create)
         {
             if (denied == StoreError.None && IsMemoryFull)
                 denied = StoreError.TooManyRequests;
-            // Its keys may be long, and are not needed for the refusal. That may wait for as long as the client likes.
+            // Discard the keys of a denied request, because they may be long and the rejection does not need them. The
+            // request stays in the queue until the client reads its responses.
             if (denied != StoreError.None)
                 request.CreateRequest = new() { StartRevision = create.StartRevision };
         }
@@ -92,32 +103,33 @@ sealed class WatchSession : IDisposable
         wake.Set();
     }
 
-    /// <summary>Runs until the client is gone or the token is cancelled.</summary>
+    /// <summary>Runs the session until the client disconnects or the token is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var _ = cancellationToken.UnsafeRegister(static state => ((AsyncAutoResetEvent)state!).Set(), wake);
         while (!cancellationToken.IsCancellationRequested)
         {
-            if (Memory is not null && !await Memory.WaitForRoomAsync(TimeSpan.MaxValue, cancellationToken))
+            if (Memory is not null && !await Memory.WaitForCapacityAsync(TimeSpan.MaxValue, cancellationToken))
                 return;
             var limiter = Limiter;
             if (readsDisk)
             {
-                // Whatever is waiting for a thread comes first: the turns before may have found nothing to write.
+                // Yield to other queued work, because the previous iterations may have completed without waiting for a
+                // write.
                 await Task.Yield();
-                await output.HoldAsync(cancellationToken);
+                await output.ReserveMemoryAsync(cancellationToken);
                 limiter = DiskLimiter;
             }
             else if (stream.PostponedBytes > 0)
-                await output.HoldAsync(stream.PostponedBytes, cancellationToken);
+                await output.ReserveMemoryAsync(stream.PostponedBytes, cancellationToken);
             bool more;
             using (await limiter.AcquireAsync(cancellationToken))
-                more = Turn();
+                more = RunIteration();
             if (stream.IsOverloaded)
                 throw StatusMapping.ToException(StoreError.TooManyRequests);
-            if (answers.Count == 0)
+            if (responses.Count == 0)
                 output.Release();
-            else if (!isAuthorized() || !await output.WriteAsync(answers, stream.PulledBytes, cancellationToken))
+            else if (!isAuthorized() || !await output.WriteAsync(responses, stream.PulledBytes, cancellationToken))
                 return;
             if (!more)
                 await wake.WaitAsync();
@@ -135,30 +147,34 @@ sealed class WatchSession : IDisposable
         output.Dispose();
     }
 
-    /// <summary>True: there is more to do at once.</summary>
-    bool Turn()
+    /// <summary>Runs one iteration. Returns <c>true</c> if more work is available immediately.</summary>
+    bool RunIteration()
     {
-        var waited = 0L;
-        while (requests.Count < RequestsMax && inbox.Reader.TryRead(out var received))
+        var dequeuedBytes = 0L;
+        while (requests.Count < MaxQueuedRequests && inbox.Reader.TryRead(out var received))
         {
             requests.Add(ToAction(received.Request, received.Denied));
-            waited += received.Bytes;
+            dequeuedBytes += received.Bytes;
         }
         if (progressDue)
         {
             progressDue = false;
             stream.TickProgress();
         }
-        feed.Take(stream, requests);
-        // The next turn may be days away.
+        feed.Synchronize(stream, requests);
+        // Release the processed requests now, because an idle session may not run again for days.
         requests.Clear();
         ChargeWatchers();
-        Memory?.Add(-waited);
+        Memory?.Add(-dequeuedBytes);
         var history = feed.History;
-        readsDisk = !output.HoldsMemory && stream.ReadsDisk(history);
+        readsDisk = !output.HasMemoryPermit && stream.ReadsDisk(history);
         if (readsDisk)
             return true;
-        var more = stream.Pull(history, answers, output.HoldsMemory ? long.MaxValue : WatchOutput.SmallPieceBytes);
+        var more = stream.Pull(
+            history,
+            responses,
+            output.HasMemoryPermit ? long.MaxValue : WatchOutput.SmallBatchBytes
+        );
         readsDisk = more && stream.ReadsDisk(history);
         return more || inbox.Reader.TryPeek(out _);
     }
@@ -186,28 +202,30 @@ sealed class WatchSession : IDisposable
             case WatchRequest.RequestUnionOneofCase.ProgressRequest:
                 return static stream => stream.RequestProgress();
             default:
-                // As etcd: what a later version may ask is passed over.
+                // As in etcd, ignore unknown request types, which a later API version may add.
                 return static _ => { };
         }
     }
 
-    /// <summary>A filter is a byte in the message, and up to eight in memory.</summary>
+    /// <summary>
+    /// Estimates the memory of a request. A filter occupies one byte on the wire but up to eight bytes in memory.
+    /// </summary>
     static long BytesOf(WatchRequest request) =>
         request.CalculateSize() + 8L * (request.CreateRequest?.Filters.Count ?? 0);
 
     static WatchSpec SpecOf(WatchCreateRequest request)
     {
         var filter = WatchFilter.None;
-        foreach (var unwanted in request.Filters)
+        foreach (var filterType in request.Filters)
         {
-            filter |= unwanted switch
+            filter |= filterType switch
             {
                 WatchCreateRequest.Types.FilterType.Noput => WatchFilter.NoPut,
                 WatchCreateRequest.Types.FilterType.Nodelete => WatchFilter.NoDelete,
                 _ => WatchFilter.None,
             };
         }
-        return new(WatchRange.Of(request.Key.Span, request.RangeEnd.Span), request.StartRevision, request.WatchId)
+        return new(WatchRange.Create(request.Key.Span, request.RangeEnd.Span), request.StartRevision, request.WatchId)
         {
             Filter = filter,
             PrevKv = request.PrevKv,
@@ -216,7 +234,10 @@ sealed class WatchSession : IDisposable
         };
     }
 
-    /// <summary>Up to a tenth longer than asked, so that streams opened together do not all speak at once.</summary>
+    /// <summary>
+    /// Starts the progress timer with up to 10% jitter, so that streams that were opened together do not all send
+    /// notifications at the same time.
+    /// </summary>
     void StartProgressTimer()
     {
         if (progressTimer is not null)

@@ -7,8 +7,8 @@ using Store.Rpc.FlowControl;
 namespace Store.History.Backups;
 
 /// <summary>
-/// The `Backup.ServeQueries` streams that backup agents keep open at this member. Each stream serves one query about
-/// backups or compacted revisions, and the agent then opens another.
+/// Tracks the <c>Backup.ServeQueries</c> streams that backup agents keep open to this member. Each stream serves one
+/// query about backups or compacted revisions, and the agent then opens another.
 /// </summary>
 public sealed class AgentPool(TimeProvider time)
 {
@@ -18,36 +18,42 @@ public sealed class AgentPool(TimeProvider time)
 
     readonly ConcurrentDictionary<AgentStream, bool> idle = new();
 
-    /// <summary>Only one call per client may take streams, so that a busy client leaves some to the others.</summary>
-    readonly ConcurrentDictionary<Client, AgentSession> turns = new();
+    /// <summary>
+    /// Maps each client to its active session, which is the only session of that client that may acquire streams.
+    /// Allowing only one call per client keeps a busy client from starving other clients.
+    /// </summary>
+    readonly ConcurrentDictionary<Client, AgentSession> activeSessions = new();
     int busy;
     long lastReleasedAt = long.MinValue;
 
     public bool IsEmpty => idle.IsEmpty && Volatile.Read(ref busy) == 0;
 
-    /// <summary>Returns when the stream has served a query, or the agent has disconnected.</summary>
+    /// <summary>
+    /// Adds an agent's stream to the pool, and returns when the stream has served a query or the agent has
+    /// disconnected.
+    /// </summary>
     public async Task ServeAsync(IAsyncStreamReader<AgentResponse> responses, RpcCall call)
     {
         var stream = new AgentStream(responses, call, Release);
         idle[stream] = true;
         var done = stream.Released.WaitAsync(call.Aborted);
         await Task.WhenAny(done, stream.FirstResponse);
-        // A stream that is still idle has ended, or has responded without a query.
+        // If the stream is still idle, the agent has closed it or has sent a response without a query.
         if (!idle.TryRemove(stream, out _))
             await done;
     }
 
     /// <summary>Waits for an idle stream, which the caller must dispose.</summary>
-    public async Task<AgentStream> TakeAsync(AgentSession session, CancellationToken cancellationToken)
+    public async Task<AgentStream> AcquireAsync(AgentSession session, CancellationToken cancellationToken)
     {
         for (var started = time.GetTimestamp(); ; )
         {
-            var hasTurn = turns.GetOrAdd(session.Client, session) == session;
-            if (hasTurn && TryTake() is { } stream)
+            var isActive = activeSessions.GetOrAdd(session.Client, session) == session;
+            if (isActive && TryAcquire() is { } stream)
                 return stream;
             var releasedAt = Volatile.Read(ref lastReleasedAt);
             var mayReconnect = releasedAt != long.MinValue && time.GetElapsedTime(releasedAt) <= ReconnectTimeout;
-            if (hasTurn && !mayReconnect && IsEmpty)
+            if (isActive && !mayReconnect && IsEmpty)
                 throw AgentErrors.NoAgent;
             if (time.GetElapsedTime(started) > QueueTimeout)
                 throw AgentErrors.Busy;
@@ -55,9 +61,9 @@ public sealed class AgentPool(TimeProvider time)
         }
     }
 
-    public void EndTurn(AgentSession session) => turns.TryRemove(new(session.Client, session));
+    public void EndSession(AgentSession session) => activeSessions.TryRemove(new(session.Client, session));
 
-    AgentStream? TryTake()
+    AgentStream? TryAcquire()
     {
         foreach (var (stream, _) in idle)
         {
@@ -78,7 +84,7 @@ public sealed class AgentPool(TimeProvider time)
     }
 }
 
-/// <summary>One call of `Backup.ServeQueries`. Disposing it ends the call.</summary>
+/// <summary>One call to <c>Backup.ServeQueries</c>. Disposing it completes the call.</summary>
 public sealed class AgentStream(IAsyncStreamReader<AgentResponse> responses, RpcCall call, Action onReleased)
     : IDisposable
 {
@@ -86,10 +92,16 @@ public sealed class AgentStream(IAsyncStreamReader<AgentResponse> responses, Rpc
 
     public Task Released => released.Task;
 
-    /// <summary>Awaited from the start, to notice when an idle agent disconnects.</summary>
+    /// <summary>
+    /// The task that reads the agent's first response. The read starts immediately so that the pool notices when an
+    /// idle agent disconnects.
+    /// </summary>
     public Task<bool> FirstResponse { get; } = responses.MoveNext(call.Aborted);
 
-    /// <summary>The call can be open for days, and its user may have lost the backup role meanwhile.</summary>
+    /// <summary>
+    /// Whether the stream is still connected and authorized. The call can stay open for days, during which its user may
+    /// lose the backup role.
+    /// </summary>
     public bool IsUsable => !call.Aborted.IsCancellationRequested && call.Stream!.IsAuthorized;
 
     public AgentResponse Current => responses.Current;

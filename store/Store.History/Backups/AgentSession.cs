@@ -6,22 +6,28 @@ using Store.State;
 
 namespace Store.History.Backups;
 
-/// <summary>The queries that one call sends to the backup agent. They can overlap, while the client's other calls wait.
+/// <summary>
+/// Sends queries to the backup agent on behalf of one client call. Queries from that call can run concurrently. Other
+/// calls from the same client wait until the session ends.
 /// </summary>
 /// <param name="mayReadData">Whether the caller has <see cref="RequiredAccess.ReadCompacted"/>.</param>
 public sealed class AgentSession(AgentPool agents, Client client, bool mayReadData, CancellationToken aborted)
 {
-    /// <summary>Long enough to read the backup of the largest store.</summary>
+    /// <summary>
+    /// The timeout for one query, which is long enough to read the backup of the largest supported store.
+    /// </summary>
     static readonly TimeSpan QueryTimeout = TimeSpan.FromMinutes(10);
 
     int runningQueries;
 
     public Client Client => client;
 
+    /// <summary>Sends a query to the backup agent and streams its responses.</summary>
     /// <exception cref="RpcException">No agent is available, or the agent reports an error.</exception>
     public async IAsyncEnumerable<AgentResponse> QueryAsync(AgentQuery query)
     {
-        // All data from backups passes here. Without an agent, the role would not help.
+        // This permission check guards every query that returns data from backups. If no agent is connected, report the
+        // missing agent instead of the missing role, because granting the role would not help.
         if (query.QueryCase != AgentQuery.QueryOneofCase.Backups && !mayReadData)
             throw agents.IsEmpty ? AgentErrors.NoAgent : AgentErrors.RoleRequired;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(aborted);
@@ -40,17 +46,19 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
         finally
         {
             if (--runningQueries == 0)
-                agents.EndTurn(this);
+                agents.EndSession(this);
         }
     }
 
-    /// <summary>Returns a stream with its first response. An idle stream can be broken unnoticed, so this retries once.
+    /// <summary>
+    /// Starts a query and returns the agent's stream once the first response arrives. The query is retried once,
+    /// because an idle stream may have been disconnected without the member noticing.
     /// </summary>
     async Task<AgentStream> StartAsync(AgentQuery query, CancellationToken timeout)
     {
         for (var isRetry = false; ; isRetry = true)
         {
-            var stream = await agents.TakeAsync(this, aborted);
+            var stream = await agents.AcquireAsync(this, aborted);
             try
             {
                 return await ReceiveAsync(stream.StartAsync(query, timeout)) ? stream : throw AgentErrors.Disconnected;
@@ -80,19 +88,22 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
     }
 }
 
-/// <summary>The reasons why a query to the backup agent fails.</summary>
+/// <summary>Creates the errors for failed queries to the backup agent.</summary>
 static class AgentErrors
 {
     public static RpcException NoAgent => Failed("no backup agent is connected to this member");
 
-    public static RpcException Busy => Failed("the backup agent is still answering others: ask again later");
+    public static RpcException Busy => Failed("the backup agent is busy with other queries; try again later");
 
     public static RpcException Disconnected =>
-        Failed("the backup agent was gone, or too slow, before its answer was whole: ask again");
+        Failed("the backup agent disconnected or timed out before completing its response; try again");
 
-    /// <summary>The agent may be compromised, so no part of its response is used.</summary>
+    /// <summary>
+    /// The error for a response that does not match the query. The agent may be compromised, so no part of its response
+    /// is used.
+    /// </summary>
     public static RpcException InvalidResponse =>
-        Failed("the backup agent has answered something else than it was asked, and may be in wrong hands");
+        Failed("the backup agent sent a response that does not match the query; the agent may be compromised");
 
     public static RpcException RoleRequired =>
         new(

@@ -12,29 +12,31 @@ using Store.Telemetry.Throttling;
 
 namespace Store.History.Backups;
 
-/// <summary>The service that the backup agent calls (storecluster.backup.Backup).</summary>
+/// <summary>Implements the gRPC service that the backup agent calls (storecluster.backup.Backup).</summary>
 public sealed class BackupService(INode node, MemberIdentity identity, FlowController flow, TimeProvider time)
 {
-    /// <summary>Streams a linearizable snapshot, without the rows that the agent already has.</summary>
+    /// <summary>
+    /// Streams a linearizable snapshot to the backup agent, omitting the rows that the agent already has.
+    /// </summary>
     public async Task CopyAsync(CopyRequest request, RpcCall call)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
         using var permit = await call.AcquireAsync(flow.Work.Snapshots);
         using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();
-        var now = TimedRevision.After(view.Times.Last(view.View.Revision), view.View.Revision, node.Clock);
+        var now = TimedRevision.After(view.RevisionTimes.Last(view.View.Revision), view.View.Revision, node.Clock);
         var after = new Revision(request.AfterRevision);
         var error = CheckBase(view.View, after);
-        if (error != StoreError.None && !request.Whole)
+        if (error != StoreError.None && !request.Full)
             throw StatusMapping.ToException(error);
-        var buckets = EtcdBackend.Of(view, request.Whole ? Revision.None : after);
+        var buckets = EtcdBackend.Buckets(view, request.Full ? Revision.None : after);
         using var layout = await MeasureAsync(buckets, request.BytesPerSecond, call.Aborted);
-        var head = Head(view, layout, now);
+        var head = CreateHeader(view, layout, now);
         if (request.WithHash)
             head.KvHash = await Task.Run(view.HashKv, call.Aborted);
         if (error == StoreError.None)
-            head.AfterMark = view.MarkOf(after);
-        await call.Stream.WriteAsync(new CopyResponse { Head = head }, call.Aborted);
+            head.AfterChecksum = view.RevisionChecksum(after);
+        await call.Stream.WriteAsync(new CopyResponse { Header = head }, call.Aborted);
         await SnapshotService.SendAsync(BoltImage.Write(buckets, layout), layout.SizeBytes, (blob, _) =>
             flow.SnapshotSendTimeout.SendAsync(call.Stream.WriteAsync(Response(blob), call.Aborted))
         );
@@ -50,27 +52,44 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             )
         );
 
-    /// <summary>Scans all rows. A throttled scan sleeps, so it gets its own thread.</summary>
-    Task<BoltLayout> MeasureAsync(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended) =>
+    /// <summary>
+    /// Scans all rows to compute the snapshot layout. A throttled scan sleeps, so it runs on a dedicated thread.
+    /// </summary>
+    Task<BoltLayout> MeasureAsync(
+        IReadOnlyList<BackendBucket> buckets,
+        long bytesPerSecond,
+        CancellationToken cancellationToken
+    ) =>
         bytesPerSecond <= 0
-            ? Task.Run(() => BoltImage.Measure(buckets, ended, flow.SnapshotBufferBytes), ended)
+            ? Task.Run(() => BoltImage.Measure(buckets, cancellationToken, flow.SnapshotBufferBytes), cancellationToken)
             : Task.Factory.StartNew(
-                () => BoltImage.Measure(Throttle(buckets, bytesPerSecond, ended), ended, flow.SnapshotBufferBytes),
-                ended,
+                () =>
+                    BoltImage.Measure(
+                        Throttle(buckets, bytesPerSecond, cancellationToken),
+                        cancellationToken,
+                        flow.SnapshotBufferBytes
+                    ),
+                cancellationToken,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default
             );
 
-    /// <summary>A scan at full speed would occupy a CPU and cause a garbage collection every few
-    /// milliseconds.</summary>
-    BackendBucket[] Throttle(IReadOnlyList<BackendBucket> buckets, long bytesPerSecond, CancellationToken ended)
+    /// <summary>
+    /// Applies a rate limit to a scan. At full speed, a scan would occupy a CPU and trigger a garbage collection every
+    /// few milliseconds.
+    /// </summary>
+    BackendBucket[] Throttle(
+        IReadOnlyList<BackendBucket> buckets,
+        long bytesPerSecond,
+        CancellationToken cancellationToken
+    )
     {
         var throttle = TokenBucket.ForBytes(bytesPerSecond, burst: TimeSpan.FromMilliseconds(20), time);
-        return [.. buckets.Select(bucket => bucket with { Pairs = bucket.Pairs.Select(Pass) })];
+        return [.. buckets.Select(bucket => bucket with { Pairs = bucket.Pairs.Select(ThrottlePair) })];
 
-        BackendPair Pass(BackendPair pair)
+        BackendPair ThrottlePair(BackendPair pair)
         {
-            throttle.Wait(pair.Key.Length + pair.Value.Length, ended);
+            throttle.Wait(pair.Key.Length + pair.Value.Length, cancellationToken);
             return pair;
         }
     }
@@ -80,7 +99,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         : after.Value > 0 && after < view.Compacted ? StoreError.Compacted
         : StoreError.None;
 
-    CopyHead Head(PinnedView pinned, BoltLayout layout, TimedRevision now)
+    CopyHeader CreateHeader(PinnedView pinned, BoltLayout layout, TimedRevision now)
     {
         var view = pinned.View;
         return new()
@@ -90,16 +109,19 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             AppliedIndex = view.Applied.Value,
             Revision = view.Revision.Value,
             CompactRevision = view.Compacted.Value,
-            Mark = pinned.MarkOf(view.Revision),
+            Checksum = pinned.RevisionChecksum(view.Revision),
             SizeBytes = layout.SizeBytes + SnapshotService.HashBytes,
             TimeMs = now.TimeMs,
             ClockEpoch = now.Epoch,
             ClockOffsetMs = now.OffsetMs,
-            Version = ServerVersion.Own,
+            Version = ServerVersion.Product,
             Incarnation = view.Cluster.Incarnation,
         };
     }
 
-    /// <summary>The blob is on its way when the write returns, and its memory may be used again.</summary>
+    /// <summary>
+    /// Wraps a blob in a response without copying it. This is safe because the blob's memory is reused only after the
+    /// response has been sent.
+    /// </summary>
     static CopyResponse Response(ReadOnlyMemory<byte> blob) => new() { Blob = UnsafeByteOperations.UnsafeWrap(blob) };
 }

@@ -7,16 +7,22 @@ using Store.Protocol.History;
 
 namespace Store.History.Cli;
 
-/// <summary>Formats a change as one line: a sign, the key, revision and time, and the old and new value.</summary>
+/// <summary>
+/// Formats a change as one line with a sign, the key, the revision and time, and the old and new values.
+/// </summary>
 static class ChangeFormat
 {
-    const int ValueWidthMax = 60,
-        KeyWidthMax = 60;
+    const int MaxValueWidth = 60,
+        MaxKeyWidth = 60;
 
-    /// <summary>How much of the common prefix of two long values is shown before their first difference.</summary>
+    /// <summary>
+    /// The number of characters of context that are shown before the first difference between two long values.
+    /// </summary>
     const int ContextLength = 15;
 
-    /// <summary>A diff can have a million lines, so they share one buffer and reuse the formatted time.</summary>
+    /// <summary>
+    /// Writes one line per change. A diff can have a million lines, so the buffer and the formatted time are reused.
+    /// </summary>
     public static void WriteLines(TextWriter output, IReadOnlyCollection<Change> changes)
     {
         var keyWidth = KeyWidth(changes);
@@ -31,7 +37,7 @@ static class ChangeFormat
     }
 
     public static int KeyWidth(IEnumerable<Change> changes) =>
-        Math.Min(KeyWidthMax, changes.Select(change => KeyLength(change.Key)).DefaultIfEmpty().Max());
+        Math.Min(MaxKeyWidth, changes.Select(change => KeyLength(change.Key)).DefaultIfEmpty().Max());
 
     public static string Line(Change change, int keyWidth) =>
         AppendLine(new(), change, keyWidth, PointInTimeSyntax.Format(change.TimeMs)).ToString();
@@ -45,7 +51,7 @@ static class ChangeFormat
         return AppendValues(line, change).ToString();
     }
 
-    /// <summary>Formats a key so that <see cref="KeySelection.ParseKey"/> returns it.</summary>
+    /// <summary>Formats a key so that <see cref="KeySelection.ParseKey"/> parses it back to the same bytes.</summary>
     public static string Key(ByteString key) =>
         Text(key) is { } text && KeySelection.ParseKey(text) == key ? text : "0x" + Convert.ToHexString(key.Span);
 
@@ -75,7 +81,7 @@ static class ChangeFormat
     {
         var (before, after) = (change.Before?.Value, change.After?.Value);
         var (beforeText, afterText) = (Text(before), Text(after));
-        var isLong = beforeText?.Length > ValueWidthMax || afterText?.Length > ValueWidthMax;
+        var isLong = beforeText?.Length > MaxValueWidth || afterText?.Length > MaxValueWidth;
         var start = isLong ? Math.Max(0, beforeText.AsSpan().CommonPrefixLength(afterText) - ContextLength) : 0;
         line.Append("   ");
         if (change.Kind != ChangeKind.Created)
@@ -89,7 +95,7 @@ static class ChangeFormat
         return line;
     }
 
-    /// <summary>Appends an excerpt of a text, or the size of a binary value.</summary>
+    /// <summary>Appends an excerpt of a text value, or the size of a binary value.</summary>
     static StringBuilder AppendValue(StringBuilder line, ByteString? value, string? text, int start)
     {
         const string ellipsis = "...";
@@ -98,7 +104,7 @@ static class ChangeFormat
         if (text is null)
             return line.Append(CultureInfo.InvariantCulture, $"({value.Length} bytes)");
         var lead = start > 0 ? ellipsis : "";
-        var width = ValueWidthMax - lead.Length;
+        var width = MaxValueWidth - lead.Length;
         return text.Length - start <= width
             ? line.Append(lead).Append(text.AsSpan(start))
             : line.Append(lead).Append(text, start, width - ellipsis.Length).Append(ellipsis);

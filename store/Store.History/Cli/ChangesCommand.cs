@@ -3,7 +3,7 @@ using Store.Protocol.History;
 
 namespace Store.History.Cli;
 
-/// <summary>`store history`.</summary>
+/// <summary>Implements <c>store history</c>.</summary>
 static class ChangesCommand
 {
     const string Description = $"""
@@ -17,22 +17,37 @@ static class ChangesCommand
         {HistoryCommands.SyntaxHelp}
         """;
 
-    /// <summary>Keeps the deletion of a large prefix from hiding all other changes.</summary>
+    /// <summary>
+    /// The maximum number of lines printed per revision. Without this limit, one revision that deletes many keys would
+    /// hide all other changes.
+    /// </summary>
     const int LinesPerRevision = 20;
 
-    static readonly Option<string> Since = HistoryCommands.When("--since", "--from", "List only later changes.");
+    static readonly Option<string> Since = HistoryCommands.CreatePointInTimeOption(
+        "--since",
+        "--from",
+        "List only changes after this point in time."
+    );
     static readonly Option<bool> Deleted = new("--deleted") { Description = "List only deletions." };
-    static readonly Option<uint> Limit = new("--limit") { HelpName = "N", Description = "Maximum changes (1000)." };
+    static readonly Option<uint> Limit = new("--limit")
+    {
+        HelpName = "N",
+        Description = "Maximum number of changes to list (default: 1000).",
+    };
 
     public static Command Create() =>
         new Command("history", Description)
         {
-            new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "All keys by default." },
+            new Argument<string>("KEY")
+            {
+                Arity = ArgumentArity.ZeroOrOne,
+                Description = "Key to list changes for (default: all keys).",
+            },
             Since,
             Deleted,
             Limit,
             HistoryCommands.Prefix,
-        }.Runs(RunAsync, Since);
+        }.WithAction(RunAsync, Since);
 
     static async Task<int> RunAsync(HistoryInvocation run)
     {
@@ -40,7 +55,7 @@ static class ChangesCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            Since = run.When(Since),
+            Since = run.GetPointInTime(Since),
             DeletionsOnly = run.Has(Deleted),
             Limit = run.Parsed.GetValue(Limit),
             WithBackups = true,
@@ -66,18 +81,18 @@ static class ChangesCommand
                 total++;
             }
             if (response.More)
-                await run.Out.WriteLineAsync($"There are more: --limit {2 * total} shows them.");
+                await run.Out.WriteLineAsync($"More changes exist. Use --limit {2 * total} to list more.");
         }
         WriteOmitted(run.Out, revision, inRevision);
         if (total == 0)
             await run.Out.WriteLineAsync(
-                "Nothing was written there, as far as this store's history goes back."
+                "No changes found in the available history."
                     + await KeySuggestions.FindAsync(run, missingOption: request.Since is null ? Since.Name : null)
             );
         if (since?.Source == Source.Backup)
             await run.Out.WriteLineAsync(
-                $"Back to revision {PointInTimeSyntax.Format(since)}."
-                    + (request.Since is null ? " For older ones say --since 3d, or another moment." : "")
+                $"Searched back to revision {PointInTimeSyntax.Format(since)}."
+                    + (request.Since is null ? " To list older changes, use --since (for example, --since 3d)." : "")
             );
         return 0;
     }
@@ -86,7 +101,8 @@ static class ChangesCommand
     {
         if (changes - LinesPerRevision is > 0 and var omitted)
             output.WriteLine(
-                $"  ... and {omitted} more of revision {revision}; store revert {revision} undoes all of it"
+                $"  ... and {omitted} more in revision {revision}; to undo the whole revision, run 'store revert"
+                    + $" {revision}'"
             );
     }
 }

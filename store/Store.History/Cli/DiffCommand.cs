@@ -4,7 +4,7 @@ using Store.Protocol.History;
 
 namespace Store.History.Cli;
 
-/// <summary>`store diff`.</summary>
+/// <summary>Implements <c>store diff</c>.</summary>
 static class DiffCommand
 {
     const string Description = $"""
@@ -16,26 +16,36 @@ static class DiffCommand
         {HistoryCommands.SyntaxHelp}
         """;
 
-    /// <summary>Up to this many changes are buffered, to align them and to print the totals first.</summary>
-    const int BufferedMax = 10_000;
+    /// <summary>
+    /// The maximum number of changes that are buffered in order to align the output and print the totals first.
+    /// </summary>
+    const int MaxBufferedChanges = 10_000;
 
-    static readonly Option<string> From = HistoryCommands.When("--from", "--since", "The earlier state. Required."),
-        To = HistoryCommands.When("--to", "--at", "The later state; now by default.");
+    static readonly Option<string> From = HistoryCommands.CreatePointInTimeOption(
+            "--from",
+            "--since",
+            "Point in time to compare from. Required."
+        ),
+        To = HistoryCommands.CreatePointInTimeOption("--to", "--at", "Point in time to compare to (default: now).");
 
     static readonly Option<bool> Stat = new("--stat")
     {
-        Description = "Print only the totals. They include keys that were rewritten with the same value.",
+        Description = "Print only the totals, which also count keys rewritten with the same value.",
     };
 
     public static Command Create() =>
         new Command("diff", Description)
         {
-            new Argument<string>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "All keys by default." },
+            new Argument<string>("KEY")
+            {
+                Arity = ArgumentArity.ZeroOrOne,
+                Description = "Key to compare (default: all keys).",
+            },
             From,
             To,
             Stat,
             HistoryCommands.Prefix,
-        }.Runs(RunAsync, From);
+        }.WithAction(RunAsync, From);
 
     static async Task<int> RunAsync(HistoryInvocation run)
     {
@@ -43,14 +53,14 @@ static class DiffCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            From = run.RequiredWhen(From),
-            To = run.When(To),
+            From = run.GetRequiredPointInTime(From),
+            To = run.GetPointInTime(To),
             CountOnly = run.Has(Stat),
         };
         var responses = run.Connection.DifferenceAsync(request);
         if (run.IsJson)
             return await run.WriteJsonAsync(responses);
-        // Console.Out makes a system call for each line.
+        // Use a buffered writer, because Console.Out makes a system call for each line.
         await using var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 << 10);
         DifferenceResponse? first = null;
         List<Change> buffered = [];
@@ -60,7 +70,7 @@ static class DiffCommand
             first ??= response;
             lacksTimes |= response.Changes.Any(change => change.TimeMs == 0);
             buffered.AddRange(response.Changes);
-            if (count > BufferedMax)
+            if (count > MaxBufferedChanges)
                 Flush(output, buffered);
             count += response.Changes.Count;
             if (response.Totals is { } totals)
@@ -69,13 +79,16 @@ static class DiffCommand
         Flush(output, buffered);
         if (count == 0 && !request.CountOnly && await KeySuggestions.FindAsync(run) is { Length: > 0 } suggestion)
             await output.WriteLineAsync(suggestion.Trim());
-        // The age in the help's example is older than a new store.
+        // On a new store, the example from the help text selects a start time earlier than the first write.
         if (StartsBeforeFirstWrite(first!))
             await output.WriteLineAsync(
-                $"What was written and deleted since then is told by store history {run.Keys.Name} --deleted"
+                $"To see keys that were created and then deleted during this period, run 'store history {run.Keys.Name}"
+                    + $" --deleted'."
             );
         if (lacksTimes && first!.From.Source == Source.Backup)
-            await output.WriteLineAsync($"When that was, shown as ?, is told by store history {run.Keys.Name}");
+            await output.WriteLineAsync(
+                $"Some timestamps are shown as '?'. To look them up, run 'store history {run.Keys.Name}'."
+            );
         return 0;
     }
 
@@ -101,12 +114,12 @@ static class DiffCommand
     {
         (long Count, string Label)[] parts =
         [
-            // Counting reads only the index, which does not record whether the value changed.
-            (totals.Changed, request.CountOnly ? "written again" : "changed"),
+            // A count-only request reads only the index, which does not record whether a write changed the value.
+            (totals.Changed, request.CountOnly ? "rewritten" : "changed"),
             (totals.Deleted, "deleted"),
             (totals.Created, "new"),
         ];
         var texts = parts.Where(part => part.Count > 0).Select(part => $"{part.Count} {part.Label}");
-        return string.Join(", ", texts.DefaultIfEmpty("no difference"));
+        return string.Join(", ", texts.DefaultIfEmpty("no differences"));
     }
 }

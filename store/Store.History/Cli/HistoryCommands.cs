@@ -6,14 +6,14 @@ using Store.Protocol;
 
 namespace Store.History.Cli;
 
-/// <summary>The commands that are clients of the history service, and the options and steps that they share.</summary>
+/// <summary>Defines the commands that call the history service, along with their shared options and setup.</summary>
 public static class HistoryCommands
 {
     public const string SyntaxHelp = """
         WHEN is a revision (48212), an age (10m, 2h, 3d) or a time (20:34, 2026-11-27T20:34; append Z for UTC).
         Compacted revisions are read from backups if a backup agent (store agent) is connected to the member.
-        A KEY that ends in / selects all keys below it.
-        A binary KEY, or text that looks like one, is printed and accepted in hex, such as 0x00FF.
+        A KEY that ends in / selects all keys with that prefix.
+        Binary keys are printed and accepted in hex, such as 0x00FF. So are text keys that look like hex.
         """;
 
     public static readonly Option<bool> Prefix = new("--prefix") { Description = "Select all keys with this prefix." };
@@ -21,7 +21,7 @@ public static class HistoryCommands
     public static readonly Option<string> Format = new("--write-out", "-o", "-w")
     {
         HelpName = "FORMAT",
-        Description = "json prints each response as the gateway does.",
+        Description = "Output format. The json format prints each response in the JSON encoding of the gRPC gateway.",
     };
 
     public static IEnumerable<Command> Create() =>
@@ -33,17 +33,22 @@ public static class HistoryCommands
             RevertCommand.Create(),
         ];
 
-    public static Option<string> When(string name, string alias, string description) =>
+    public static Option<string> CreatePointInTimeOption(string name, string alias, string description) =>
         new(name, alias) { HelpName = "WHEN", Description = description };
 
-    /// <summary>Adds the shared options, and an action that connects to a member and calls <paramref name="run"/>.
+    /// <summary>
+    /// Adds the shared options to a command, and sets an action that connects to a member and calls
+    /// <paramref name="run"/>.
     /// </summary>
-    /// <param name="when">The option to suggest if a point in time follows the key; null for revert.</param>
-    public static Command Runs(this Command command, Func<HistoryInvocation, Task<int>> run, Option? when)
+    /// <param name="when">
+    /// The option to suggest if the user passes a point in time as a second argument. It is <c>null</c> for <c>store
+    /// revert</c>.
+    /// </param>
+    public static Command WithAction(this Command command, Func<HistoryInvocation, Task<int>> run, Option? when)
     {
         foreach (var option in ConnectionOptions.All.Prepend(Format))
             command.Add(option);
-        // NameOf rejects them with a more specific message.
+        // The NameOf method rejects extra arguments with a more specific message than the parser would.
         command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction(async parsed =>
         {
@@ -69,9 +74,10 @@ public static class HistoryCommands
         if (parsed.UnmatchedTokens is not [var second, ..])
             return first;
         throw new ConfigurationException(
-            when is null ? $"name one revision: store revert {first}, and then store revert {second}"
+            when is null
+                ? $"specify only one revision at a time: run 'store revert {first}', and then 'store revert {second}'"
             : PointInTimeSyntax.IsValid(second) ? $"did you mean {when.Name} {second}?"
-            : $"there are two names, '{first}' and '{second}'; name one, or what both begin with and --prefix"
+            : $"expected one key but got '{first}' and '{second}'; specify one key, or a common prefix with --prefix"
         );
     }
 }

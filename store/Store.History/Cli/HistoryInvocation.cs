@@ -9,7 +9,7 @@ using Store.Rpc.Json;
 
 namespace Store.History.Cli;
 
-/// <summary>One run of a history command: its arguments, its connection and its output.</summary>
+/// <summary>The arguments, connection and output of one invocation of a history command.</summary>
 public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Connection, KeySelection Keys)
 {
     public TextWriter Out => Parsed.InvocationConfiguration.Output;
@@ -20,7 +20,10 @@ public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Con
 
     public bool Has(Option<bool> flag) => Parsed.GetValue(flag);
 
-    /// <summary>Returns "simple" or one of the supported formats.</summary>
+    /// <summary>
+    /// Returns the requested output format, which must be "simple" or one of the formats in
+    /// <paramref name="supported"/>.
+    /// </summary>
     public string Format(params string[] supported)
     {
         var format = Parsed.GetValue(HistoryCommands.Format) ?? "simple";
@@ -29,8 +32,8 @@ public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Con
             : throw new ConfigurationException($"-o must be {string.Join(" or ", supported)}, not '{format}'");
     }
 
-    /// <summary>Returns null if the option was not given.</summary>
-    public PointInTime? When(Option<string> option)
+    /// <summary>Parses a point-in-time option. Returns <c>null</c> if the option was not specified.</summary>
+    public PointInTime? GetPointInTime(Option<string> option)
     {
         if (Parsed.GetValue(option) is not { } text)
             return null;
@@ -40,14 +43,14 @@ public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Con
                     + $" not '{text}'"
             );
         if (isYesterday)
-            Error.WriteLine($"{text} is still to come today: this is {PointInTimeSyntax.Format(point.TimeMs)}.");
+            Error.WriteLine($"{text} is later than the current time; using {PointInTimeSyntax.Format(point.TimeMs)}.");
         return point;
     }
 
-    public PointInTime RequiredWhen(Option<string> option) =>
-        When(option)
+    public PointInTime GetRequiredPointInTime(Option<string> option) =>
+        GetPointInTime(option)
         ?? throw new ConfigurationException(
-            $"{option.Name} is missing: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
+            $"{option.Name} is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
         );
 
     /// <summary>Prints a message in the gateway's JSON encoding.</summary>
@@ -59,7 +62,7 @@ public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Con
         Out.WriteLine(Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
     }
 
-    /// <returns>The exit code.</returns>
+    /// <summary>Prints each message as JSON and returns the exit code.</summary>
     public async Task<int> WriteJsonAsync(IAsyncEnumerable<IMessage> messages)
     {
         await foreach (var message in messages)

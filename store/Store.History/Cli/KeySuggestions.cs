@@ -9,8 +9,12 @@ namespace Store.History.Cli;
 /// <summary>Suggests what the user probably meant when a command's argument matches no key.</summary>
 static class KeySuggestions
 {
-    /// <summary>Returns a sentence with a leading space, or an empty string.</summary>
-    /// <param name="missingOption">An omitted option that the argument may have been meant for.</param>
+    /// <summary>
+    /// Returns a suggestion as a sentence with a leading space, or an empty string if there is nothing to suggest.
+    /// </summary>
+    /// <param name="missingOption">
+    /// An option that the user omitted. The command's argument may have been intended as its value.
+    /// </param>
     public static async Task<string> FindAsync(HistoryInvocation run, string? missingOption = null)
     {
         var (keys, name) = (run.Keys, run.Keys.Name);
@@ -28,12 +32,16 @@ static class KeySuggestions
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
-            // The user may lack permission for the wider range.
+            // The search for suggestions covers more keys than the command, and the user may not have permission to
+            // read them.
             return "";
         }
     }
 
-    /// <summary>Reads hex as text, and lowercase hex as bytes. Returns null if the name is not ambiguous.</summary>
+    /// <summary>
+    /// Returns the other possible interpretation of a key name that starts with 0x. Uppercase hex is reinterpreted as
+    /// text, and lowercase hex as bytes. Returns <c>null</c> if the name is not ambiguous.
+    /// </summary>
     static ByteString? OtherEncoding(KeySelection keys)
     {
         if (keys.Name is not ['0', 'x', .. var digits])
@@ -49,15 +57,17 @@ static class KeySuggestions
             return "";
         var directory = ByteString.CopyFromUtf8(keys.Name + "/");
         if (found.Keys.Any(key => key.Span.StartsWith(directory.Span)))
-            return $" There are keys below it: did you mean {keys.Name}/?";
+            return $" Keys exist under this prefix. Did you mean {keys.Name}/?";
         var deleted = found.Values.Count(kind => kind == ChangeKind.Deleted);
         var (count, noun) = deleted > 0 ? (deleted, "deleted key") : (found.Count, "key");
         return count == 1
-            ? $" 1 {noun} begins with this: add --prefix."
-            : $" {count} {noun}s begin with this: add --prefix.";
+            ? $" 1 {noun} has this prefix; add --prefix to select it."
+            : $" {count} {noun}s have this prefix; add --prefix to select them.";
     }
 
-    /// <summary>Returns the recently changed keys with a prefix, each with its latest change.</summary>
+    /// <summary>
+    /// Returns the recently changed keys that start with the given prefix, and the latest change to each key.
+    /// </summary>
     static async Task<Dictionary<ByteString, ChangeKind>> RecentKeysAsync(HistoryInvocation run, ByteString prefix)
     {
         var request = new ChangesRequest

@@ -9,14 +9,16 @@ namespace Store.History.Cli;
 /// <summary>Parses and formats points in time for the command line, in the local time zone.</summary>
 static class PointInTimeSyntax
 {
-    const string Date = "yyyy-MM-dd";
+    const string DateFormat = "yyyy-MM-dd";
 
-    static readonly string[] TimesOfDay = ["H:mm", "H:mm:ss"];
+    static readonly string[] TimeOfDayFormats = ["H:mm", "H:mm:ss"];
 
-    /// <summary>Exact formats only: a lenient parser would read 10.30 as October 30.</summary>
-    static readonly string[] Times =
+    /// <summary>
+    /// The accepted time formats. They are matched exactly, because a lenient parser would read 10.30 as October 30.
+    /// </summary>
+    static readonly string[] TimeFormats =
     [
-        Date,
+        DateFormat,
         "yyyy-MM-dd'T'HH:mmK",
         "yyyy-MM-dd'T'HH:mm:ssK",
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
@@ -24,9 +26,11 @@ static class PointInTimeSyntax
         "yyyy-MM-dd HH:mm:ssK",
     ];
 
-    /// <summary>Parses 48212, 10m, 2d, 2026-11-27T20:34:00, the same in UTC with a Z, or the most recent 20:34. Returns
-    /// null for anything else.</summary>
-    /// <param name="isYesterday">The text is a time of day that has not occurred yet today.</param>
+    /// <summary>
+    /// Parses a revision (48212), an age (10m, 2d), a local or UTC time (2026-11-27T20:34:00, optionally with Z) or the
+    /// most recent occurrence of a time of day (20:34). Returns <c>null</c> for any other text.
+    /// </summary>
+    /// <param name="isYesterday">Whether the text is a time of day that has not yet occurred today.</param>
     public static PointInTime? Parse(string text, out bool isYesterday)
     {
         isYesterday = false;
@@ -40,27 +44,38 @@ static class PointInTimeSyntax
             isYesterday = today > DateTime.Now;
             return At(new(isYesterday ? today.AddDays(-1) : today));
         }
-        return DateTimeOffset.TryParseExact(text, Times, InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
+        return DateTimeOffset.TryParseExact(
+            text,
+            TimeFormats,
+            InvariantCulture,
+            DateTimeStyles.AssumeLocal,
+            out var time
+        )
             ? At(time)
             : null;
     }
 
     public static bool IsValid(string text) => Parse(text, out _) is not null;
 
-    /// <summary>The shell splits an unquoted date and time, and the time would be taken for a key.</summary>
+    /// <summary>
+    /// Rejects an unquoted date and time. The shell splits them into two arguments, and the time would be mistaken for
+    /// a key.
+    /// </summary>
     public static void RejectSplitTime(IReadOnlyList<string> words)
     {
         foreach (var (date, next) in words.Zip(words.Skip(1)))
             if (
-                DateOnly.TryParseExact(date, Date, InvariantCulture, DateTimeStyles.None, out _)
+                DateOnly.TryParseExact(date, DateFormat, InvariantCulture, DateTimeStyles.None, out _)
                 && ParseTimeOfDay(next) is { } time
             )
                 throw new ConfigurationException(
-                    $"write day and time as one word: {date}T{time.ToString("HH:mm:ss", InvariantCulture)}"
+                    $"specify the date and time as one argument: {date}T{time.ToString("HH:mm:ss", InvariantCulture)}"
                 );
     }
 
-    /// <summary>Omits today's date. Zero is an unknown time.</summary>
+    /// <summary>
+    /// Formats a Unix time in milliseconds, omitting the date if it is today. Zero means that the time is unknown.
+    /// </summary>
     public static string Format(long timeMs)
     {
         if (timeMs == 0)
@@ -77,7 +92,9 @@ static class PointInTimeSyntax
     static PointInTime At(DateTimeOffset time) => new() { TimeMs = time.ToUnixTimeMilliseconds() };
 
     static TimeOnly? ParseTimeOfDay(string text) =>
-        TimeOnly.TryParseExact(text, TimesOfDay, InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+        TimeOnly.TryParseExact(text, TimeOfDayFormats, InvariantCulture, DateTimeStyles.None, out var time)
+            ? time
+            : null;
 
     static TimeSpan? ParseAge(string text) =>
         text.EndsWith('d')

@@ -6,7 +6,7 @@ using Store.State;
 
 namespace Store.History.Cli;
 
-/// <summary>`store restore`.</summary>
+/// <summary>Implements <c>store restore</c>.</summary>
 static class RestoreKeysCommand
 {
     const string Description = $"""
@@ -16,18 +16,22 @@ static class RestoreKeysCommand
           store restore /config/ --to 10m
           store restore /registry/ --to 10m --namespace shop | kubectl apply -f -
 
-        The command prints its plan and asks for confirmation before it writes.
-        For Kubernetes objects (/registry/) it prints manifests and writes nothing, unless --raw is given.
-        Keys with a lease are never restored, because that would revive a dead lock holder or leader.
+        The command prints its plan and prompts for confirmation before it writes.
+        Kubernetes objects (/registry/) are only printed as manifests. To write them directly, pass --raw.
+        Keys attached to a lease are never restored, because that could revive an expired lock or leader.
         {HistoryCommands.SyntaxHelp}
         """;
 
-    static readonly Option<string> To = HistoryCommands.When("--to", "--at", "The point in time. Required."),
+    static readonly Option<string> To = HistoryCommands.CreatePointInTimeOption(
+            "--to",
+            "--at",
+            "Point in time to restore to. Required."
+        ),
         Namespace = new("--namespace") { HelpName = "NAME", Description = "Print only objects in this namespace." };
 
     static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Leave existing keys unchanged." },
-        DeleteNew = new("--delete-new") { Description = "Delete keys that were created later." },
-        Children = new("--children") { Description = "Also print objects that their controller recreates." };
+        DeleteNew = new("--delete-new") { Description = "Delete keys that were created after the point in time." },
+        Children = new("--children") { Description = "Also print objects that a controller would recreate." };
 
     public static Command Create() =>
         new Command("restore", Description)
@@ -42,7 +46,7 @@ static class RestoreKeysCommand
             Namespace,
             Children,
             HistoryCommands.Prefix,
-        }.Runs(RunAsync, To);
+        }.WithAction(RunAsync, To);
 
     static Task<int> RunAsync(HistoryInvocation run)
     {
@@ -50,15 +54,15 @@ static class RestoreKeysCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            To = run.RequiredWhen(To),
+            To = run.GetRequiredPointInTime(To),
             OnlyDeleted = run.Has(OnlyDeleted),
             DeleteNew = run.Has(DeleteNew),
             Raw = run.Has(RestoreWorkflow.Raw),
         };
         if (run.Keys is { Name: "", HasPrefixFlag: false })
-            throw new ConfigurationException("name what to restore; \"\" with --prefix stands for all keys");
+            throw new ConfigurationException("specify the key to restore; to restore all keys, use \"\" with --prefix");
         if (request is { OnlyDeleted: true, DeleteNew: true })
-            throw new ConfigurationException("--only-deleted and --delete-new do not go together");
+            throw new ConfigurationException("--only-deleted and --delete-new are mutually exclusive");
         var namespaceName = run.Parsed.GetValue(Namespace);
         if (!request.Raw && KubernetesKeys.Contains(request.Key.Span))
         {
@@ -68,10 +72,10 @@ static class RestoreKeysCommand
         if (namespaceName is not null)
             throw new ConfigurationException(
                 request.Raw
-                    ? "--namespace has no effect on keys, and --raw writes keys; name a folder of that namespace"
-                        + $" instead, such as /registry/secrets/{namespaceName}/ --only-deleted --raw"
-                    : "--namespace has an effect on objects of a Kubernetes alone: name /registry/, or a folder"
-                        + " below it"
+                    ? $"--namespace cannot be used with --raw, which writes keys instead of objects; specify a key"
+                        + $" prefix in that namespace instead, for example 'store restore"
+                        + $" /registry/secrets/{namespaceName}/ --only-deleted --raw'"
+                    : "--namespace applies only to Kubernetes objects; specify /registry/ or a prefix under it"
             );
         return new RestoreWorkflow(run, restoresAll: !request.OnlyDeleted, planned =>
         {

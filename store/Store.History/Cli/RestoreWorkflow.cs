@@ -6,17 +6,26 @@ using Store.Protocol.History;
 
 namespace Store.History.Cli;
 
-/// <summary>The steps of `store restore` and `store revert`: print the plan, ask for confirmation, write.</summary>
-/// <param name="restoresAll">A restore without --only-deleted, for which narrower options are suggested.</param>
-/// <param name="send">Requests the plan if its argument is null, and else applies the plan of that revision.</param>
+/// <summary>
+/// Runs the steps that <c>store restore</c> and <c>store revert</c> share: printing the plan, prompting for
+/// confirmation and writing the keys.
+/// </summary>
+/// <param name="restoresAll">
+/// Whether the restore runs without --only-deleted. In that case, the output suggests options that restore fewer keys.
+/// </param>
+/// <param name="send">
+/// A function that sends the request. When called with <c>null</c>, it requests the plan. When called with a revision,
+/// it applies the plan that was computed at that revision.
+/// </param>
 sealed class RestoreWorkflow(
     HistoryInvocation run,
     bool restoresAll,
     Func<long?, IAsyncEnumerable<RestoreResponse>> send
 )
 {
-    public static readonly Option<bool> DryRun = new("--dry-run") { Description = "Print the whole plan and exit." },
-        Yes = new("--yes") { Description = "Do not ask for confirmation." },
+    public static readonly Option<bool> DryRun =
+            new("--dry-run") { Description = "Print the full plan and exit without writing." },
+        Yes = new("--yes") { Description = "Do not prompt for confirmation." },
         Raw = new("--raw") { Description = "Write Kubernetes keys (/registry/) directly, bypassing the API server." };
 
     readonly bool isJson = run.IsJson,
@@ -43,7 +52,9 @@ sealed class RestoreWorkflow(
             catch (BackupException exception)
                 when (!isConfirmed && exception.InnerException is RpcException { StatusCode: StatusCode.Aborted })
             {
-                await run.Out.WriteLineAsync("Keys have changed meanwhile, and nothing was written. The new plan:");
+                await run.Out.WriteLineAsync(
+                    "Nothing was written, because keys changed after the plan was computed. The new plan is:"
+                );
             }
         }
     }
@@ -68,26 +79,26 @@ sealed class RestoreWorkflow(
     async Task PrintAsync(Plan plan)
     {
         if (plan.To.Source == Source.Backup)
-            await run.Out.WriteLineAsync($"To revision {PointInTimeSyntax.Format(plan.To)}.");
+            await run.Out.WriteLineAsync($"Restoring to revision {PointInTimeSyntax.Format(plan.To)}.");
         var listsKeys = isDryRun || !isConfirmed;
         if (listsKeys)
             plan.Printer.Flush();
         var summary = new PlanSummary(plan.Totals, plan.Kept, listsKeys ? null : plan.Printer);
         var suggestion = plan.IsEmpty && plan.Totals.Kept == 0 ? await KeySuggestions.FindAsync(run) : "";
         await run.Out.WriteLineAsync(summary.Format(suggestsDeleteNew: restoresAll) + suggestion);
-        foreach (var line in summary.DeletedAgain())
+        foreach (var line in summary.DescribeLaterDeletions())
             await run.Out.WriteLineAsync(line);
         if (listsKeys && restoresAll && plan is { Totals.Recreated: > 0, Overwrites: true })
             await run.Out.WriteLineAsync(
-                plan.Printer.OnlyDeletion is { } revision
+                plan.Printer.SingleDeletionRevision is { } revision
                     ? $"To undo only the deletion: store revert {revision}"
-                    : "To put back only what was deleted: add --only-deleted"
+                    : "To restore only deleted keys, add --only-deleted"
             );
     }
 
     bool Confirm()
     {
-        run.Out.Write("Write as one revision? [y/N] ");
+        run.Out.Write("Apply these changes as one revision? [y/N] ");
         run.Out.Flush();
         if (Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES")
             return true;
@@ -104,28 +115,34 @@ sealed class RestoreWorkflow(
         }
         await foreach (var result in send(plan.Revision))
         {
-            // Keys that were created while the prompt was open are kept.
+            // The totals can differ from the plan, because the restore keeps keys that were created while the
+            // confirmation prompt was open.
             if (result.Totals is { } totals && !totals.Equals(plan.Totals))
                 await run.Out.WriteLineAsync(
-                    "Keys have changed meanwhile. " + new PlanSummary(totals, [], null).Format(restoresAll)
+                    "Keys changed after the plan was computed. " + new PlanSummary(totals, [], null).Format(restoresAll)
                 );
             await run.Out.WriteLineAsync(Describe(result));
         }
         if (run.Has(Raw))
-            await run.Out.WriteLineAsync("The keys are restored; what they point to was not.");
+            await run.Out.WriteLineAsync(
+                "The keys were restored, but any external resources that they refer to were not."
+            );
     }
 
-    /// <summary>A large restore from backups takes several revisions, and can fail between them.</summary>
+    /// <summary>
+    /// Describes the result of a restore. A large restore from backups is written in several revisions, so it can fail
+    /// partway through.
+    /// </summary>
     static string Describe(RestoreResponse result)
     {
         if (result.Revisions.Count == 0)
-            return "Somebody else has done so already. Nothing was written.";
-        var partial = result.Totals is null ? "Only a part was written. " : "";
+            return "Another client has already made these changes. Nothing was written.";
+        var partial = result.Totals is null ? "Only some of the changes were written. " : "";
         var last = result.Header.Revision;
         return result.Revisions.Count > 1
-            ? $"{partial}Revisions {Ranges(result.Revisions)}. To undo: store revert {last},"
-                + " and so on with each of them"
-            : $"{partial}Revision {last}. To undo: store revert {last}";
+            ? $"{partial}Wrote revisions {Ranges(result.Revisions)}. To undo, revert each revision, starting with:"
+                + $" store revert {last}"
+            : $"{partial}Wrote revision {last}. To undo: store revert {last}";
     }
 
     /// <summary>Formats ascending revisions as "12 to 14, 16".</summary>

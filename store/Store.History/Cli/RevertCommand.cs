@@ -5,17 +5,17 @@ using Store.Protocol.History;
 
 namespace Store.History.Cli;
 
-/// <summary>`store revert`.</summary>
+/// <summary>Implements <c>store revert</c>.</summary>
 static class RevertCommand
 {
     const string Description = """
-        Undo one revision, and keep all later changes.
+        Undo one revision while keeping all later changes.
 
         For example:
           store revert 48213
 
-        The command prints its plan and asks for confirmation before it writes.
-        To find the revision of a deletion, run store history /config/ --deleted.
+        The command prints its plan and prompts for confirmation before it writes.
+        To find the revision of a deletion, run 'store history /config/ --deleted'.
         """;
 
     public static Command Create() =>
@@ -25,17 +25,18 @@ static class RevertCommand
             RestoreWorkflow.DryRun,
             RestoreWorkflow.Yes,
             RestoreWorkflow.Raw,
-        }.Runs(RunAsync, when: null);
+        }.WithAction(RunAsync, when: null);
 
     static Task<int> RunAsync(HistoryInvocation run)
     {
         if (!long.TryParse(run.Keys.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
             throw new ConfigurationException(
-                $"name the revision to undo, such as 48213, not '{run.Keys.Name}'; store history shows them"
+                $"invalid revision '{run.Keys.Name}'; specify a number such as 48213, as listed by 'store history'"
             );
         if (revision < 2)
             throw new ConfigurationException(
-                "the first write of a store is revision 2; store history shows what there is to undo"
+                "the first write to a store is revision 2; run 'store history' to list the revisions that can be"
+                    + " reverted"
             );
         var request = new RevertRequest { Revision = revision, Raw = run.Has(RestoreWorkflow.Raw) };
         return new RestoreWorkflow(run, restoresAll: false, planned =>

@@ -6,7 +6,7 @@ using Store.Protocol.Mvccpb;
 
 namespace Store.History.Cli;
 
-/// <summary>`store show`.</summary>
+/// <summary>Implements <c>store show</c>.</summary>
 static class ShowCommand
 {
     const string Description = $"""
@@ -15,14 +15,21 @@ static class ShowCommand
         For example:
           store show /config/db/url --at 10m
 
-        Kubernetes objects are printed as YAML. -o raw prints the stored bytes, without a newline.
+        Kubernetes objects are printed as YAML. With '-o raw', the command prints the stored bytes, without a newline.
         {HistoryCommands.SyntaxHelp}
         """;
 
-    static readonly Option<string> At = HistoryCommands.When("--at", "--to", "The point in time. Required.");
+    static readonly Option<string> At = HistoryCommands.CreatePointInTimeOption(
+        "--at",
+        "--to",
+        "Point in time to read. Required."
+    );
 
     public static Command Create() =>
-        new Command("show", Description) { new Argument<string>("KEY"), At, HistoryCommands.Prefix }.Runs(RunAsync, At);
+        new Command("show", Description) { new Argument<string>("KEY"), At, HistoryCommands.Prefix }.WithAction(
+            RunAsync,
+            At
+        );
 
     static async Task<int> RunAsync(HistoryInvocation run)
     {
@@ -31,12 +38,12 @@ static class ShowCommand
         {
             Key = run.Keys.Key,
             RangeEnd = run.Keys.RangeEnd,
-            At = run.RequiredWhen(At),
+            At = run.GetRequiredPointInTime(At),
         };
         var responses = run.Connection.ContentAsync(request);
         if (format == "json")
             return await run.WriteJsonAsync(responses);
-        // A redirected value must stay byte for byte what was stored.
+        // Redirected output must match the stored value byte for byte.
         await using var bytes = Console.OpenStandardOutput();
         var found = false;
         await foreach (var keyValue in responses.SelectMany(response => response.Kvs))
@@ -51,7 +58,8 @@ static class ShowCommand
             return 0;
         var (name, suggestion) = (run.Keys.Name, await KeySuggestions.FindAsync(run));
         throw new ConfigurationException(
-            $"'{name}' was not there then; see store history {name}{(suggestion.Length > 0 ? "." : "")}{suggestion}"
+            $"'{name}' did not exist at that point in time; to list its changes, run 'store history"
+                + $" {name}'{(suggestion.Length > 0 ? "." : "")}{suggestion}"
         );
     }
 
@@ -67,16 +75,17 @@ static class ShowCommand
             bytes.Write([.. keyValue.Value.Span, (byte)'\n']);
     }
 
-    /// <summary>Returns null if the value is not a Kubernetes object.</summary>
+    /// <summary>Returns the value as YAML, or <c>null</c> if it is not a Kubernetes object.</summary>
     static string? YamlOf(KeyValue keyValue, bool isSingleKey)
     {
-        var resource = KubernetesObject.Read(keyValue.Value, KubernetesObject.NodesMax, out var isTooLarge);
+        var resource = KubernetesObject.Read(keyValue.Value, KubernetesObject.MaxNodes, out var isTooLarge);
         if (resource is null && !isTooLarge)
             return null;
         if (resource is not null && YamlWriter.Write(resource) is { } yaml)
             return yaml;
-        var problem = $"{ChangeFormat.Key(keyValue.Key)} is too large to show as YAML; -o raw prints the stored value";
-        // The other keys of a range are still shown.
+        var problem =
+            $"{ChangeFormat.Key(keyValue.Key)} is too large to show as YAML; use '-o raw' to print the stored value";
+        // When showing a range, report the problem as a YAML comment so that the remaining keys are still printed.
         return isSingleKey ? throw new ConfigurationException(problem) : $"# {problem}\n";
     }
 }

@@ -14,15 +14,16 @@ static class ConnectionErrors
     public static async Task<string> DescribeAsync(Exception exception, ParseResult parsed) =>
         (exception as RpcException ?? exception.InnerException as RpcException) switch
         {
-            { StatusCode: StatusCode.Unimplemented } => "the member has no history service: it is an etcd",
+            { StatusCode: StatusCode.Unimplemented } =>
+                "the endpoint has no history service; it appears to be an etcd server",
             { Status.Detail: "etcdserver: user name is empty" } =>
-                "this store asks who you are: --user NAME, or ETCDCTL_USER",
+                "authentication is required; specify --user NAME or set ETCDCTL_USER",
             { } denied when denied.Trailers.GetValue(Protocol.AuthSetup.RequiredRoleTrailer) is { } role =>
-                $"{denied.Status.Detail}; root grants it with: etcdctl user grant-role NAME {role}",
+                $"{denied.Status.Detail}; the root user can grant the role with: etcdctl user grant-role NAME {role}",
             { StatusCode: StatusCode.PermissionDenied } =>
-                "permission denied: this user may not read all of these keys, or may not write them; "
-                    + "name a smaller range",
-            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "in time"),
+                "permission denied: the user lacks read or write permission for some keys in this range; specify a"
+                    + " smaller range",
+            { StatusCode: StatusCode.DeadlineExceeded } => Unreachable(parsed, "(timed out)"),
             ({ Status.DebugException: not null } or { StatusCode: StatusCode.Unavailable }) and var failure =>
                 Unreachable(parsed, $"({await CauseAsync(failure.Status, parsed)})"),
             { } rejected => rejected.Status.Detail,
@@ -30,10 +31,10 @@ static class ConnectionErrors
         };
 
     static string Unreachable(ParseResult parsed, string detail) =>
-        $"no member answers at {string.Join(", ", ConnectionOptions.Endpoints(parsed))} {detail};"
-        + " see --endpoints, or ETCDCTL_ENDPOINTS";
+        $"cannot connect to a member at {string.Join(", ", ConnectionOptions.Endpoints(parsed))} {detail}; check"
+        + $" --endpoints or ETCDCTL_ENDPOINTS";
 
-    /// <summary>Finds out why the last endpoint failed. gRPC reports only that it could not connect.</summary>
+    /// <summary>Determines why the last endpoint failed, because gRPC reports only that it could not connect.</summary>
     static async Task<string> CauseAsync(Status status, ParseResult parsed)
     {
         var causes = new List<Exception>();
@@ -43,14 +44,18 @@ static class ConnectionErrors
             return socket.Message;
         var url = ConnectionOptions.Read(parsed, ConnectionOptions.Endpoints(parsed)[^1]).Endpoint;
         if (await ProbeSchemeAsync(url) is { } scheme && scheme != url.Scheme)
-            return $"this port speaks {scheme}, not {url.Scheme}";
+            return $"the port serves {scheme}, not {url.Scheme}";
         return causes.OfType<AuthenticationException>().FirstOrDefault() is { } failure
-            ? $"TLS fails: {failure.GetBaseException().Message.TrimEnd('.')}; is --cacert missing?"
+            ? $"TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}; check whether --cacert is"
+                + $" required"
             : causes.LastOrDefault()?.Message ?? status.Detail;
     }
 
-    /// <summary>Sends a plaintext request. A TLS port responds with an alert, closes the connection, or, like etcd,
-    /// demands HTTPS in plaintext. Returns null if the probe fails.</summary>
+    /// <summary>
+    /// Detects whether a port uses HTTP or HTTPS by sending a plaintext request. A TLS port usually sends a TLS alert
+    /// or closes the connection. An etcd TLS port instead returns a plaintext error stating that HTTPS is required.
+    /// Returns <c>null</c> if the probe fails.
+    /// </summary>
     static async Task<string?> ProbeSchemeAsync(Uri url)
     {
         using var timeout = new CancellationTokenSource(ProbeTimeout);

@@ -5,19 +5,23 @@ using Store.Protocol;
 namespace Store.History.Connections;
 
 /// <summary>
-/// etcdctl's options for connecting to a cluster. Each falls back to etcdctl's environment variable, such as
-/// ETCDCTL_ENDPOINTS for --endpoints.
+/// Defines the etcdctl-compatible options for connecting to a cluster. Each option falls back to etcdctl's environment
+/// variable, such as ETCDCTL_ENDPOINTS for --endpoints.
 /// </summary>
 public static class ConnectionOptions
 {
     const string DefaultEndpoint = "127.0.0.1:2379";
 
-    static readonly Option<string> EndpointList = Text("--endpoints", "URLS", $"Client URLs ({DefaultEndpoint})."),
-        CaFile = Text("--cacert", "FILE", "CA certificates that verify the member."),
+    static readonly Option<string> EndpointList = Text(
+            "--endpoints",
+            "URLS",
+            $"Comma-separated client URLs (default: {DefaultEndpoint})."
+        ),
+        CAFile = Text("--cacert", "FILE", "CA bundle that verifies the member's certificate."),
         CertFile = Text("--cert", "FILE", "Client certificate."),
         KeyFile = Text("--key", "FILE", "Private key of the client certificate."),
         User = Text("--user", "NAME[:PASSWORD]", "User to authenticate as."),
-        Password = Text("--password", "PASSWORD", "Password of that user.");
+        Password = Text("--password", "PASSWORD", "Password for --user.");
 
     static readonly Option<bool> SkipVerify = new("--insecure-skip-tls-verify")
     {
@@ -25,9 +29,9 @@ public static class ConnectionOptions
     };
 
     public static IReadOnlyList<Option> All { get; } =
-    [EndpointList, CaFile, CertFile, KeyFile, User, Password, SkipVerify];
+    [EndpointList, CAFile, CertFile, KeyFile, User, Password, SkipVerify];
 
-    /// <summary>Returns the endpoints as the user typed them; there is at least one.</summary>
+    /// <summary>Returns the endpoints as the user typed them. The result is never empty.</summary>
     public static string[] Endpoints(ParseResult parsed) =>
         (Value(parsed, EndpointList) ?? DefaultEndpoint).Split(
             ',',
@@ -35,14 +39,15 @@ public static class ConnectionOptions
         )
             is { Length: > 0 } endpoints
             ? endpoints
-            : throw new ConfigurationException("--endpoints names no member");
+            : throw new ConfigurationException("--endpoints must list at least one member");
 
+    /// <summary>Builds the connection settings for an endpoint.</summary>
     /// <exception cref="ConfigurationException">The endpoint is invalid, or the options are incomplete.</exception>
     public static MemberOptions Read(ParseResult parsed, string endpoint)
     {
-        var (caFile, cert, key) = (Value(parsed, CaFile), Value(parsed, CertFile), Value(parsed, KeyFile));
+        var (caFile, cert, key) = (Value(parsed, CAFile), Value(parsed, CertFile), Value(parsed, KeyFile));
         if (cert is null != key is null)
-            throw new ConfigurationException("--cert and --key go together");
+            throw new ConfigurationException("--cert and --key must be specified together");
         var skipVerify = parsed.GetResult(SkipVerify) is { Implicit: false }
             ? parsed.GetValue(SkipVerify)
             : Variable(SkipVerify) is "true" or "1";
@@ -52,7 +57,7 @@ public static class ConnectionOptions
             (user, password) = user.Split(':', 2) is [var name, var inline]
                 ? (name, inline)
                 : throw new ConfigurationException(
-                    "--user needs a password: --user NAME:PASSWORD, --password, or ETCDCTL_PASSWORD"
+                    "--user requires a password; use --user NAME:PASSWORD, --password or ETCDCTL_PASSWORD"
                 );
         return new(url, caFile, cert, key, user, PasswordFile: null)
         {
@@ -61,7 +66,9 @@ public static class ConnectionOptions
         };
     }
 
-    /// <summary>Returns the option's value, else that of its environment variable, else null.</summary>
+    /// <summary>
+    /// Returns the value of an option or of its environment variable, or <c>null</c> if neither is set.
+    /// </summary>
     public static string? Value(ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) ?? Variable(option);
 
@@ -79,7 +86,7 @@ public static class ConnectionOptions
         return Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is ("http" or "https")
             ? uri
             : throw new ConfigurationException(
-                $"--endpoints must name members as https://host:2379 or host:2379, not '{endpoint}'"
+                $"invalid endpoint '{endpoint}' in --endpoints; use https://host:2379 or host:2379"
             );
     }
 

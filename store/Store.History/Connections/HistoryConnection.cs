@@ -6,13 +6,13 @@ using Store.Protocol.History;
 
 namespace Store.History.Connections;
 
-/// <summary>The commands' client for the history service of one member.</summary>
+/// <summary>The client that the CLI commands use to call the history service of one member.</summary>
 public sealed class HistoryConnection(MemberClient member) : IDisposable
 {
     public MemberClient Member => member;
 
     /// <summary>Connects to the first endpoint that responds.</summary>
-    /// <exception cref="BackupException">None responds; this is the error of the last one.</exception>
+    /// <exception cref="BackupException">No endpoint responds. The exception describes the last failure.</exception>
     public static async Task<HistoryConnection> OpenAsync(ParseResult parsed)
     {
         var endpoints = ConnectionOptions.Endpoints(parsed);
@@ -21,7 +21,7 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
             var member = new MemberClient(ConnectionOptions.Read(parsed, endpoints[i]));
             try
             {
-                await member.ReachAsync(CancellationToken.None);
+                await member.ProbeAsync(CancellationToken.None);
                 return new(member);
             }
             catch (BackupException)
@@ -45,8 +45,11 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
     public IAsyncEnumerable<RestoreResponse> RevertAsync(RevertRequest request) =>
         StreamAsync((history, headers) => history.Revert(request, headers));
 
-    /// <summary>Replaces the request's target with the revision that the member resolved it to, so that an age does not
-    /// move between the plan and the write.</summary>
+    /// <summary>
+    /// Sends a restore request, and replaces the point in time in the request with the revision that the member
+    /// resolved. This prevents a relative time such as 10m from selecting a different revision when the plan is
+    /// applied.
+    /// </summary>
     public async IAsyncEnumerable<RestoreResponse> RestoreAsync(RestoreRequest request)
     {
         await foreach (var response in StreamAsync((history, headers) => history.Restore(request, headers)))
@@ -59,12 +62,15 @@ public sealed class HistoryConnection(MemberClient member) : IDisposable
 
     public void Dispose() => member.Dispose();
 
-    /// <summary>Awaits the first response inside the member client, which retries if the token has expired.</summary>
+    /// <summary>
+    /// Starts a stream. The first response is awaited inside the member client, so that the call is retried if the
+    /// token has expired.
+    /// </summary>
     async IAsyncEnumerable<T> StreamAsync<T>(
         Func<HistoryService.HistoryServiceClient, Metadata, AsyncServerStreamingCall<T>> start
     )
     {
-        var (call, hasAny) = await member.AskAsync(
+        var (call, hasAny) = await member.InvokeAsync(
             async (channel, headers) =>
             {
                 var started = start(new(channel), headers);

@@ -2,9 +2,12 @@ using Google.Protobuf;
 
 namespace Store.History.Connections;
 
-/// <summary>The key or range that a command's argument names.</summary>
-/// <param name="Name">As typed. An empty name selects all keys, and a trailing slash all keys below it.</param>
-/// <param name="HasPrefixFlag">Whether --prefix was given.</param>
+/// <summary>The key or range that a command's argument selects.</summary>
+/// <param name="Name">
+/// The argument as typed. An empty name selects all keys, and a name with a trailing slash selects all keys with that
+/// prefix.
+/// </param>
+/// <param name="HasPrefixFlag">Whether --prefix was specified.</param>
 public sealed record KeySelection(string Name, bool HasPrefixFlag)
 {
     static readonly ByteString Unbounded = ByteString.CopyFrom(0);
@@ -15,8 +18,10 @@ public sealed record KeySelection(string Name, bool HasPrefixFlag)
 
     public ByteString RangeEnd => IsSingleKey ? ByteString.Empty : PrefixEnd(ParseKey(Name));
 
-    /// <summary>Parses a key as the commands print it: 0x00FF is two bytes. Lowercase hex is text, because many keys
-    /// are such numbers.</summary>
+    /// <summary>
+    /// Parses a key in the format that the commands print. Uppercase hex such as 0x00FF denotes raw bytes. Lowercase
+    /// hex is treated as text, because many text keys have that form.
+    /// </summary>
     public static ByteString ParseKey(string name) =>
         name is ['0', 'x', _, ..] && name.Length % 2 == 0 && name[2..].All(char.IsAsciiHexDigitUpper)
             ? ByteString.CopyFrom(Convert.FromHexString(name[2..]))

@@ -4,12 +4,13 @@ using System.Text.Unicode;
 namespace Store.History.Kubernetes;
 
 /// <summary>
-/// System.Text.Json checks only the syntax when it parses. Invalid UTF-8 and unpaired surrogates make it throw
-/// <see cref="InvalidOperationException"/> later, wherever a string or a property name is first used.
+/// Validates JSON text. System.Text.Json checks only the syntax during parsing. It detects invalid UTF-8 and unpaired
+/// surrogates later, and throws <see cref="InvalidOperationException"/> when the affected string or property name is
+/// first used.
 /// </summary>
 static class JsonText
 {
-    /// <summary>Whether the bytes are one JSON value in which every string can be decoded.</summary>
+    /// <summary>Returns whether the bytes are a single JSON value in which every string can be decoded.</summary>
     public static bool IsValid(ReadOnlySpan<byte> json)
     {
         try

@@ -9,18 +9,22 @@ using Store.State;
 namespace Store.History.Kubernetes;
 
 /// <summary>
-/// Builds the tree of one Kubernetes object, and counts each node before it is allocated. Throws
-/// <see cref="InvalidDataException"/> or <see cref="JsonException"/> for malformed input and at the limit.
+/// Decodes one Kubernetes object into a JSON tree, counting each node before it is allocated. Throws
+/// <see cref="InvalidDataException"/> or <see cref="JsonException"/> if the input is malformed or exceeds the node
+/// limit.
 /// </summary>
-sealed class KubernetesDecoder(int nodesMax)
+sealed class KubernetesDecoder(int maxNodes)
 {
     static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
 
     int nodes;
 
-    public bool IsExhausted => nodes > nodesMax;
+    public bool IsExhausted => nodes > maxNodes;
 
-    /// <summary>Decodes runtime.Unknown: the type (1) with version (1) and kind (2), then the object (2).</summary>
+    /// <summary>
+    /// Decodes a runtime.Unknown message. Field 1 contains the type, which consists of the API version (field 1) and
+    /// the kind (field 2). Field 2 contains the object.
+    /// </summary>
     public JsonObject? Envelope(ReadOnlyMemory<byte> envelope)
     {
         var type = Last(envelope, 1).Bytes;
@@ -50,7 +54,7 @@ sealed class KubernetesDecoder(int nodesMax)
 
     void CountNode()
     {
-        if (++nodes > nodesMax)
+        if (++nodes > maxNodes)
             throw new InvalidDataException("too many nodes");
     }
 
@@ -61,8 +65,8 @@ sealed class KubernetesDecoder(int nodesMax)
         {
             var value = Next(ref bytes);
             var field = fields.FirstOrDefault(field => field.Number == value.Field);
-            // Go writes every field, also the empty ones that its JSON omits.
-            if (value.IsEmpty && field is null or { Shape: FieldShape.One, IsShownEmpty: false })
+            // Go's protobuf encoding includes empty fields that its JSON encoding omits.
+            if (value.IsEmpty && field is null or { Shape: FieldShape.One, EmitWhenEmpty: false })
                 continue;
             CountNode();
             if (field is null)
@@ -100,7 +104,7 @@ sealed class KubernetesDecoder(int nodesMax)
             "i" => value.Number,
             "d" => BitConverter.Int64BitsToDouble(value.Number) is var number && double.IsFinite(number)
                 ? number
-                : throw new InvalidDataException("JSON has no such number"),
+                : throw new InvalidDataException("the number cannot be represented in JSON"),
             "y" => value.Base64,
             "resource.Quantity" => Last(value.Bytes, 1) is { Field: not 0 } quantity ? quantity.Text : "0",
             "meta.v1.Time" or "meta.v1.MicroTime" => Time(Last(value.Bytes, 1).Number),
@@ -113,7 +117,10 @@ sealed class KubernetesDecoder(int nodesMax)
             _ => Message(type, value.Bytes),
         };
 
-    /// <summary>A named list type in Go, such as authentication.v1.ExtraValue, is a message with items.</summary>
+    /// <summary>
+    /// Decodes a message. A named Go list type, such as authentication.v1.ExtraValue, is encoded as a message with an
+    /// items field and is unwrapped.
+    /// </summary>
     JsonNode? Message(string type, ReadOnlyMemory<byte> bytes)
     {
         var read = new JsonObject();
@@ -134,7 +141,9 @@ sealed class KubernetesDecoder(int nodesMax)
         return seconds == 0 ? null : time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Returns the last occurrence of a field, or an empty value with the field number zero.</summary>
+    /// <summary>
+    /// Returns the last occurrence of a field, or an empty value with field number zero if it is absent.
+    /// </summary>
     static Value Last(ReadOnlyMemory<byte> message, int field)
     {
         var last = default(Value);
@@ -144,7 +153,9 @@ sealed class KubernetesDecoder(int nodesMax)
         return last;
     }
 
-    /// <summary>Takes one field off the message without copying it, which protobuf's reader cannot do.</summary>
+    /// <summary>
+    /// Reads the next field of a message without copying it, which the protobuf library's reader cannot do.
+    /// </summary>
     static Value Next(ref ReadOnlyMemory<byte> message)
     {
         var rest = message.Span;
@@ -154,20 +165,17 @@ sealed class KubernetesDecoder(int nodesMax)
         var value = WireFormat.GetTagWireType((uint)tag) switch
         {
             WireFormat.WireType.Varint when Varint.TryRead(ref rest, out var number) => new Value(field, (long)number),
-            WireFormat.WireType.Fixed64 when Varint.TryTake(ref rest, 8, out var bytes) => new(
+            WireFormat.WireType.Fixed64 when Varint.TryReadBytes(ref rest, 8, out var bytes) => new(
                 field,
                 BinaryPrimitives.ReadInt64LittleEndian(bytes)
             ),
-            WireFormat.WireType.Fixed32 when Varint.TryTake(ref rest, 4, out var bytes) => new(
+            WireFormat.WireType.Fixed32 when Varint.TryReadBytes(ref rest, 4, out var bytes) => new(
                 field,
                 BinaryPrimitives.ReadUInt32LittleEndian(bytes)
             ),
             WireFormat.WireType.LengthDelimited
-                when Varint.TryRead(ref rest, out var length) && Varint.TryTake(ref rest, length, out var bytes) => new(
-                field,
-                0,
-                message[^(rest.Length + bytes.Length)..^rest.Length]
-            ),
+                when Varint.TryRead(ref rest, out var length) && Varint.TryReadBytes(ref rest, length, out var bytes) =>
+                new(field, 0, message[^(rest.Length + bytes.Length)..^rest.Length]),
             _ => throw new InvalidDataException("invalid field"),
         };
         message = message[^rest.Length..];

@@ -4,29 +4,37 @@ using System.Globalization;
 
 namespace Store.History.Kubernetes;
 
-/// <summary>What a field of a Kubernetes message is.</summary>
+/// <summary>The structure of a field in a Kubernetes message.</summary>
 enum FieldShape
 {
     One,
     List,
 
-    /// <summary>By text.</summary>
+    /// <summary>A map with string keys.</summary>
     Map,
 
-    /// <summary>Its fields stand in the parent's place.</summary>
+    /// <summary>An embedded message whose fields appear directly in the parent's JSON.</summary>
     Inline,
 }
 
-/// <param name="Type">One letter for a scalar, else the name of a message; see definitions.txt.</param>
-/// <param name="IsShownEmpty">Go writes every field of the binary form. Its JSON leaves the empty ones out, unless that
-/// would say something else.</param>
-sealed record KubernetesField(string Name, int Number, FieldShape Shape, string Type, bool IsShownEmpty);
+/// <summary>Describes a field of a Kubernetes message.</summary>
+/// <param name="Type">A single letter for a scalar type, or the name of a message. See definitions.txt.</param>
+/// <param name="EmitWhenEmpty">
+/// Whether the field appears in JSON when it is empty. Go writes every field in protobuf, but omits empty fields from
+/// JSON unless omitting them would change the meaning.
+/// </param>
+sealed record KubernetesField(string Name, int Number, FieldShape Shape, string Type, bool EmitWhenEmpty);
 
-/// <summary>Names and types of the fields of Kubernetes' objects, from definitions.txt in this program. No message
-/// holds itself: that bounds how deep a value can lead who reads it.</summary>
+/// <summary>
+/// Provides the field names and types of Kubernetes objects from the embedded definitions.txt. No message is recursive,
+/// which bounds the decoding depth of any value.
+/// </summary>
 static class KubernetesSchema
 {
-    /// <summary>Stands for the kinds that the table does not have. Every object begins with its metadata.</summary>
+    /// <summary>
+    /// The name of the fallback message type for kinds that are not in the schema. This type contains only the
+    /// metadata, which is the first field of every object.
+    /// </summary>
     public const string UnknownKind = "unknown";
 
     static readonly Lazy<FrozenDictionary<string, string>> Lines = new(Read);
@@ -34,7 +42,10 @@ static class KubernetesSchema
 
     public static IEnumerable<string> Messages => Lines.Value.Keys;
 
-    /// <summary>Null for a kind that is not Kubernetes' own, or a newer one.</summary>
+    /// <summary>
+    /// Returns the name of the protobuf message for a Kubernetes kind. Returns <c>null</c> if the kind is not built in
+    /// or is newer than the schema.
+    /// </summary>
     public static string? MessageOf(string apiVersion, string kind)
     {
         var parts = apiVersion.Split('/');
@@ -43,7 +54,7 @@ static class KubernetesSchema
         return Lines.Value.ContainsKey(name) ? name : null;
     }
 
-    /// <summary>None for a message that is not known.</summary>
+    /// <summary>Returns the fields of a message, or an empty list if the message is unknown.</summary>
     public static IReadOnlyList<KubernetesField> FieldsOf(string message) =>
         !Lines.Value.TryGetValue(message, out var fields) ? []
         : Parsed.TryGetValue(message, out var known) ? known
@@ -66,7 +77,7 @@ static class KubernetesSchema
             int.Parse(parts[1], CultureInfo.InvariantCulture),
             shape,
             isScalar ? type.ToLowerInvariant() : type,
-            IsShownEmpty: !isScalar || char.IsAsciiLetterUpper(type[0])
+            EmitWhenEmpty: !isScalar || char.IsAsciiLetterUpper(type[0])
         );
     }
 

@@ -3,38 +3,54 @@ using Google.Protobuf;
 
 namespace Store.History.Kubernetes;
 
-/// <summary>Shows stored Kubernetes objects as YAML in the responses of the history service.</summary>
+/// <summary>Converts stored Kubernetes objects to YAML for the responses of the history service.</summary>
 static class YamlValue
 {
-    /// <summary>An object with more nodes would rarely fit into <see cref="LengthMax"/>.</summary>
-    const int NodesMax = 100_000;
-
-    /// <summary>The memory of the largest kind of node, an object with one field, and of its YAML events.</summary>
-    const int NodeBytes = 560;
-
-    /// <summary>A change has two values, and clients accept messages of 4 MiB.</summary>
-    const int LengthMax = 3 << 19;
-
-    /// <summary>The limit for characters of YAML per byte of the value. Only crafted input exceeds it.</summary>
-    const int LengthPerByte = 16;
-
-    /// <summary>The memory that converting one value can take: nodes, their strings, and the text twice.</summary>
-    public static long MemoryBytes(int valueBytes) => (long)NodesMax * NodeBytes + 4L * valueBytes + 4L * LengthMax;
+    /// <summary>
+    /// The maximum number of JSON nodes per object. The YAML for an object with more nodes would almost always exceed
+    /// <see cref="MaxLength"/>.
+    /// </summary>
+    const int MaxNodes = 100_000;
 
     /// <summary>
-    /// Returns the object without managedFields, or null if the value is not a Kubernetes object. An object that is too
-    /// large becomes a comment that says so: failing the request would also hide all other keys from the client.
+    /// The worst-case memory use of one JSON node in bytes, including its YAML emitter events. The worst case is an
+    /// object with a single field.
     /// </summary>
-    public static string? Of(ByteString value)
+    const int NodeBytes = 560;
+
+    /// <summary>
+    /// The maximum length of the YAML text for one value. A change contains both the old and the new value, and must
+    /// fit in the 4 MiB message limit of clients.
+    /// </summary>
+    const int MaxLength = 3 << 19;
+
+    /// <summary>
+    /// The maximum number of YAML characters per byte of the stored value. Only deliberately crafted input exceeds this
+    /// ratio.
+    /// </summary>
+    const int LengthPerByte = 16;
+
+    /// <summary>
+    /// Returns the maximum memory in bytes for converting one value, which covers the nodes, their strings and two
+    /// copies of the text.
+    /// </summary>
+    public static long MemoryBytes(int valueBytes) => (long)MaxNodes * NodeBytes + 4L * valueBytes + 4L * MaxLength;
+
+    /// <summary>
+    /// Returns the object as YAML without managedFields, or <c>null</c> if the value is not a Kubernetes object. An
+    /// oversized object is replaced by an explanatory comment, because failing the request would also hide all other
+    /// keys from the client.
+    /// </summary>
+    public static string? Render(ByteString value)
     {
-        if (KubernetesObject.Read(value, NodesMax, out var isTooLarge) is not { } read)
-            return isTooLarge ? TooLarge(value, $"it has more than {NodesMax} fields and list items") : null;
+        if (KubernetesObject.Read(value, MaxNodes, out var isTooLarge) is not { } read)
+            return isTooLarge ? TooLarge(value, $"it has more than {MaxNodes} fields and list items") : null;
         (read["metadata"] as JsonObject)?.Remove("managedFields");
-        var lengthMax = (int)Math.Min(LengthMax, (long)LengthPerByte * value.Length);
-        return YamlWriter.Write(read, lengthMax) ?? TooLarge(value, $"it would take more than {lengthMax} characters");
+        var maxLength = (int)Math.Min(MaxLength, (long)LengthPerByte * value.Length);
+        return YamlWriter.Write(read, maxLength) ?? TooLarge(value, $"the text would exceed {maxLength} characters");
     }
 
     static string TooLarge(ByteString value, string reason) =>
-        $"# This value of {value.Length} bytes is too large to show as YAML: {reason}.\n"
-        + "# Request it without yaml to get the stored value.\n";
+        $"# This value of {value.Length} bytes is too large to show as YAML: {reason}.\n# Request it without the 'yaml'"
+        + $" option to get the stored value.\n";
 }

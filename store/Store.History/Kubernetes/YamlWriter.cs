@@ -11,29 +11,34 @@ namespace Store.History.Kubernetes;
 /// <summary>Writes a Kubernetes object as block-style YAML of bounded length.</summary>
 static class YamlWriter
 {
-    /// <summary>The limit for commands. Indentation and escapes can make the text 100 times the value.</summary>
-    public const int LengthMax = 16 << 20;
+    /// <summary>
+    /// The length limit for CLI commands. Indentation and escapes can make the text 100 times larger than the value.
+    /// </summary>
+    public const int MaxLength = 16 << 20;
 
     static readonly SearchValues<char> PlainCharacters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./:-"
     );
 
-    /// <summary>kubectl reads YAML 1.1, in which these words are not strings.</summary>
+    /// <summary>
+    /// The words that YAML 1.1 does not parse as strings unless they are quoted. kubectl uses YAML 1.1.
+    /// </summary>
     static readonly SearchValues<string> Keywords = SearchValues.Create(
         ["y", "n", "yes", "no", "on", "off", "true", "false", "null"],
         StringComparison.OrdinalIgnoreCase
     );
 
-    // Events are immutable, and sharing them keeps a conversion within YamlValue.MemoryBytes.
+    // YAML emitter events are immutable. Sharing them keeps the memory use of a conversion within
+    // YamlValue.MemoryBytes.
     static readonly MappingStart ObjectStart = new();
     static readonly MappingEnd ObjectEnd = new();
     static readonly SequenceStart ArrayStart = new(default, default, isImplicit: true, SequenceStyle.Block);
     static readonly SequenceEnd ArrayEnd = new();
 
-    /// <summary>Returns null if the text would have more than <paramref name="lengthMax"/> characters.</summary>
-    public static string? Write(JsonObject root, int lengthMax = LengthMax)
+    /// <summary>Returns null if the text would have more than <paramref name="maxLength"/> characters.</summary>
+    public static string? Write(JsonObject root, int maxLength = MaxLength)
     {
-        using var output = new BoundedOutput(lengthMax);
+        using var output = new BoundedOutput(maxLength);
         var emitter = new Emitter(output);
         try
         {
@@ -77,7 +82,10 @@ static class YamlWriter
         }
     }
 
-    /// <summary>The emitter knows only YAML's syntax, so it would not quote a string such as "true" or "1".</summary>
+    /// <summary>
+    /// Creates a scalar for a string. The style is chosen here, because the emitter checks only YAML syntax and would
+    /// not quote a string such as "true" or "1".
+    /// </summary>
     static Scalar Text(string text)
     {
         var style =
@@ -93,7 +101,10 @@ static class YamlWriter
         && !text.AsSpan().ContainsAnyExcept(PlainCharacters)
         && !Keywords.Contains(text);
 
-    /// <summary>Embedded configuration files are easier to read without escapes.</summary>
+    /// <summary>
+    /// Returns whether a string can use the literal block style, which makes embedded configuration files easier to
+    /// read.
+    /// </summary>
     static bool IsBlock(string text) =>
         text.Contains('\n', StringComparison.Ordinal)
         && !text.EndsWith("\n\n", StringComparison.Ordinal)
@@ -102,9 +113,11 @@ static class YamlWriter
 
     static bool IsControl(char character) => character != '\n' && ControlCharacters.Contains(character);
 
-    /// <summary>Stops the emitter at the limit, and escapes the bidirectional overrides that it considers printable.
-    /// Those occur only in double-quoted scalars.</summary>
-    sealed class BoundedOutput(int lengthMax) : TextWriter(CultureInfo.InvariantCulture)
+    /// <summary>
+    /// Stops the emitter at the length limit, and escapes the bidirectional override characters that the emitter
+    /// considers printable. These characters occur only in double-quoted scalars.
+    /// </summary>
+    sealed class BoundedOutput(int maxLength) : TextWriter(CultureInfo.InvariantCulture)
     {
         readonly StringBuilder text = new();
 
@@ -116,11 +129,11 @@ static class YamlWriter
                 text.Append(FormatProvider, $"\\u{(int)value:X4}");
             else
                 text.Append(value);
-            if (text.Length > lengthMax)
+            if (text.Length > maxLength)
                 throw new InternalBufferOverflowException();
         }
 
-        /// <summary>The base method copies the string to an array.</summary>
+        /// <summary>Writes a string without the array copy that the base method makes.</summary>
         public override void Write(string? value)
         {
             foreach (var character in value.AsSpan())

@@ -2,14 +2,22 @@ using System.Text.Json.Nodes;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>Converts a CustomResourceDefinition from apiextensions.k8s.io/v1beta1, in which the API server stores it
-/// but which it has not served since Kubernetes 1.22, to v1.</summary>
+/// <summary>
+/// Converts a CustomResourceDefinition from apiextensions.k8s.io/v1beta1 to v1. The API server still stores CRDs as
+/// v1beta1, but has not served that version since Kubernetes 1.22.
+/// </summary>
 static class CrdConversion
 {
-    /// <summary>Each version gets a copy of the schema, so their number bounds the size of the result.</summary>
-    const int VersionsMax = 32;
+    /// <summary>
+    /// The maximum number of versions. Each version gets a copy of the schema, so this limit bounds the size of the
+    /// result.
+    /// </summary>
+    const int MaxVersions = 32;
 
-    /// <summary>v1beta1 stores these once in the spec when all versions agree; v1 has them in each version.</summary>
+    /// <summary>
+    /// The fields that v1 stores separately for each CRD version. In v1beta1, such a field is stored once in the spec
+    /// if it is the same for all versions.
+    /// </summary>
     static readonly (string InSpec, string InVersion)[] PerVersion =
     [
         ("validation", "schema"),
@@ -18,14 +26,16 @@ static class CrdConversion
         ("selectableFields", "selectableFields"),
     ];
 
-    /// <summary>Converts the spec in place. Returns false, and changes nothing, for a definition that v1 cannot create:
-    /// one that preserves unknown fields throughout, as only v1beta1 allowed.</summary>
+    /// <summary>
+    /// Converts the spec in place. If the v1 API cannot create the definition, returns <c>false</c> and leaves it
+    /// unchanged. For example, only v1beta1 allowed setting preserveUnknownFields.
+    /// </summary>
     public static bool TryConvertToV1(JsonObject definition)
     {
         if (definition["spec"] is not JsonObject spec || spec["preserveUnknownFields"]?.ToString() == "true")
             return false;
         var versions = (spec["versions"] as JsonArray ?? []).OfType<JsonObject>().ToList();
-        if (versions.Count > VersionsMax)
+        if (versions.Count > MaxVersions)
             return false;
         spec.Remove("preserveUnknownFields");
         spec.Remove("version");

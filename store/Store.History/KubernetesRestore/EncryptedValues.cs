@@ -9,9 +9,9 @@ using Store.Protocol.History;
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// Checks the encrypted values of a restore plan. Their header names the API server's key, as in
-/// k8s:enc:aescbc:v1:key1:. After a key rotation the API server may be unable to decrypt an old value, and a single
-/// such Secret makes every list of Secrets fail.
+/// Checks the encrypted values of a restore plan. The header of each value identifies the API server's encryption key,
+/// as in k8s:enc:aescbc:v1:key1:. After a key rotation, the API server may be unable to decrypt an old value. A single
+/// Secret that cannot be decrypted causes every request that lists Secrets to fail.
 /// </summary>
 sealed class EncryptedValues
 {
@@ -26,19 +26,22 @@ sealed class EncryptedValues
                 headers.Add((ResourcePrefix(change.Key), header));
     }
 
-    /// <exception cref="ConfigurationException">The API server now encrypts with another key.</exception>
+    /// <summary>Checks that the planned values use the API server's current key.</summary>
+    /// <exception cref="ConfigurationException">The API server now encrypts with a different key.</exception>
     public async Task RequireCurrentKeyAsync(HistoryConnection connection)
     {
         foreach (var (prefix, header) in headers)
             if (await CurrentHeaderAsync(connection, prefix) is { } current && current != header)
                 throw new ConfigurationException(
-                    $"what was below {ControlCharacters.Escape(prefix)} is encrypted with {header}, and what is"
-                        + $" there now with {current}: "
-                        + "the API server may not be able to read it, nor anything beside it. Nothing was written"
+                    $"the values to restore under {ControlCharacters.Escape(prefix)} are encrypted with {header}, but"
+                        + $" the current values use {current}; the API server might be unable to decrypt the restored"
+                        + $" values or to list that resource type. Nothing was written"
                 );
     }
 
-    /// <summary>Returns /registry/secrets/ for /registry/secrets/default/name.</summary>
+    /// <summary>
+    /// Returns the resource prefix of a key, such as /registry/secrets/ for /registry/secrets/default/name.
+    /// </summary>
     static string ResourcePrefix(ByteString key) => string.Join('/', key.ToStringUtf8().Split('/').Take(3)) + "/";
 
     static string? HeaderOf(ByteString value)
@@ -51,7 +54,10 @@ sealed class EncryptedValues
         return ControlCharacters.Escape(Encoding.UTF8.GetString(value.Span[..end]));
     }
 
-    /// <summary>Reads the newest value, because older ones can predate a rotation. Null if there is none.</summary>
+    /// <summary>
+    /// Returns the header of the most recently written value, because older values can predate a key rotation. Returns
+    /// <c>null</c> if the prefix has no values.
+    /// </summary>
     static async Task<string?> CurrentHeaderAsync(HistoryConnection connection, string prefix)
     {
         var request = new RangeRequest
@@ -62,10 +68,10 @@ sealed class EncryptedValues
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             Limit = 1,
         };
-        var response = await connection.Member.AskAsync(
+        var response = await connection.Member.InvokeAsync(
             (channel, headers) => new KV.KVClient(channel).RangeAsync(request, headers).ResponseAsync,
             CancellationToken.None
         );
-        return response.Kvs is [var newest] ? HeaderOf(newest.Value) ?? "no key" : null;
+        return response.Kvs is [var newest] ? HeaderOf(newest.Value) ?? "no encryption" : null;
     }
 }

@@ -8,8 +8,9 @@ using Store.Protocol.History;
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// `store restore` for Kubernetes objects. It writes nothing, and prints manifests for `kubectl apply`, so that the
-/// restore passes through admission, quotas and controllers like any other change.
+/// Implements <c>store restore</c> for Kubernetes objects. Instead of writing to the store, it prints manifests for
+/// <c>kubectl apply</c>. The restored objects therefore pass through admission control, quotas and controllers like any
+/// other change.
 /// </summary>
 sealed class ManifestPrinter(
     HistoryConnection connection,
@@ -19,8 +20,8 @@ sealed class ManifestPrinter(
     TextWriter error
 )
 {
-    /// <summary>Kinds that other objects depend on, in the order in which to apply them.</summary>
-    static readonly string[] AppliedFirst =
+    /// <summary>The kinds that other objects depend on, in the order in which they must be applied.</summary>
+    static readonly string[] PrerequisiteKinds =
     [
         "Namespace",
         "CustomResourceDefinition",
@@ -42,10 +43,13 @@ sealed class ManifestPrinter(
     long ephemeral;
     int unknownFields;
 
-    /// <summary>Valid after the first response, see <see cref="HistoryConnection.RestoreAsync"/>.</summary>
+    /// <summary>
+    /// The resolved revision, which is valid after the first response. See
+    /// <see cref="HistoryConnection.RestoreAsync"/>.
+    /// </summary>
     long Revision => request.To.Revision;
 
-    /// <returns>The exit code.</returns>
+    /// <summary>Prints the manifests and returns the exit code.</summary>
     public async Task<int> PrintAsync()
     {
         await SelectAsync();
@@ -58,15 +62,19 @@ sealed class ManifestPrinter(
         ReportTotals();
         ReportOmitted(unserved);
         foreach (var name in crds.Missing)
-            Report($"Left out, since their definition is gone, and was gone then: {name}");
+            Report($"Omitted {name} resources because their CRD is missing both now and at the restored revision.");
         if (crds.AreRestored)
-            Report("Apply it twice: the first time makes the definitions, the second time what is of them.");
+            Report(
+                "Apply this output twice: the first run creates the CRDs, and the second creates their custom"
+                    + " resources."
+            );
         return objects.Count > 0 || encrypted.Count == 0 ? 0 : 1;
     }
 
     async Task SelectAsync()
     {
-        // The selection applies --only-deleted, because a terminating object counts as deleted although its key exists.
+        // Apply --only-deleted in ObjectSelection instead of on the server. A terminating object must count as deleted
+        // even though its key still exists.
         (request.DryRun, request.OnlyDeleted) = (true, false);
         var terminating = new List<(Change Change, JsonObject Resource)>();
         await foreach (var response in connection.RestoreAsync(request))
@@ -82,16 +90,19 @@ sealed class ManifestPrinter(
                     selection.Add(change, resource);
             }
         }
-        // This must wait for the end of the plan: a client can run only one query against backups at a time.
+        // These lookups must wait until the whole plan is read, because a client can run only one query against backups
+        // at a time.
         foreach (var (change, last) in terminating)
             selection.Add(change, await LastLiveVersionAsync(change) ?? last);
     }
 
-    /// <summary>Returns null for a value that cannot be decoded, and records or reports the reason.</summary>
+    /// <summary>
+    /// Decodes the value to restore. If it cannot be decoded, records or reports the reason and returns <c>null</c>.
+    /// </summary>
     JsonObject? Decode(Change change)
     {
         var key = change.Key.ToStringUtf8();
-        var resource = KubernetesObject.Read(change.After.Value, KubernetesObject.NodesMax, out var isTooLarge);
+        var resource = KubernetesObject.Read(change.After.Value, KubernetesObject.MaxNodes, out var isTooLarge);
         if (resource is not null || !filter.Includes(key))
             return resource;
         if (isTooLarge)
@@ -101,7 +112,9 @@ sealed class ManifestPrinter(
         return null;
     }
 
-    /// <summary>Returns the newest version without a deletionTimestamp, or null if it was compacted.</summary>
+    /// <summary>
+    /// Returns the latest version without a deletionTimestamp, or <c>null</c> if that version was compacted.
+    /// </summary>
     async Task<JsonObject?> LastLiveVersionAsync(Change change)
     {
         var earlier = new ChangesRequest
@@ -122,15 +135,15 @@ sealed class ManifestPrinter(
         var resource = restored.Resource;
         await output.WriteLineAsync("---");
         if (restored.State == ObjectState.Changed)
-            Comment("It is there, and was changed since. This sets it back.");
+            Comment("This object exists but has been modified. Applying this manifest reverts the changes.");
         if (restored.State == ObjectState.Terminating)
         {
-            Comment("It is being deleted now. Apply this again once it is gone.");
+            Comment("This object is terminating. Apply this manifest again after the object is deleted.");
             Report([.. VolumeBindings.RetainInstructions(resource)]);
         }
         Report([.. await volumes.PrepareAsync(restored)]);
         if (resource.Kind() == "Service" && ServiceAddresses.RemoveAllocated(resource) is { Count: > 0 } addresses)
-            Comment($"Left out, since Kubernetes had chosen it: {string.Join(", ", addresses)}.");
+            Comment($"Omitted values that Kubernetes had allocated: {string.Join(", ", addresses)}.");
         ServerManagedFields.Remove(resource);
         unknownFields += ServerManagedFields.RemoveUnknown(resource);
         if (YamlWriter.Write(resource) is { } yaml)
@@ -140,7 +153,9 @@ sealed class ManifestPrinter(
     }
 
     static int ApplyOrder(RestoredObject restored) =>
-        Array.IndexOf(AppliedFirst, restored.Resource.Kind()) is >= 0 and var order ? order : AppliedFirst.Length;
+        Array.IndexOf(PrerequisiteKinds, restored.Resource.Kind()) is >= 0 and var order
+            ? order
+            : PrerequisiteKinds.Length;
 
     void ReportTotals()
     {
@@ -149,54 +164,61 @@ sealed class ManifestPrinter(
         var isLarge = objects.Any(restored => Encoding.UTF8.GetByteCount(restored.Resource.ToJsonString()) > 250 << 10);
         var apply = isLarge ? "kubectl apply --server-side --force-conflicts -f -" : "kubectl apply -f -";
         if (objects.Count == 0)
-            Report("There is nothing to put back.");
+            Report("No objects to restore.");
         else
-            Comment($"{objects.Count} to put back: pipe this into {apply}. Nothing was written.");
+            Comment($"Objects to restore: {objects.Count}. Pipe this output into '{apply}'. Nothing was written.");
         if (isLarge)
-            Report($"Some are too large for an ordinary kubectl apply. This takes them: {apply}");
+            Report($"Some objects are too large for client-side apply. Use: {apply}");
         if (objects.Count(restored => restored.State == ObjectState.Changed) is > 0 and var changed)
-            Report($"Changed since, and set back by this: {changed}. --only-deleted leaves those as they are.");
+            Report(
+                $"Modified objects that applying this output will revert: {changed}. Use --only-deleted to leave them"
+                    + $" unchanged."
+            );
         if (objects.Count(restored => restored.State == ObjectState.Terminating) is > 0 and var terminating)
-            Report($"Being deleted now: {terminating}. Apply this again once they are gone.");
+            Report($"Terminating objects: {terminating}. Apply this output again after they are deleted.");
     }
 
     void ReportOmitted(IEnumerable<RestoredObject> unserved)
     {
         if (selection.Children > 0)
-            Report($"{selection.Children} left out: their owners make them anew. --children prints them, too.");
+            Report(
+                $"Objects omitted because their controllers recreate them: {selection.Children}. Use --children to"
+                    + $" include them."
+            );
         if (selection.FinishedJobs > 0)
-            Report($"Jobs left out, since they had ended and would run again: {selection.FinishedJobs}.");
+            Report($"Finished Jobs omitted because they would run again: {selection.FinishedJobs}.");
         if (ephemeral > 0)
             Report(
-                "Pods, endpoints, events and the like are left out: Kubernetes makes them anew. One made by"
-                    + $" hand: store show KEY --at {Revision}"
+                $"Pods, endpoints, events and similar objects are omitted because Kubernetes recreates them. To print"
+                    + $" one that was created manually, run: store show KEY --at {Revision}"
             );
         ReportEncrypted();
-        foreach (var restored in selection.OfUnknownKind)
+        foreach (var restored in selection.UnknownKindObjects)
             Report(
-                $"Left out, since its kind is newer than this store: {restored.Title}. This puts it back as it was:",
+                $"Omitted {restored.Title} because its kind is unknown to this version of the store. To restore its raw"
+                    + $" value, run:",
                 RawRestore(restored.Key)
             );
         foreach (var restored in unserved)
             Report(
-                $"Omitted because its version is not served: {restored.Title} ({restored.Resource["apiVersion"]})."
-                    + " To restore it as it was stored, run:",
+                $"Omitted {restored.Title} because its API version ({restored.Resource["apiVersion"]}) is not served."
+                    + $" To restore its raw value, run:",
                 RawRestore(restored.Key)
             );
         if (unknownFields > 0)
             Report(
-                $"Left out, since this store does not know them: {unknownFields} fields of a newer Kubernetes. store"
-                    + " show has them."
+                $"Fields omitted because they are from a newer Kubernetes version: {unknownFields}. Use 'store show' to"
+                    + $" see them."
             );
     }
 
-    /// <summary>Prints one command for each directory of values that only the API server can decrypt.</summary>
+    /// <summary>Prints one restore command for each key prefix whose values only the API server can decrypt.</summary>
     void ReportEncrypted()
     {
         if (encrypted.Count > 0)
             Report(
-                $"{encrypted.Count} left out that the API server has encrypted. If it still has the key, this puts"
-                    + " them back:"
+                $"Objects omitted because the API server encrypted them: {encrypted.Count}. If the API server still has"
+                    + $" the encryption key, restore them with:"
             );
         foreach (var directory in encrypted.GroupBy(value => value.Key[..(value.Key.LastIndexOf('/') + 1)]))
         {
@@ -210,13 +232,13 @@ sealed class ManifestPrinter(
 
     void ReportTooLarge(string key) =>
         Report(
-            $"Omitted because it is too large to show as YAML: {key}. To restore it as it was stored, run:",
+            $"Omitted {key} because it is too large to show as YAML. To restore its raw value, run:",
             RawRestore(key)
         );
 
     string RawRestore(string key) => $"store restore {ShellQuoting.Quote(key)} --to {Revision} --raw";
 
-    /// <summary>Writes comments, and repeats them on stderr if the output is piped.</summary>
+    /// <summary>Writes lines as YAML comments, and repeats them on stderr if the output is redirected.</summary>
     void Report(params ReadOnlySpan<string> lines)
     {
         foreach (var line in lines)
@@ -227,7 +249,9 @@ sealed class ManifestPrinter(
         }
     }
 
-    /// <summary>Escapes line breaks: through them, an object's author could inject a manifest that is applied with the
-    /// permissions of the user who restores.</summary>
+    /// <summary>
+    /// Writes a YAML comment. Line breaks are escaped to prevent injection. Otherwise, the author of an object could
+    /// insert a manifest that would be applied with the permissions of the user who runs the restore.
+    /// </summary>
     void Comment(string text) => output.WriteLine("# " + ControlCharacters.Escape(text));
 }

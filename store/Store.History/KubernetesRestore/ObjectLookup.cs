@@ -7,10 +7,11 @@ using Store.Protocol.History;
 namespace Store.History.KubernetesRestore;
 
 /// <summary>The result of reading one Kubernetes object from the store.</summary>
-/// <param name="Resource">Null if the key does not exist or its value cannot be decoded.</param>
+/// <param name="Resource">The object, or <c>null</c> if the key does not exist or its value cannot be decoded.</param>
 readonly record struct ObjectLookup(bool Exists, JsonObject? Resource)
 {
-    /// <param name="at">Null for the current revision.</param>
+    /// <summary>Reads the object at a key.</summary>
+    /// <param name="at">The point in time, or <c>null</c> for the current revision.</param>
     public static async Task<ObjectLookup> ReadAsync(HistoryConnection connection, string key, PointInTime? at)
     {
         var responses = connection.ContentAsync(new() { Key = ByteString.CopyFromUtf8(key), At = at });

@@ -8,29 +8,38 @@ namespace Store.History.KubernetesRestore;
 /// <summary>The options of `store restore` that select Kubernetes objects.</summary>
 sealed record ObjectFilter(KeySelection Keys, string? Namespace, bool OnlyDeleted, bool Children)
 {
-    /// <summary>A namespace counts as being in itself.</summary>
+    /// <summary>
+    /// Returns whether an object matches the namespace filter. A Namespace object matches its own name.
+    /// </summary>
     public bool Includes(JsonObject resource) =>
         Namespace is null
         || Namespace == resource["metadata"].Field(resource.Kind() == "Namespace" ? "name" : "namespace")?.ToString();
 
-    /// <summary>For a value that cannot be decoded, whose key is like /registry/secrets/NAMESPACE/name.</summary>
+    /// <summary>
+    /// Returns whether a key such as /registry/secrets/NAMESPACE/name matches the namespace filter. This overload is
+    /// for values that cannot be decoded.
+    /// </summary>
     public bool Includes(string key) => Namespace is null || (key.Split('/') is [.., var name, _] && name == Namespace);
 }
 
-/// <summary>Decides which objects to restore, and counts the omitted ones by reason.</summary>
+/// <summary>Decides which objects to restore, and counts the omitted objects by reason.</summary>
 sealed class ObjectSelection(ObjectFilter filter)
 {
     public List<RestoredObject> Objects { get; } = [];
 
-    /// <summary>Only their metadata could be decoded, and kubectl would apply just that.</summary>
-    public List<RestoredObject> OfUnknownKind { get; } = [];
+    /// <summary>
+    /// The objects of unknown kinds. They are omitted because only their metadata could be decoded, so their manifests
+    /// would be incomplete.
+    /// </summary>
+    public List<RestoredObject> UnknownKindObjects { get; } = [];
 
-    /// <summary>Objects that their controller recreates.</summary>
+    /// <summary>The number of objects that are omitted because their controllers recreate them.</summary>
     public int Children { get; private set; }
 
-    /// <summary>Restored, they would run again.</summary>
+    /// <summary>The number of finished Jobs, which are omitted because they would run again.</summary>
     public int FinishedJobs { get; private set; }
 
+    /// <summary>Adds an object to the selection, or counts it as omitted.</summary>
     /// <param name="resource">The version to restore.</param>
     public void Add(Change change, JsonObject resource)
     {
@@ -45,8 +54,10 @@ sealed class ObjectSelection(ObjectFilter filter)
             Children++;
         else if (IsFinishedJob(resource))
             FinishedJobs++;
-        else if (!IsEphemeral(resource) && !(state == ObjectState.Deleted && VolumeBindings.DeletesItsDisk(resource)))
-            (KubernetesObject.IsOfUnknownKind(resource) ? OfUnknownKind : Objects).Add(
+        else if (
+            !IsEphemeral(resource) && !(state == ObjectState.Deleted && VolumeBindings.HasDeleteReclaimPolicy(resource))
+        )
+            (KubernetesObject.IsOfUnknownKind(resource) ? UnknownKindObjects : Objects).Add(
                 new(change.Key.ToStringUtf8(), resource, state)
                 {
                     IsStoredAsJson = change.After.Value.Span is [(byte)'{', ..],
@@ -57,7 +68,7 @@ sealed class ObjectSelection(ObjectFilter filter)
     public static bool IsTerminating(JsonObject resource) =>
         resource["metadata"].Field("deletionTimestamp") is not null;
 
-    /// <summary>Ignores the fields that kubectl apply would not change either.</summary>
+    /// <summary>Compares two objects, ignoring the fields that kubectl apply would not change.</summary>
     static bool IsSame(JsonObject one, JsonObject other)
     {
         (one, other) = ((JsonObject)one.DeepClone(), (JsonObject)other.DeepClone());
@@ -66,7 +77,10 @@ sealed class ObjectSelection(ObjectFilter filter)
         return JsonNode.DeepEquals(one, other);
     }
 
-    /// <summary>No controller recreates the data of a PVC, so only those of generic ephemeral volumes count.</summary>
+    /// <summary>
+    /// Returns whether a controller recreates the object. A PVC qualifies only if it belongs to a generic ephemeral
+    /// volume, because no controller can recreate the data of a PVC.
+    /// </summary>
     static bool IsChild(JsonObject resource) =>
         resource["metadata"].Field("ownerReferences") is JsonArray owners
         && owners.Any(owner =>
@@ -74,7 +88,10 @@ sealed class ObjectSelection(ObjectFilter filter)
             && (resource.Kind() != "PersistentVolumeClaim" || owner.Field("kind")?.ToString() == "Pod")
         );
 
-    /// <summary>These record past allocations: the node of a volume, and the address of a Service.</summary>
+    /// <summary>
+    /// Returns whether the object only records a past allocation, such as the node of a volume or the IP address of a
+    /// Service.
+    /// </summary>
     static bool IsEphemeral(JsonObject resource) =>
         resource.Kind() == "VolumeAttachment"
         || (

@@ -4,15 +4,20 @@ using Store.Protocol.History;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>The CustomResourceDefinitions without which the API server rejects restored custom resources.</summary>
-/// <param name="AreRestored">Some of them are restored too.</param>
-/// <param name="Missing">The names of those that exist neither now nor at the restored revision.</param>
+/// <summary>
+/// The CustomResourceDefinitions that the API server requires in order to accept the restored custom resources.
+/// </summary>
+/// <param name="AreRestored">Whether some of the CRDs are part of the restore.</param>
+/// <param name="Missing">The names of the CRDs that exist neither now nor at the restored revision.</param>
 sealed record RequiredCrds(bool AreRestored, IReadOnlyList<string> Missing)
 {
     const string Kind = "CustomResourceDefinition",
         Prefix = "/registry/apiextensions.k8s.io/customresourcedefinitions/";
 
-    /// <summary>Adds deleted CRDs to the objects, and removes custom resources that have no CRD.</summary>
+    /// <summary>
+    /// Adds any deleted CRDs that are required to the list of objects to restore. Removes custom resources that have no
+    /// CRD from the list.
+    /// </summary>
     public static async Task<RequiredCrds> AddAsync(
         HistoryConnection connection,
         List<RestoredObject> objects,
@@ -44,8 +49,11 @@ sealed record RequiredCrds(bool AreRestored, IReadOnlyList<string> Missing)
         return new(areRestored, missing);
     }
 
-    /// <summary>Returns things.example.com for /registry/example.com/things/default/name, and null for built-in kinds.
-    /// CRDs and APIServices are built in, but have such keys too.</summary>
+    /// <summary>
+    /// Returns the name of the CRD that defines an object, such as things.example.com for
+    /// /registry/example.com/things/default/name. Returns <c>null</c> for built-in kinds. CRDs and APIServices are
+    /// built-in kinds, even though their keys look like those of custom resources.
+    /// </summary>
     static string? CrdName(RestoredObject restored) =>
         restored.IsStoredAsJson
         && restored.Resource.Kind() != Kind

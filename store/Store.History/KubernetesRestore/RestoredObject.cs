@@ -3,13 +3,15 @@ using Store.History.Kubernetes;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>The current state of an object that is to be restored.</summary>
+/// <summary>The current state of an object that is being restored.</summary>
 enum ObjectState
 {
     Deleted,
     Changed,
 
-    /// <summary>It has a deletionTimestamp, so anything that is applied now is deleted with it.</summary>
+    /// <summary>
+    /// The object has a deletionTimestamp, so any changes that are applied now will be deleted with it.
+    /// </summary>
     Terminating,
 }
 
@@ -22,10 +24,14 @@ sealed class RestoredObject(string key, JsonObject resource, ObjectState state)
 
     public ObjectState State => state;
 
-    /// <summary>The API server stores custom resources as JSON, and most built-in kinds as protobuf.</summary>
+    /// <summary>
+    /// Whether the object is stored as JSON. The API server stores custom resources as JSON and most built-in kinds as
+    /// protobuf.
+    /// </summary>
     public bool IsStoredAsJson { get; init; }
 
-    /// <summary>The CRD that defines a custom resource after the restore, once <see cref="RequiredCrds"/> has run.
+    /// <summary>
+    /// The CRD that defines this custom resource after the restore. It is set by <see cref="RequiredCrds"/>.
     /// </summary>
     public JsonObject? Crd { get; set; }
 

@@ -5,18 +5,24 @@ using Store.History.Kubernetes;
 namespace Store.History.KubernetesRestore;
 
 /// <summary>
-/// Converts restored objects from their storage version to a version that the API server serves. The two differ for
-/// CustomResourceDefinitions, for kinds that graduated recently, and for objects not written since an upgrade.
+/// Converts restored objects from their storage version to a version that the API server serves. These versions differ
+/// for CustomResourceDefinitions, for kinds that recently graduated to a stable version, and for objects that have not
+/// been written since an upgrade.
 /// </summary>
-/// <remarks>The API server registers an APIService for every group version that it serves, and a
-/// CustomResourceDefinition lists its served versions, so the store itself has the discovery information.</remarks>
+/// <remarks>
+/// The store itself contains the API discovery information. The API server registers an APIService for every group
+/// version that it serves, and each CustomResourceDefinition lists its served versions.
+/// </remarks>
 sealed class ServedVersions(HistoryConnection connection)
 {
     const string ApiServices = "/registry/apiregistration.k8s.io/apiservices/";
 
     readonly Dictionary<string, bool> served = new(StringComparer.Ordinal);
 
-    /// <summary>Converts in place. Removes and returns the objects that only the API server can convert.</summary>
+    /// <summary>
+    /// Converts the objects in place. Objects that only the API server can convert are removed from the list and
+    /// returned.
+    /// </summary>
     public async Task<IReadOnlyList<RestoredObject>> ConvertAsync(List<RestoredObject> objects)
     {
         List<RestoredObject> unserved = [];
@@ -35,7 +41,8 @@ sealed class ServedVersions(HistoryConnection connection)
             return TryConvertCustom(resource, group, version, definition);
         if (IsStable(version))
             return true;
-        // A prerelease group version can be served for other kinds only, so evidence of a stable version comes first.
+        // The API server may serve an alpha or beta group version without serving this kind in it. Prefer the stable
+        // version if the object was written through that version.
         if (!WasWrittenAsStable(resource) && await IsServedAsync(group, version))
             return true;
         return TryConvertToStable(resource, group);
@@ -53,7 +60,7 @@ sealed class ServedVersions(HistoryConnection connection)
             return true;
         if (spec.Field("conversion").Field("strategy")?.ToString() == "Webhook")
             return false;
-        // This is all that the strategy None does.
+        // The None conversion strategy changes only the apiVersion.
         resource["apiVersion"] = $"{group}/{versions[0]}";
         return true;
     }
@@ -65,38 +72,42 @@ sealed class ServedVersions(HistoryConnection connection)
         {
             ("apiextensions.k8s.io", "CustomResourceDefinition") => CrdConversion.TryConvertToV1(resource),
             ("apiregistration.k8s.io", "APIService") => true,
-            // An empty selector matches no pod in v1beta1 and every pod in v1.
+            // This object cannot be converted, because an empty selector matches no pods in v1beta1 but all pods in v1.
             ("policy", "PodDisruptionBudget") when resource["spec"].Field("selector") is JsonObject { Count: 0 } =>
                 false,
             _ => KubernetesSchema.MessageOf(stable, kind) is { } message
-                && resource.All(field => field.Key is "apiVersion" or "kind" or "status" || Fits(field, message)),
+                && resource.All(field =>
+                    field.Key is "apiVersion" or "kind" or "status" || MatchesSchema(field, message)
+                ),
         };
         if (converted)
             resource["apiVersion"] = stable;
         return converted;
     }
 
-    /// <summary>Whether the message has this field and everything below it. Graduation usually keeps the
-    /// schema.</summary>
-    static bool Fits(KeyValuePair<string, JsonNode?> field, string message) =>
+    /// <summary>
+    /// Returns whether the protobuf message type defines a field and all of its nested fields. A kind usually keeps its
+    /// schema when it graduates to a stable version.
+    /// </summary>
+    static bool MatchesSchema(KeyValuePair<string, JsonNode?> field, string message) =>
         field.Key.StartsWith(KubernetesObject.UnknownField, StringComparison.Ordinal)
         || KubernetesSchema
             .FieldsOf(message)
             .Any(known =>
                 known.Shape == FieldShape.Inline
-                    ? Fits(field, known.Type)
-                    : known.Name == field.Key && Fits(field.Value, known)
+                    ? MatchesSchema(field, known.Type)
+                    : known.Name == field.Key && MatchesSchema(field.Value, known)
             );
 
-    static bool Fits(JsonNode? value, KubernetesField known) =>
+    static bool MatchesSchema(JsonNode? value, KubernetesField known) =>
         value switch
         {
             _ when known.Type is "meta.v1.ObjectMeta" or "runtime.RawExtension" => true,
-            JsonArray items => items.All(item => Fits(item, known)),
+            JsonArray items => items.All(item => MatchesSchema(item, known)),
             JsonObject map when known.Shape == FieldShape.Map => map.All(entry =>
-                Fits(entry.Value, known with { Shape = FieldShape.One })
+                MatchesSchema(entry.Value, known with { Shape = FieldShape.One })
             ),
-            JsonObject fields => fields.All(field => Fits(field, known.Type)),
+            JsonObject fields => fields.All(field => MatchesSchema(field, known.Type)),
             _ => true,
         };
 

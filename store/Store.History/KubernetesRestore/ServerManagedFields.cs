@@ -3,11 +3,13 @@ using Store.History.Kubernetes;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>Removes the fields that would make Kubernetes reject a restored object, or delete it again.</summary>
+/// <summary>Removes the fields that would cause Kubernetes to reject a restored object or delete it again.</summary>
 static class ServerManagedFields
 {
-    /// <summary>The API server gives these anew. The owners of then are known by their uids: the garbage collector
-    /// deletes what names one that is gone.</summary>
+    /// <summary>
+    /// The metadata fields that the API server assigns. Owner references are included because they identify owners by
+    /// UID, and the garbage collector deletes an object whose owner no longer exists.
+    /// </summary>
     static readonly string[] MetadataFields =
     [
         "uid",
@@ -21,7 +23,9 @@ static class ServerManagedFields
         "selfLink",
     ];
 
-    /// <summary>With these a claim counts as bound already, and is given up as lost.</summary>
+    /// <summary>
+    /// The annotations that mark a PVC as already bound, which would put a restored PVC in the Lost phase.
+    /// </summary>
     static readonly string[] BindingAnnotations =
     [
         "pv.kubernetes.io/bind-completed",
@@ -29,7 +33,10 @@ static class ServerManagedFields
         "volume.kubernetes.io/selected-node",
     ];
 
-    /// <summary>Kubernetes gives a Job a selector and labels by its uid, and refuses those of another one.</summary>
+    /// <summary>
+    /// The labels that Kubernetes generates for a Job along with its UID-based selector. The API server rejects a new
+    /// Job that reuses the label values of another Job.
+    /// </summary>
     static readonly string[] JobLabels =
     [
         "batch.kubernetes.io/controller-uid",
@@ -56,8 +63,8 @@ static class ServerManagedFields
 
     static void RemoveOfKind(JsonObject resource, string kind)
     {
-        // So that it waits for the claim of that name. One that names a uid which is gone is given back, and its data
-        // may be deleted.
+        // Remove the UID from the claim reference, so that the volume waits for a PVC with the same name. Kubernetes
+        // releases a volume that references the UID of a deleted PVC, and may then delete its data.
         if (kind == "PersistentVolume" && resource["spec"].Field("claimRef") is JsonObject claim)
             Remove(claim, ["uid", "resourceVersion"]);
         if (
@@ -68,7 +75,8 @@ static class ServerManagedFields
             && spec["template"].Field("metadata").Field("labels") is JsonObject labels
         )
             Remove(labels, JobLabels);
-        // Kubernetes deletes the token of a ServiceAccount that is gone, and fills in one for the account of now.
+        // Kubernetes deletes a token Secret that references a deleted ServiceAccount. Removing the old UID and token
+        // causes Kubernetes to issue a new token for the current ServiceAccount.
         if (kind == "Secret" && resource["type"]?.ToString() == "kubernetes.io/service-account-token")
         {
             (resource["metadata"].Field("annotations") as JsonObject)?.Remove("kubernetes.io/service-account.uid");
@@ -76,8 +84,8 @@ static class ServerManagedFields
         }
     }
 
-    /// <summary>kubectl would refuse the whole object for them.</summary>
-    /// <returns>How many there were.</returns>
+    /// <summary>Removes unknown fields, which would cause kubectl to reject the whole object.</summary>
+    /// <returns>The number of fields removed.</returns>
     public static int RemoveUnknown(JsonNode? node)
     {
         if (node is JsonArray list)

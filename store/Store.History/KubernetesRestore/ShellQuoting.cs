@@ -2,7 +2,10 @@ using System.Buffers;
 
 namespace Store.History.KubernetesRestore;
 
-/// <summary>Quotes a word of a command that the user will copy. Role names can contain spaces, ; and $(...).</summary>
+/// <summary>
+/// Quotes an argument of a shell command that the user will copy. Kubernetes Role names can contain spaces, semicolons
+/// and $(...).
+/// </summary>
 static class ShellQuoting
 {
     static readonly SearchValues<char> Plain = SearchValues.Create(

@@ -16,7 +16,10 @@ sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredOb
 
     static readonly SearchValues<char> NameCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789.-");
 
-    /// <summary>These are restored too, and bind to the PVC of the same name.</summary>
+    /// <summary>
+    /// The names of the PersistentVolumes that are also being restored. Each of these volumes binds to the restored PVC
+    /// named in its claimRef.
+    /// </summary>
     readonly HashSet<string?> restoredVolumes =
     [
         .. objects
@@ -27,13 +30,16 @@ sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredOb
     enum VolumeState
     {
         Unknown,
-        Gone,
+        Missing,
         Free,
         Released,
         BoundElsewhere,
     }
 
-    /// <summary>Removes the name of a volume that the PVC cannot get, for which it would wait forever.</summary>
+    /// <summary>
+    /// Prepares a restored PVC for binding. If its volume is unavailable, the volume name is removed, because the PVC
+    /// would otherwise stay pending forever.
+    /// </summary>
     /// <returns>The lines to report.</returns>
     public async Task<IReadOnlyList<string>> PrepareAsync(RestoredObject restored)
     {
@@ -50,68 +56,75 @@ sealed class VolumeBindings(HistoryConnection connection, IEnumerable<RestoredOb
         var state = await StateAsync(name, metadata);
         if (state == VolumeState.Free)
             return [];
-        var volume = $"Volume {name} of claim {metadata.Field("namespace")}/{metadata.Field("name")}";
+        var volume = $"Volume {name} of PVC {metadata.Field("namespace")}/{metadata.Field("name")}";
         if (state is VolumeState.Released or VolumeState.Unknown)
             return
             [
-                $"{volume} {(state == VolumeState.Released ? "waits" : "may wait")} for the claim of then. Let it"
-                    + " take this one, too:",
+                $"{volume} {(state == VolumeState.Released ? "is" : "may be")} still reserved for the deleted PVC. To"
+                    + $" let it bind to the restored PVC, run:",
                 $"kubectl patch pv {name} --type json -p '[{{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}}]'",
             ];
         spec.Remove("volumeName");
         return
         [
-            $"{volume} {(state == VolumeState.Gone ? "is gone" : "has another claim now")}: this claim gets a"
-                + " new one, without the data.",
+            $"{volume} {(state == VolumeState.Missing ? "no longer exists" : "is bound to another PVC")}. The restored"
+                + $" PVC gets a new volume without the data.",
         ];
     }
 
-    /// <summary>With this policy the driver that made the disk deletes it, and only then the volume. A claim of a
-    /// volume without a disk would bind, and no pod could start.</summary>
-    public static bool DeletesItsDisk(JsonObject resource) =>
+    /// <summary>
+    /// Returns whether the object is a dynamically provisioned PersistentVolume with the Delete reclaim policy. The
+    /// storage driver deletes the disk of such a volume before it deletes the PersistentVolume object. If the object
+    /// were restored, a PVC would bind to a volume without a disk, and no pod that uses the PVC could start.
+    /// </summary>
+    public static bool HasDeleteReclaimPolicy(JsonObject resource) =>
         resource.Kind() == "PersistentVolume"
         && resource["spec"].Field("persistentVolumeReclaimPolicy")?.ToString() == "Delete"
         && resource["metadata"].Field("annotations").Field("pv.kubernetes.io/provisioned-by") is not null;
 
-    /// <summary>The data of a claim that is being deleted goes with it, unless its volume says otherwise.</summary>
+    /// <summary>
+    /// Returns instructions for keeping the data of a terminating PVC. The data is deleted with the PVC unless the
+    /// volume's reclaim policy is Retain.
+    /// </summary>
     public static IReadOnlyList<string> RetainInstructions(JsonObject resource) =>
         resource.Kind() == "PersistentVolumeClaim"
         && resource["spec"].Field("volumeName")?.ToString() is { } name
         && IsObjectName(name)
             ?
             [
-                $"Claim {resource["metadata"].Field("namespace")}/{resource["metadata"].Field("name")} is being"
-                    + " deleted. Keep its data before it is gone:",
+                $"PVC {resource["metadata"].Field("namespace")}/{resource["metadata"].Field("name")} is terminating. To"
+                    + $" keep its data, run this command before the PVC is deleted:",
                 $"kubectl patch pv {name} -p '{{\"spec\":{{\"persistentVolumeReclaimPolicy\":\"Retain\"}}}}'",
             ]
             : [];
 
     async Task<VolumeState> StateAsync(string name, JsonNode? claim)
     {
-        // Users may write any text there, and the name becomes part of a command.
+        // Validate the name, because users control it and it becomes part of a shell command.
         if (!IsObjectName(name))
-            return VolumeState.Gone;
+            return VolumeState.Missing;
         try
         {
             var volume = await ObjectLookup.ReadAsync(connection, Prefix + name, null);
             if (!volume.Exists || volume.Resource.Field("metadata").Field("deletionTimestamp") is not null)
-                return VolumeState.Gone;
+                return VolumeState.Missing;
             if (volume.Resource is null)
                 return VolumeState.Unknown;
             var claimRef = volume.Resource["spec"].Field("claimRef");
             return claimRef is null ? VolumeState.Free
-                : !Same(claimRef, claim, "namespace") || !Same(claimRef, claim, "name") ? VolumeState.BoundElsewhere
+                : !FieldEquals(claimRef, claim, "namespace") || !FieldEquals(claimRef, claim, "name")
+                    ? VolumeState.BoundElsewhere
                 : claimRef.Field("uid") is null ? VolumeState.Free
                 : VolumeState.Released;
         }
         catch (Exception exception) when (exception is BackupException or RpcException)
         {
-            // Whoever may read the claims need not be allowed to read the volumes.
+            // A user who can read PVCs may not have permission to read PersistentVolumes.
             return VolumeState.Unknown;
         }
     }
 
-    static bool Same(JsonNode one, JsonNode? other, string field) =>
+    static bool FieldEquals(JsonNode one, JsonNode? other, string field) =>
         one.Field(field)?.ToString() == other.Field(field)?.ToString();
 
     static bool IsObjectName(string text) =>

@@ -5,26 +5,32 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Plans a restore whose old values are only in backups. <see cref="Totals"/> and <see cref="Kept"/> are
-/// complete once its changes have been enumerated.</summary>
+/// <summary>
+/// Plans a restore whose old values exist only in backups. The <see cref="Totals"/> and <see cref="Kept"/> properties
+/// are complete only after the plan's changes have been enumerated.
+/// </summary>
 public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
 {
     public long PlannedRevision => restore.PlannedRevision;
 
     public RestoreTotals Totals { get; } = new();
 
-    /// <summary>The latest writes of the keys that stay unchanged.</summary>
+    /// <summary>The keys that the restore leaves unchanged, each represented by its latest write.</summary>
     public BoundedKeyList<Change> Kept { get; } = new();
 
-    /// <summary>Returns the keys of the reverted revision that have not changed since, and keeps the others.</summary>
+    /// <summary>
+    /// Returns the keys that can be reverted because they have not changed since the revision being reverted. Keys that
+    /// have changed are recorded in <see cref="Kept"/>.
+    /// </summary>
     public IEnumerable<KeyVersions> Revertible(IEnumerable<Change> changes)
     {
         foreach (var change in changes)
         {
             var current = reader.Current(change.Key);
             var last = reader.LastWrite(current is null ? ChangeKind.Deleted : ChangeKind.Changed, change.Key);
-            // A deleted key may have been created and deleted again since.
-            if (current?.ModRevision != change.After?.ModRevision || last.Position?.Revision > restore.UndoneRevision)
+            // Also check the last write, because a key that the revision deleted may have been recreated and deleted
+            // again later.
+            if (current?.ModRevision != change.After?.ModRevision || last.Position?.Revision > restore.RevertedRevision)
             {
                 Totals.Kept++;
                 Kept.Add(last, change.Key.Length);
@@ -34,7 +40,8 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
         }
     }
 
-    /// <param name="keys">Each key's version in the backup, and its current one.</param>
+    /// <summary>Returns the changes that the restore must write.</summary>
+    /// <param name="keys">The backup version and the current version of each key.</param>
     public async IAsyncEnumerable<Change> ChangesAsync(IAsyncEnumerable<KeyVersions> keys, Revision current)
     {
         await foreach (var key in keys.Where(key => key.Old?.ModRevision != key.New?.ModRevision))
@@ -51,8 +58,11 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
         }
     }
 
-    /// <summary>Each transaction writes its keys only if none of them has changed since the plan.</summary>
-    public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long bytesMax)
+    /// <summary>
+    /// Splits changes into transactions. Each transaction writes its keys only if none of them has changed since the
+    /// plan was computed.
+    /// </summary>
+    public static IEnumerable<TxnRequest> Transactions(IEnumerable<Change> changes, long maxBytes)
     {
         var (txn, bytes) = (new TxnRequest(), 0L);
         foreach (var change in changes)
@@ -69,9 +79,9 @@ public sealed class BackupRestorePlan(HistoryReader reader, Restore restore)
                     RequestPut = new() { Key = change.Key, Value = after.Value },
                 }
                 : new RequestOp { RequestDeleteRange = new() { Key = change.Key } };
-            // Includes their tags and lengths.
+            // The extra 16 bytes cover the protobuf tags and length prefixes.
             var size = compare.CalculateSize() + operation.CalculateSize() + 16;
-            if (bytes > 0 && (bytes + size > bytesMax || txn.Success.Count == ProposalCheck.OperationsLeast))
+            if (bytes > 0 && (bytes + size > maxBytes || txn.Success.Count == ProposalCheck.MinOperations))
             {
                 yield return txn;
                 (txn, bytes) = (new(), 0);

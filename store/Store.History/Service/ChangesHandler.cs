@@ -5,15 +5,19 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Lists the changes of a range, newest first: those since the last compaction, then those in the backups.
+/// <summary>
+/// Lists the changes in a range, newest first. It reads the changes since the last compaction from the member, and then
+/// older changes from backups.
 /// </summary>
 public sealed class ChangesHandler(HistoryContextFactory contexts)
 {
-    public const int LimitMax = 100_000;
+    public const int MaxLimit = 100_000;
 
     const int DefaultLimit = 1_000;
 
-    /// <summary>The memory for a change that was found in the index but is not read yet.</summary>
+    /// <summary>
+    /// The memory in bytes that one change uses after it is found in the index and before its value is read.
+    /// </summary>
     const int IndexedChangeBytes = 64;
 
     public async Task ChangesAsync(ChangesRequest request, RpcCall call)
@@ -22,8 +26,8 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
         request.Limit = request.Limit switch
         {
             0 => DefaultLimit,
-            > 0 and < LimitMax => request.Limit,
-            _ => LimitMax,
+            > 0 and < MaxLimit => request.Limit,
+            _ => MaxLimit,
         };
         using var context = await contexts.OpenAsync(call, request.Yaml, request.Limit * IndexedChangeBytes);
         var response = new ChangesResponse { Header = context.Header };
@@ -45,7 +49,7 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             await SendFromBackupsAsync(context, request, compacted);
     }
 
-    /// <returns>The number of changes sent.</returns>
+    /// <summary>Sends changes from the member's own history, and returns the number of changes sent.</summary>
     static async Task<int> SendStoredAsync(
         HistoryContext context,
         ChangesRequest request,
@@ -86,7 +90,8 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
         }
         catch (RpcException) when (since is null)
         {
-            // The client named no point in time, so the versions that survived compaction are a complete response.
+            // The backups cannot be queried, but the client did not request a start time. It is therefore sufficient to
+            // return the versions that survived compaction.
             await SendStoredAsync(context, request, Revision.None, new());
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.PermissionDenied)

@@ -22,26 +22,29 @@ public sealed class HistoryContextFactory(
     ApiOptions options
 )
 {
-    int PageBytes => (int)Math.Min(options.Memory.Answers, HistoryReader.PageBytesMax);
+    int PageBytes => (int)Math.Min(options.Memory.ResponsesPerClient, HistoryReader.MaxPageBytes);
 
-    /// <summary>The memory for reading a range page by page.</summary>
+    /// <summary>Returns the memory in bytes that is needed to read a range page by page.</summary>
     public long PageBytesOf(ByteString rangeEnd) => rangeEnd.IsEmpty ? 0 : PageBytes;
 
-    /// <summary>The view is linearizable: it contains every write that was acknowledged before the call.</summary>
+    /// <summary>
+    /// Reserves memory and pins a linearizable view, which contains every write that was acknowledged before the call.
+    /// </summary>
     /// <param name="extraBytes">The memory that the call needs in addition to the values in flight.</param>
     public async Task<HistoryContext> OpenAsync(RpcCall call, bool isYaml, long extraBytes = 0)
     {
         (await node.ReadIndexAsync(call)).ThrowIfFailed();
-        var yamlBytes = isYaml ? YamlValue.MemoryBytes(options.RequestBytesMax) : 0;
+        var yamlBytes = isYaml ? YamlValue.MemoryBytes(options.MaxRequestBytes) : 0;
         var memory = await call.AcquireAsync(
             flow.Bytes.Responses,
-            4L * options.RequestBytesMax + yamlBytes + extraBytes
+            4L * options.MaxRequestBytes + yamlBytes + extraBytes
         );
         PinnedView? view = null;
         try
         {
             view = flow.PinnedViews.Pin(node, call.Http);
-            // Checked after the view is pinned, so that the caller reads nothing written since a revocation.
+            // Check for revocation after pinning the view, so that the caller cannot read anything written after its
+            // access was revoked.
             call.Stream!.ThrowIfRevoked();
             var denial = Authorization.Check(view.View.Auth, call.Credentials, RequiredAccess.ReadCompacted, _ => null);
             var clock = node.Clock;
@@ -89,7 +92,10 @@ public sealed class HistoryContext(
 
     public RevisionResolver Resolver => new(Reader);
 
-    /// <summary>Releases the current reservation first: calls that held one while waiting could deadlock.</summary>
+    /// <summary>
+    /// Replaces the call's memory reservation. The current reservation is released first, because calls could deadlock
+    /// if they kept their memory while waiting for more.
+    /// </summary>
     public async Task ReserveAsync(long bytes)
     {
         reservation.Dispose();
@@ -101,7 +107,7 @@ public sealed class HistoryContext(
     public async Task<RangeSnapshot> ReadRangeAsync(PointInTime? at, ByteString key, ByteString rangeEnd)
     {
         if (Resolver.TryResolve(at, out var resolved))
-            return new(resolved, Reader.Content(key, rangeEnd, new(resolved.Revision)).ToAsyncEnumerable());
+            return new(resolved, Reader.KeyValuesAt(key, rangeEnd, new(resolved.Revision)).ToAsyncEnumerable());
         try
         {
             return await RangeSnapshot.FromBackupsAsync(Agent, Resolver.ToAbsolute(at!), key, rangeEnd);

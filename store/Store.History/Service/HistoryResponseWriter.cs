@@ -12,10 +12,12 @@ using Store.State;
 namespace Store.History.Service;
 
 /// <summary>Sends the results of a history stream in messages of bounded size.</summary>
-/// <param name="isYaml">Converts the values that are Kubernetes objects to YAML.</param>
+/// <param name="isYaml">Whether to convert values that are Kubernetes objects to YAML.</param>
 public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, bool isYaml)
 {
-    /// <summary>Only a message with a single item can be larger.</summary>
+    /// <summary>
+    /// The maximum size of a message in bytes. A message can exceed this size only if it contains a single item.
+    /// </summary>
     const int MessageBytes = 256 << 10;
 
     public Task SendAsync(IMessage response) => SendAsync(response, call.Aborted);
@@ -24,13 +26,14 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
     {
         if (isYaml)
             foreach (var keyValue in ValuesOf(response))
-                if (keyValue is not null && YamlValue.Of(keyValue.Value) is { } yaml)
+                if (keyValue is not null && YamlValue.Render(keyValue.Value) is { } yaml)
                     keyValue.Value = ByteString.CopyFromUtf8(yaml);
         return timeout.SendAsync(call.Stream!.WriteAsync(response, cancellationToken));
     }
 
-    /// <param name="response">The fields of the first message.</param>
-    /// <param name="complete">Sets the fields of the last message, after all items were read.</param>
+    /// <summary>Sends items in as many messages as needed.</summary>
+    /// <param name="response">The first message, with its other fields already set.</param>
+    /// <param name="complete">Sets the fields of the last message after all items have been read.</param>
     public async Task SendAsync<TResponse, TItem>(
         TResponse response,
         IAsyncEnumerable<TItem> items,
@@ -56,8 +59,10 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
         await SendAsync(response);
     }
 
-    /// <summary>Sends a difference without decoding its rows, of which there can be millions. The conversion to YAML
-    /// needs them decoded.</summary>
+    /// <summary>
+    /// Sends a diff without decoding its rows, because a diff can have millions of rows. The rows are decoded only if
+    /// they must be converted to YAML.
+    /// </summary>
     public async Task SendAsync(DifferenceResponse response, IEnumerable<EncodedChange> changes)
     {
         var encoded = new ArrayBufferWriter<byte>(MessageBytes);
@@ -84,7 +89,10 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
             _ => totals.Changed++,
         };
 
-    /// <summary>Appends the encoded changes to the response's own fields, which protobuf allows in any order.</summary>
+    /// <summary>
+    /// Appends the encoded changes to the response's other fields. This is valid because protobuf allows fields in any
+    /// order.
+    /// </summary>
     async Task SendEncodedAsync(DifferenceResponse response, ArrayBufferWriter<byte> changes)
     {
         if (isYaml)

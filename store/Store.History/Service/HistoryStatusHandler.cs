@@ -8,7 +8,7 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Reports how far back the member's history and the backups go.</summary>
+/// <summary>Reports the time ranges that the member's history and the backups cover.</summary>
 public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, AccessControl access, AgentPool agents)
 {
     public async ValueTask<RpcResult> BoundsAsync(BoundsRequest _, RpcCall call)
@@ -28,10 +28,12 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         );
     }
 
-    /// <summary>Needs no leader, because a cluster that has lost its quorum may need the backups most.</summary>
+    /// <summary>
+    /// Returns the backup status. This does not require a leader, because backups matter most after quorum loss.
+    /// </summary>
     public async ValueTask<RpcResult> BackupsAsync(BackupsRequest request, RpcCall call)
     {
-        var mayBackUp = (await access.AdmitAsync(call.Http, RequiredAccess.BackUp)).Error == StoreError.None;
+        var mayBackUp = (await access.AdmitAsync(call.Http, RequiredAccess.Backup)).Error == StoreError.None;
         BackupsResponse response;
         try
         {
@@ -48,7 +50,9 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         return RpcResult.Of(response);
     }
 
-    /// <summary>Error messages can contain the location too.</summary>
+    /// <summary>
+    /// Removes the backup location from a response, including the error messages that may contain it.
+    /// </summary>
     static void Redact(BackupsResponse response)
     {
         response.Location = "";

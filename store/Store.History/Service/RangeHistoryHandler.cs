@@ -7,7 +7,7 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Reads a range at one point in time, or compares it between two.</summary>
+/// <summary>Reads a range at one point in time, or compares it between two points in time.</summary>
 public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
 {
     public async Task ContentAsync(ContentRequest request, RpcCall call)
@@ -84,6 +84,6 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
             }
             : throw StatusMapping.ToException(
                 StatusCode.InvalidArgument,
-                $"from is revision {from.Revision} and lies behind to, which is {to.Revision}: swap them"
+                $"'from' (revision {from.Revision}) must not be later than 'to' (revision {to.Revision})"
             );
 }

@@ -7,8 +7,8 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>The keys of a range at one revision, in key order. They can be enumerated once.</summary>
-/// <param name="Source">The agent's responses, if the keys come from backups.</param>
+/// <summary>The keys of a range at one revision, in key order. They can be enumerated only once.</summary>
+/// <param name="Source">The agent's response stream, if the keys are read from backups.</param>
 public sealed record RangeSnapshot(
     ResolvedRevision At,
     IAsyncEnumerable<KeyValue> Keys,
@@ -32,12 +32,15 @@ public sealed record RangeSnapshot(
         if (await responses.MoveNextAsync() && responses.Current.Content?.At is { } resolved)
             return new(resolved, ValidateAsync(responses, new(key.Memory, rangeEnd.Memory)), responses);
         await responses.DisposeAsync();
-        throw AgentErrors.Failed("the backup agent did not say what it has read");
+        throw AgentErrors.Failed("the backup agent's response does not specify the revision that it read");
     }
 
     public ValueTask DisposeAsync() => Source?.DisposeAsync() ?? default;
 
-    /// <summary>A restore writes these keys with the caller's permissions, which the agent does not have.</summary>
+    /// <summary>
+    /// Checks that the backup agent returns only keys in the requested range. A restore writes these keys with the
+    /// caller's permissions, so a compromised agent could otherwise modify keys that it has no permission to write.
+    /// </summary>
     static async IAsyncEnumerable<KeyValue> ValidateAsync(IAsyncEnumerator<AgentResponse> responses, RangeOrder range)
     {
         do

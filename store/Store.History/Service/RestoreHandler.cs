@@ -9,7 +9,9 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Plans restores and reverts. A dry run sends the plan; otherwise <see cref="RestoreWriter"/> applies it.
+/// <summary>
+/// Plans restores and reverts. For a dry run, the plan is returned to the client. Otherwise, the plan is passed to
+/// <see cref="RestoreWriter"/>.
 /// </summary>
 public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter writer)
 {
@@ -33,7 +35,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             return;
         }
         await using var old = await context.ReadRangeAsync(request.To, request.Key, request.RangeEnd);
-        var current = context.Reader.Content(request.Key, request.RangeEnd, context.Revision).ToAsyncEnumerable();
+        var current = context.Reader.KeyValuesAt(request.Key, request.RangeEnd, context.Revision).ToAsyncEnumerable();
         var plan = new BackupRestorePlan(context.Reader, restore);
         await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, request.DryRun, request.Raw);
     }
@@ -45,13 +47,13 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         {
             PlannedRevision = request.PlannedRevision,
             DeleteNew = true,
-            UndoneRevision = request.Revision,
+            RevertedRevision = request.Revision,
         };
-        // Rejects a future revision.
+        // TryResolve throws if the revision is in the future.
         _ = context.Resolver.TryResolve(new() { Revision = request.Revision }, out _);
         if (context.Resolver.TryResolve(new() { Revision = request.Revision - 1 }, out var to))
         {
-            var keys = context.Reader.KeysOf(new(request.Revision));
+            var keys = context.Reader.KeysChangedAt(new(request.Revision));
             var (first, last) = await writer.AuthorizeKeysAsync(call, keys, request.DryRun);
             restore.Key = first ?? AllKeys;
             restore.RangeEnd = last is null ? ByteString.Empty : ByteString.CopyFrom([.. last.Span, 0]);
@@ -64,7 +66,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, request.DryRun, request.Raw);
     }
 
-    /// <summary>Returns the changes of a compacted revision, and the revision before it.</summary>
+    /// <summary>Reads the changes of a compacted revision from backups. Also returns the preceding revision.</summary>
     async Task<(ResolvedRevision, List<Change>)> ReadFromBackupsAsync(HistoryContext context, long revision)
     {
         var query = new ChangesRequest
@@ -73,7 +75,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
             RangeEnd = AllKeys,
             Since = new() { Revision = revision - 1 },
             Before = new() { Revision = revision + 1 },
-            Limit = ChangesHandler.LimitMax,
+            Limit = ChangesHandler.MaxLimit,
         };
         var (all, bytes) = (new ChangesResponse(), 0L);
         try
@@ -83,7 +85,8 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
                 writer.RequireWithinLimit(bytes += response.CalculateSize());
                 all.MergeFrom(response.Changes);
             }
-            // Otherwise an agent could overwrite any key by naming the key's current revision.
+            // Without this check, an agent could overwrite any key by reporting a change at that key's current
+            // revision.
             if (all.Changes.Any(change => change.After is { } after && after.ModRevision != revision))
                 throw AgentErrors.InvalidResponse;
         }
@@ -94,8 +97,8 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         return all.More
             ? throw StatusMapping.ToException(
                 StatusCode.FailedPrecondition,
-                $"revision {revision} has changed more than {query.Limit} keys: restore their ranges to"
-                    + $" revision {revision - 1} instead"
+                $"revision {revision} changed more than {query.Limit} keys; restore the affected ranges to revision"
+                    + $" {revision - 1} instead"
             )
             : (all.Since, [.. all.Changes]);
     }

@@ -12,23 +12,26 @@ using Store.State;
 
 namespace Store.History.Service;
 
-/// <summary>Checks the permissions and limits of a restore plan, and writes it through the log.</summary>
-/// <param name="bytesMax">The memory that one restore may take.</param>
+/// <summary>Checks the permissions and limits of a restore plan, and writes it through the Raft log.</summary>
+/// <param name="maxBytes">The maximum memory in bytes that one restore may use.</param>
 public sealed class RestoreWriter(
     INode node,
     MemberIdentity identity,
     AccessControl access,
-    long bytesMax,
+    long maxBytes,
     ApiOptions options
 )
 {
-    /// <summary>The memory of a planned change in addition to its encoded size.</summary>
+    /// <summary>The memory in bytes that a planned change uses in addition to its encoded size.</summary>
     const int ChangeOverheadBytes = 64;
 
     const long FirstReservationBytes = 4 << 20;
 
-    /// <summary>A revert needs permissions for each key of its revision, but not for the keys between them.</summary>
-    /// <returns>The first and the last key, or nulls if there are none.</returns>
+    /// <summary>
+    /// Authorizes a revert. The caller needs permission for each key that the reverted revision changed, but not for
+    /// the whole range that these keys span.
+    /// </summary>
+    /// <returns>The first and last keys, or <c>null</c> for both if the revision changed no keys.</returns>
     public async Task<(ByteString? First, ByteString? Last)> AuthorizeKeysAsync(
         RpcCall call,
         IEnumerable<ByteString> keys,
@@ -42,7 +45,7 @@ public sealed class RestoreWriter(
             call.Aborted.ThrowIfCancellationRequested();
             ends = (ends.First ?? page[0], page[^1]);
             var required = page.SelectMany(key => accessTo(key, ByteString.Empty).Keys);
-            if (!access.IsOff)
+            if (!access.IsAuthDisabled)
                 await access.RequireAsync(call, new(AccessKind.Keys) { Keys = [.. required] });
         }
         return ends;
@@ -50,17 +53,18 @@ public sealed class RestoreWriter(
 
     public void RequireWithinLimit(long bytes, long deletedKeys = 0)
     {
-        if (bytes > bytesMax || deletedKeys > options.Memory.DeletedKeys)
+        if (bytes > maxBytes || deletedKeys > options.Memory.DeletedKeys)
             throw StatusMapping.ToException(
                 StatusCode.ResourceExhausted,
-                $"this writes {bytes >> 20} MiB at once, and the limit is {bytesMax >> 20} MiB: "
-                    + "restore smaller ranges one after the other, or raise --read-response-bytes-max"
+                $"the restore would write {bytes >> 20} MiB at once, but the limit is {maxBytes >> 20} MiB; restore"
+                    + $" smaller ranges one at a time, or raise --max-read-response-bytes"
             );
     }
 
     /// <summary>
-    /// Applies a plan from the member's history as one command. Its size is checked before it enters the log, and
-    /// cannot grow afterwards: the command fails if a key has changed since the plan.
+    /// Applies a restore plan from the member's history as a single command. The size of the plan is checked before the
+    /// command is proposed. The plan cannot grow afterward, because the command fails if a key has changed since the
+    /// plan was computed.
     /// </summary>
     public async Task ApplyAsync(
         HistoryContext context,
@@ -70,25 +74,27 @@ public sealed class RestoreWriter(
         bool isRaw
     )
     {
-        plan.Measure();
+        plan.ComputeTotals();
         response.Totals = plan.Totals;
         if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 })
         {
-            RequireAllowed(plan.WritesObjects && !isRaw, plan.IsOutdated);
+            RequireAllowed(plan.WritesKubernetesObjects && !isRaw, plan.IsOutdated);
             RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
             await context.ReserveAsync(plan.Bytes);
             if (restore.PlannedRevision == 0)
                 restore.PlannedRevision = context.Revision.Value;
             var command = new Command { Restore = restore };
-            var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.Of(restore));
+            var result = await ProposeAsync<RestoreResponse>(context, command, RequiredAccess.For(restore));
             (response.Header, response.Totals) = (result.Header, result.Totals);
             response.Revisions.Add(result.Header.Revision);
         }
         await context.Responses.SendAsync(response);
     }
 
-    /// <summary>Applies a plan from backups. Members do not have its values, so they are written in transactions that
-    /// compare each key.</summary>
+    /// <summary>
+    /// Applies a plan from backups. The members no longer have the old values, so the values are written in
+    /// transactions that compare each key's revision.
+    /// </summary>
     public async Task ApplyAsync(
         HistoryContext context,
         BackupRestorePlan plan,
@@ -100,17 +106,19 @@ public sealed class RestoreWriter(
         var all = await CollectAsync(context, changes, plan.PlannedRevision, isRaw);
         try
         {
-            foreach (var txn in BackupRestorePlan.Transactions(all, options.RequestBytesMax))
+            foreach (var txn in BackupRestorePlan.Transactions(all, options.MaxRequestBytes))
             {
                 var command = new Command { Txn = txn };
-                var result = await ProposeAsync<TxnResponse>(context, command, RequiredAccess.Of(txn));
+                var result = await ProposeAsync<TxnResponse>(context, command, RequiredAccess.For(txn));
                 if (!result.Succeeded)
-                    throw response.Revisions.Count == 0 ? StatusMapping.ToException(StoreError.PlanOutdated) : Partial;
+                    throw response.Revisions.Count == 0
+                        ? StatusMapping.ToException(StoreError.PlanOutdated)
+                        : PartialRestoreError;
                 response.Header = result.Header;
                 response.Revisions.Add(result.Header.Revision);
             }
         }
-        // The client needs the revisions that were written to undo them.
+        // Report the revisions that were already written, so that the client can undo them.
         catch when (response.Revisions.Count > 0 && !context.Call.Http.RequestAborted.IsCancellationRequested)
         {
             await context.Responses.SendAsync(response, CancellationToken.None);
@@ -120,7 +128,7 @@ public sealed class RestoreWriter(
         await context.Responses.SendAsync(response);
     }
 
-    /// <summary>Checks the whole plan before the first key is written.</summary>
+    /// <summary>Collects and checks the whole plan before the first key is written.</summary>
     async Task<List<Change>> CollectAsync(
         HistoryContext context,
         IAsyncEnumerable<Change> changes,
@@ -137,19 +145,21 @@ public sealed class RestoreWriter(
             RequireWithinLimit(bytes += ChangeOverheadBytes + change.CalculateSize());
             if (bytes > reserved)
                 await context.ReserveAsync(
-                    reserved = Math.Min(bytesMax, Math.Max(FirstReservationBytes, 4 * reserved))
+                    reserved = Math.Min(maxBytes, Math.Max(FirstReservationBytes, 4 * reserved))
                 );
             all.Add(change);
         }
         return all;
     }
 
-    /// <summary>Authorizes again, because the state machine rejects credentials from before a change of users or roles.
+    /// <summary>
+    /// Proposes a command. The call is first reauthorized, because the state machine rejects credentials that were
+    /// checked before the latest change to users or roles.
     /// </summary>
     async Task<TResponse> ProposeAsync<TResponse>(HistoryContext context, Command command, RequiredAccess required)
     {
         await access.RequireAsync(context.Call, required);
-        // A restore in several transactions stops when its call is canceled or its permission is revoked.
+        // A restore that spans several transactions stops when its call is canceled or its permission is revoked.
         context.Call.Aborted.ThrowIfCancellationRequested();
         context.Call.Stream?.ThrowIfRevoked();
         var result = await node.ProposeAsync(command, context.Call, identity);
@@ -161,17 +171,17 @@ public sealed class RestoreWriter(
         if (bypassesApiServer)
             throw StatusMapping.ToException(
                 StatusCode.FailedPrecondition,
-                "these keys belong to a Kubernetes, and writing them goes past its API server: "
-                    + "take the objects' YAML and kubectl apply, or ask for raw keys (--raw)"
+                "these keys belong to Kubernetes, and writing them directly bypasses the API server; apply the objects'"
+                    + " YAML with kubectl, or use --raw to write the keys anyway"
             );
         if (isOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
     }
 
-    static RpcException Partial =>
+    static RpcException PartialRestoreError =>
         StatusMapping.ToException(
             StatusCode.Aborted,
-            "keys have changed since the plan was made, and only a part was restored: look at a new plan for the"
-                + " rest"
+            "the restore was only partially applied because keys changed after the plan was computed; request a new"
+                + " plan for the remaining keys"
         );
 }

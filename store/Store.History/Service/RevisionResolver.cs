@@ -6,7 +6,10 @@ using static Store.Protocol.History.PointInTime;
 
 namespace Store.History.Service;
 
-/// <summary>Resolves points in time to revisions of the member's history, and explains why that fails.</summary>
+/// <summary>
+/// Resolves points in time to revisions in the member's history. Also creates the errors that are returned when a point
+/// in time cannot be resolved.
+/// </summary>
 public readonly struct RevisionResolver(HistoryReader reader)
 {
     static readonly long FirstMs = DateTimeOffset.MinValue.ToUnixTimeMilliseconds(),
@@ -14,53 +17,60 @@ public readonly struct RevisionResolver(HistoryReader reader)
 
     long NowMs => reader.Clock.WallMs;
 
-    /// <summary>Returns false if the revision is compacted.</summary>
-    /// <param name="point">Null for the current revision.</param>
+    /// <summary>Resolves a point in time. Returns <c>false</c> if the revision is compacted.</summary>
+    /// <param name="point">The point in time, or <c>null</c> for the current revision.</param>
     /// <exception cref="RpcException">The point is in the future, ambiguous or out of range.</exception>
     public bool TryResolve(PointInTime? point, out ResolvedRevision resolved)
     {
-        if (!IsInCalendar(point))
-            throw OutOfRange("the moment is not between the years 1 and 9999: times and ages are in milliseconds");
-        var clock = point?.PointCase == PointOneofCase.TimeMs ? $", and the member's clock shows {Time(NowMs)}" : "";
+        if (!IsInValidRange(point))
+            throw OutOfRange("the time must be between the years 1 and 9999; times and ages are in milliseconds");
+        var clock =
+            point?.PointCase == PointOneofCase.TimeMs ? $", and the member's current time is {Time(NowMs)}" : "";
         return reader.Find(point, out resolved) switch
         {
             ResolveError.None => true,
             ResolveError.TooOld => false,
             ResolveError.Ambiguous => throw OutOfRange(
                 AmbiguousTime.Explain(Name(point), reader.Candidates(point!))
-                    + ". Compare them with store history or store diff, and give a revision instead of the time"
+                    + ". Compare these revisions with 'store history' or 'store diff', and specify a revision instead"
+                    + " of a time"
             ),
             _ => throw OutOfRange(
-                $"{Name(point)} is still to come: the newest revision is {reader.Newest.Revision}{clock}"
+                $"{Name(point)} is in the future: the latest revision is {reader.Newest.Revision}{clock}"
             ),
         };
     }
 
     public ResolvedRevision Resolve(PointInTime? point) => TryResolve(point, out var at) ? at : throw TooOld(point);
 
-    /// <param name="backupError">Why the backups cannot serve the request either.</param>
+    /// <summary>Creates the error for a compacted point in time.</summary>
+    /// <param name="backupError">The reason why the backups cannot serve the request either.</param>
     public RpcException TooOld(PointInTime? point, string? backupError = null) =>
-        OutOfRange($"{Name(point)} is too old: {Beginning}{(backupError is null ? "" : "; ")}{backupError}");
+        OutOfRange($"{Name(point)} is too old: {HistoryStart}{(backupError is null ? "" : "; ")}{backupError}");
 
-    /// <summary>A time before the first write is probably a mistake, and restoring to it would empty the range.
+    /// <summary>
+    /// Rejects a time before the first write to the store. Such a time is probably a mistake, and restoring to it would
+    /// delete every key in the range.
     /// </summary>
     public void RequireAfterFirstWrite(PointInTime? point, ResolvedRevision resolved)
     {
         if (resolved.Revision == Revision.Initial.Value && point?.PointCase != PointOneofCase.Revision)
             throw OutOfRange(
-                $"{Name(point)} is before the first write: {Beginning}; "
-                    + "what was deleted since is told by store history --deleted"
+                $"{Name(point)} is before the first write: {HistoryStart}; to list keys that were deleted since then,"
+                    + $" run 'store history --deleted'"
             );
     }
 
-    /// <summary>Converts an age to a time by this member's clock.</summary>
+    /// <summary>
+    /// Converts a relative time, such as 10 minutes ago, to an absolute time using this member's clock.
+    /// </summary>
     public PointInTime ToAbsolute(PointInTime point) =>
         point.PointCase == PointOneofCase.AgeMs ? new() { TimeMs = NowMs - point.AgeMs } : point;
 
-    string Beginning =>
-        $"the history of this store begins with revision {reader.Oldest.Revision}, of {Time(reader.Oldest.TimeMs)}";
+    string HistoryStart =>
+        $"the store's history starts at revision {reader.Oldest.Revision} ({Time(reader.Oldest.TimeMs)})";
 
-    bool IsInCalendar(PointInTime? point) =>
+    bool IsInValidRange(PointInTime? point) =>
         point?.PointCase switch
         {
             PointOneofCase.TimeMs => point.TimeMs >= FirstMs && point.TimeMs <= LastMs,
@@ -75,7 +85,7 @@ public readonly struct RevisionResolver(HistoryReader reader)
         {
             PointOneofCase.Revision => $"revision {point.Revision}",
             PointOneofCase.TimeMs => Time(point.TimeMs),
-            _ => $"what was {TimeSpan.FromMilliseconds(point?.AgeMs ?? 0)} ago",
+            _ => $"the time {TimeSpan.FromMilliseconds(point?.AgeMs ?? 0)} ago",
         };
 
     static string Time(long timeMs) =>

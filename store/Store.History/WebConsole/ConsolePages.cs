@@ -5,14 +5,14 @@ using Store.Rpc.Http;
 namespace Store.History.WebConsole;
 
 /// <summary>
-/// Serves the web console's static files. They are public, because they contain no data: the console is an ordinary
-/// client of the JSON gateway.
+/// Serves the web console's static files. They require no authentication, because they contain no data and the console
+/// is an ordinary client of the JSON gateway.
 /// </summary>
 public static class ConsolePages
 {
     const string Root = "/console/";
 
-    /// <summary>Forbids other origins, inline code and framing.</summary>
+    /// <summary>The Content Security Policy, which forbids other origins, inline code and framing.</summary>
     const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none';"
         + " form-action 'none'; frame-ancestors 'none'";
@@ -25,7 +25,7 @@ public static class ConsolePages
             .Append(new(Root, Endpoints.Web, Serve(Root + "index.html")))
             .Append(new(Root.TrimEnd('/'), Endpoints.Web, RedirectAsync));
 
-    /// <summary>The page's relative URLs need the trailing slash.</summary>
+    /// <summary>Redirects to the URL with a trailing slash, which the page's relative URLs require.</summary>
     static Task RedirectAsync(HttpContext http)
     {
         http.Response.Redirect(Root, permanent: true);
@@ -56,7 +56,7 @@ public static class ConsolePages
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
-        // An upgrade changes the files under the same names.
+        // Browsers must revalidate, because an upgrade changes the files without changing their names.
         headers.CacheControl = "no-cache";
         headers.ETag = etag;
         if (http.Request.Headers.IfNoneMatch != etag)

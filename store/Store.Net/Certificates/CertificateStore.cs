@@ -5,12 +5,14 @@ using Store.Protocol;
 namespace Store.Net.Certificates;
 
 /// <summary>
-/// The current certificates, keys, CAs and revocation lists of either client or peer connections. Every handshake
-/// rereads the files, so rotation needs no restart or signal, and open connections are unaffected.
+/// Provides the current certificates, keys, CAs and revocation lists for either client or peer connections. Every
+/// handshake rereads the files, so certificate rotation needs no restart or signal and does not affect open
+/// connections.
 /// </summary>
 /// <remarks>
-/// The contents are compared and not the times: a secret mounted by Kubernetes changes by a symbolic link further up,
-/// and copies keep times. A few kilobytes from the page cache are nothing beside a handshake's arithmetic.
+/// Changes are detected by comparing file contents instead of timestamps, because Kubernetes updates a mounted Secret
+/// by swapping a symbolic link in a parent directory, and copied files can keep their timestamps. Reading a few
+/// kilobytes from the page cache is negligible compared with the cost of a handshake.
 /// </remarks>
 public sealed class CertificateStore
 {
@@ -30,22 +32,25 @@ public sealed class CertificateStore
 
     public TlsOptions Options { get; }
 
-    /// <summary>Null: the platform's own.</summary>
+    /// <summary>The allowed cipher suites, or <c>null</c> to use the platform defaults.</summary>
     public CipherSuitesPolicy? Suites { get; }
 
-    /// <exception cref="ConfigurationException">A file cannot be used.</exception>
+    /// <summary>Loads the files that <paramref name="options"/> specifies.</summary>
+    /// <exception cref="ConfigurationException">A file is missing, unreadable or invalid.</exception>
     public static CertificateStore Open(TlsOptions options, TimeProvider time, ILogger logger)
     {
         var certificates = new CertificateStore(options, TlsFiles.Read(options), time, logger);
-        // Not refused: whoever starts a member again must not lose it to an old certificate, and a new one is taken
-        // without another start.
-        if (certificates.Expiry(certificates.material) is { } expiry)
-            TlsLog.CertificateOutOfDate(logger, expiry);
+        // An expired certificate is logged instead of rejected, so that the member can still restart. A renewed
+        // certificate is picked up without another restart.
+        if (certificates.GetValidityError(certificates.material) is { } expiry)
+            TlsLog.CertificateOutsideValidityPeriod(logger, expiry);
         return certificates;
     }
 
-    /// <summary>For the next handshake. Files that do not fit together, as while somebody writes them, leave the last
-    /// ones that did.</summary>
+    /// <summary>
+    /// The certificates to use for the next handshake. If the files are invalid or inconsistent, for example while they
+    /// are being written, the last valid set remains in use.
+    /// </summary>
     public TlsMaterial Current
     {
         get
@@ -60,7 +65,7 @@ public sealed class CertificateStore
                 catch (ConfigurationException exception)
                 {
                     if (lastError != exception.Message)
-                        TlsLog.CertificatesKept(logger, exception.Message);
+                        TlsLog.CertificateReloadFailed(logger, exception.Message);
                     lastError = exception.Message;
                 }
 
@@ -75,7 +80,7 @@ public sealed class CertificateStore
         if (read == files)
             return;
         var next = read.Parse();
-        if (Expiry(next) is { } expiry && Expiry(material) is null)
+        if (GetValidityError(next) is { } expiry && GetValidityError(material) is null)
             throw new ConfigurationException(expiry);
         (files, material) = (read, next);
         TlsLog.CertificatesReloaded(
@@ -86,17 +91,17 @@ public sealed class CertificateStore
         );
     }
 
-    string? Expiry(TlsMaterial read)
+    string? GetValidityError(TlsMaterial read)
     {
         var certificate = read.Server.TargetCertificate;
         var now = time.GetUtcNow().UtcDateTime;
         var source = $"--{Options.FlagPrefix}cert-file {Options.CertFile}";
         if (certificate.NotAfter.ToUniversalTime() < now)
-            return $"{source}: the certificate expired at {certificate.NotAfter.ToUniversalTime():u}; put a new one"
-                + " in its place";
+            return $"{source}: the certificate expired at {certificate.NotAfter.ToUniversalTime():u}; replace it with a"
+                + $" valid certificate";
         if (certificate.NotBefore.ToUniversalTime() > now)
             return $"{source}: the certificate is not valid before {certificate.NotBefore.ToUniversalTime():u}; check"
-                + " the clock";
+                + $" the system clock";
         return null;
     }
 }

@@ -8,7 +8,7 @@ namespace Store.Net.Certificates;
 /// </summary>
 static class CertificateValidator
 {
-    /// <summary>Returns why the certificate is rejected, or null if it is valid.</summary>
+    /// <summary>Returns the reason for rejecting the certificate, or <c>null</c> if the certificate is valid.</summary>
     public static string? Validate(
         X509Certificate2 certificate,
         ChainResult chain,
@@ -22,10 +22,10 @@ static class CertificateValidator
             return "tls: failed to verify certificate: "
                 + (chain.Error == ChainError.Untrusted ? "x509: certificate signed by unknown authority: " : "")
                 + $"{subject}: {chain.Reason}";
-        if (chain.Path.FirstOrDefault(material.Revoked.Contains) is { } revoked)
+        if (chain.Path.FirstOrDefault(material.Crl.Contains) is { } revoked)
             return ReferenceEquals(revoked, chain.Path[0])
                 ? $"{subject}: revoked"
-                : $"{subject}: its authority \"{revoked.Subject}\" is revoked";
+                : $"{subject}: the issuing CA \"{revoked.Subject}\" is revoked";
         return ValidateNames(certificate, options) is { } error ? $"{subject}: {error}" : null;
     }
 
@@ -34,16 +34,17 @@ static class CertificateValidator
         var flags = options.FlagPrefix.Length == 0 ? "client-" : options.FlagPrefix;
         if (
             options.AllowedCommonNames.Length > 0
-            && !options.AllowedCommonNames.Contains(ClientCertificateName.Of(certificate).CommonName)
+            && !options.AllowedCommonNames.Contains(ClientCertificateName.Parse(certificate).CommonName)
         )
-            return $"client certificate authentication failed: its common name is not among --{flags}cert-allowed-cn";
+            return $"client certificate authentication failed: the common name is not listed in"
+                + $" --{flags}cert-allowed-cn";
         if (
             options.AllowedHostNames.Length > 0
             && !options.AllowedHostNames.Any(host =>
                 certificate.MatchesHostname(host, allowWildcards: true, allowCommonName: false)
             )
         )
-            return "client certificate authentication failed: it is for none of the hosts in"
+            return $"client certificate authentication failed: the certificate does not match any host in"
                 + $" --{flags}cert-allowed-hostname";
         return null;
     }

@@ -4,15 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Store.Net.Certificates;
 
 /// <summary>
-/// Who the client is by its verified certificate. In `HttpContext.Features` of every request on a connection whose
-/// certificate was asked for and holds; absent otherwise, so that an unverified name is never seen.
+/// Identifies a client by its verified certificate. This feature is added to <c>HttpContext.Features</c> only if the
+/// connection required a client certificate and the certificate is valid. An unverified name is therefore never
+/// exposed.
 /// </summary>
-/// <param name="CommonName">The subject's last CN, as Go reads it; empty when it has none.</param>
+/// <param name="CommonName">
+/// The common name (CN) of the subject, or an empty string if the subject has none. As in Go, the last CN is used if
+/// there are several.
+/// </param>
 public sealed record ClientCertificateName(string CommonName)
 {
     const string CommonNameOid = "2.5.4.3";
 
-    internal static ClientCertificateName Of(X509Certificate2 certificate)
+    internal static ClientCertificateName Parse(X509Certificate2 certificate)
     {
         var name = "";
         var parts = new AsnReader(certificate.SubjectName.RawData, AsnEncodingRules.DER).ReadSequence();
@@ -23,14 +27,14 @@ public sealed record ClientCertificateName(string CommonName)
             {
                 var pair = set.ReadSequence();
                 if (pair.ReadObjectIdentifier() == CommonNameOid)
-                    name = Text(pair);
+                    name = ReadString(pair);
             }
         }
 
         return new(name);
     }
 
-    static string Text(AsnReader value)
+    static string ReadString(AsnReader value)
     {
         var tag = value.PeekTag();
         return tag.TagClass == TagClass.Universal ? value.ReadCharacterString((UniversalTagNumber)tag.TagValue) : "";

@@ -7,20 +7,23 @@ using Store.Tls;
 namespace Store.Net.Certificates;
 
 /// <summary>
-/// Requires a peer's certificate to name the source address of its connection, so that a stolen key is useless on other
-/// machines. --peer-skip-client-san-verification disables the check.
+/// Requires a peer's certificate to match the source address of its connection, so that a stolen key is useless on
+/// other machines. The --peer-skip-client-san-verification flag disables this check.
 /// </summary>
 /// <remarks>
-/// Where clients have certificates of the same authority, as with kubeadm, theirs are no way in: a member serves its
-/// peers, so that its certificate is one for servers, too. etcd takes one for clients alone. As in etcd a certificate
-/// that names nobody is good from everywhere.
+/// Client and peer certificates can share a CA, as they do with kubeadm. To keep clients off the peer port, a peer
+/// certificate must also be valid for server authentication. This differs from etcd, which accepts client-only
+/// certificates from peers. As in etcd, a certificate without subject alternative names is accepted from any address.
 /// </remarks>
 static class PeerAddressValidator
 {
-    /// <summary>anyExtendedKeyUsage (RFC 5280 4.2.1.12).</summary>
-    const string Any = "2.5.29.37.0";
+    /// <summary>The OID of anyExtendedKeyUsage (RFC 5280 4.2.1.12).</summary>
+    const string AnyExtendedKeyUsage = "2.5.29.37.0";
 
-    /// <summary>Null when the certificate is a member's and names the address, or a host that has it.</summary>
+    /// <summary>
+    /// Checks that the certificate is a peer certificate and that it matches the remote address, either by IP address
+    /// or by host name. Returns the reason for rejecting the certificate, or <c>null</c> if it is valid.
+    /// </summary>
     public static async Task<string?> ValidateAsync(
         X509Certificate2 certificate,
         IPAddress remote,
@@ -33,9 +36,10 @@ static class PeerAddressValidator
         var addresses = names.SelectMany(name => name.EnumerateIPAddresses()).ToList();
         var hosts = names.SelectMany(name => name.EnumerateDnsNames()).ToList();
         var subject = $"certificate of \"{certificate.Subject}\"";
-        // Unless members have a certificate of its own for the connections that they open.
+        // A client-only certificate is legitimate if members use a separate certificate for outgoing connections.
         if (options.DialCertFile.Length == 0 && IsClientOnly(certificate))
-            return $"{subject}: it is for clients only, and a member's is for servers, too";
+            return $"{subject}: valid only for client authentication; a peer certificate must also allow server"
+                + $" authentication";
         if (options.SkipClientSanVerification || (addresses.Count == 0 && hosts.Count == 0))
             return null;
         if (addresses.Contains(from))
@@ -46,22 +50,25 @@ static class PeerAddressValidator
         if (
             hosts.Count > 0
             && await ReverseLookupAsync(from, cancellationToken) is { } name
-            && hosts.Any(host => Names(host, name))
+            && hosts.Any(host => MatchesName(host, name))
         )
             return null;
-        return $"{subject}: none of its names"
-            + $" ({string.Join(", ", hosts.Concat(addresses.Select(address => address.ToString())))}) is {from}; let"
-            + " members come from there with --peer-skip-client-san-verification";
+        return $"{subject}: none of its subject alternative names"
+            + $" ({string.Join(", ", hosts.Concat(addresses.Select(address => address.ToString())))}) matches {from};"
+            + $" to accept peers from this address, set --peer-skip-client-san-verification";
     }
 
     static bool IsClientOnly(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is { } purposes
-        && !purposes.EnhancedKeyUsages.Cast<Oid>().Any(purpose => purpose.Value is ChainValidator.ServerAuth or Any);
+        && !purposes
+            .EnhancedKeyUsages.Cast<Oid>()
+            .Any(purpose => purpose.Value is ChainValidator.ServerAuth or AnyExtendedKeyUsage);
 
     static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
 
-    /// <param name="name">Of the address.</param>
-    internal static bool Names(string host, string name) =>
+    /// <summary>Returns whether a host name or wildcard from a certificate matches <paramref name="name"/>.</summary>
+    /// <param name="name">The result of the reverse DNS lookup of the remote address.</param>
+    internal static bool MatchesName(string host, string name) =>
         IsWildcard(host)
             ? name.EndsWith(host[1..], StringComparison.OrdinalIgnoreCase)
             : name.Equals(host, StringComparison.OrdinalIgnoreCase);
@@ -78,8 +85,11 @@ static class PeerAddressValidator
         }
     }
 
-    /// <summary>The other way round: for wildcards, and for a host whose name leads to another of its addresses, or is
-    /// known only where it comes from. Null without a name.</summary>
+    /// <summary>
+    /// Returns the host name of an address, or <c>null</c> if the address has no name. A reverse lookup is needed to
+    /// match wildcard certificates. It is also needed when a peer's host name resolves to a different address, or
+    /// resolves only inside the peer's own network.
+    /// </summary>
     static async Task<string?> ReverseLookupAsync(IPAddress address, CancellationToken cancellationToken)
     {
         try

@@ -7,16 +7,16 @@ using Store.Protocol;
 namespace Store.Net.Certificates;
 
 /// <summary>
-/// The contents of a certificate, key or revocation list file. Every failure is a <see cref="ConfigurationException"/>
-/// that names the flag and the path.
+/// Represents the contents of a certificate, key or revocation list file. Every failure is reported as a
+/// <see cref="ConfigurationException"/> that includes the flag and the path.
 /// </summary>
-/// <param name="Source">The flag and the path.</param>
+/// <param name="Source">The flag and the path, for use in error messages.</param>
 public sealed record PemFile(string Source, byte[] Contents)
 {
-    /// <summary>.NET cannot load certificates with such keys.</summary>
+    /// <summary>The OID of Ed25519. .NET cannot load certificates with Ed25519 keys.</summary>
     const string Ed25519 = "1.3.101.112";
 
-    /// <summary>Returns null if the path is empty.</summary>
+    /// <summary>Reads the file at <paramref name="path"/>. Returns <c>null</c> if the path is empty.</summary>
     public static PemFile? Read(string flag, string path)
     {
         try
@@ -30,9 +30,11 @@ public sealed record PemFile(string Source, byte[] Contents)
         }
     }
 
-    /// <exception cref="FormatException">The file ends inside a block, as it does while it is being
-    /// written.</exception>
-    public static List<(string Label, byte[] Data)> Blocks(byte[] file)
+    /// <summary>Splits a file into its PEM blocks.</summary>
+    /// <exception cref="FormatException">
+    /// The file ends in the middle of a block, for example because it is still being written.
+    /// </exception>
+    public static List<(string Label, byte[] Data)> ParseBlocks(byte[] file)
     {
         var blocks = new List<(string, byte[])>();
         ReadOnlySpan<char> text = Encoding.UTF8.GetString(file);
@@ -43,7 +45,7 @@ public sealed record PemFile(string Source, byte[] Contents)
         }
 
         return text.Contains("-----BEGIN", StringComparison.Ordinal)
-            ? throw new FormatException("it ends, or is damaged, inside a PEM block")
+            ? throw new FormatException("a PEM block is truncated or corrupt")
             : blocks;
     }
 
@@ -65,13 +67,16 @@ public sealed record PemFile(string Source, byte[] Contents)
 
     public X509Certificate2Collection Certificates() => Parse(ParseCertificates);
 
-    /// <summary>Combines the first certificate with its key. The other certificates are its intermediates.</summary>
+    /// <summary>
+    /// Combines the first certificate in the file with its private key. The remaining certificates are treated as
+    /// intermediates.
+    /// </summary>
     public SslStreamCertificateContext WithKey(PemFile keyFile)
     {
         var chain = Certificates();
         if (chain[0].GetKeyAlgorithm() == Ed25519)
             throw new ConfigurationException(
-                $"{Source}: its key is Ed25519, which is not supported; use a certificate with an ECDSA or RSA key"
+                $"{Source}: Ed25519 keys are not supported; use a certificate with an ECDSA or RSA key"
             );
         var key = keyFile.Parse(ParseKey);
         try
@@ -82,27 +87,27 @@ public sealed record PemFile(string Source, byte[] Contents)
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
             throw new ConfigurationException(
-                $"{keyFile.Source}: not the private key of the certificate in {Source}; give the two"
-                    + " that were made together"
+                $"{keyFile.Source}: the private key does not match the certificate in {Source}; specify a matching"
+                    + $" certificate and key"
             );
         }
     }
 
     static X509Certificate2Collection ParseCertificates(byte[] file) =>
-        Blocks(file).FindAll(block => block.Label == "CERTIFICATE") is { Count: > 0 } blocks
+        ParseBlocks(file).FindAll(block => block.Label == "CERTIFICATE") is { Count: > 0 } blocks
             ? [.. blocks.Select(block => X509CertificateLoader.LoadCertificate(block.Data))]
-            : throw new FormatException("no certificate in it; PEM is expected");
+            : throw new FormatException("no PEM-encoded certificate found");
 
     static string ParseKey(byte[] file)
     {
-        var blocks = Blocks(file);
+        var blocks = ParseBlocks(file);
         foreach (var (label, data) in blocks)
             if (label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY")
                 return PemEncoding.WriteString(label, data);
         throw new FormatException(
             blocks.Any(block => block.Label == "ENCRYPTED PRIVATE KEY")
-                ? "the key is encrypted; give it without a password"
-                : "no private key in it; PEM is expected"
+                ? "encrypted private keys are not supported; provide the key without a passphrase"
+                : "no PEM-encoded private key found"
         );
     }
 }

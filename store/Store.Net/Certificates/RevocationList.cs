@@ -6,10 +6,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Net.Certificates;
 
-/// <summary>The certificates that a file of revocation lists (RFC 5280 §5; PEM, of one or several authorities, or DER)
-/// takes back.</summary>
-/// <remarks>The file is as trusted as the authority's beside it, so signatures and dates of lists are not looked at;
-/// nor are they in etcd.</remarks>
+/// <summary>
+/// Represents the certificates that a CRL file revokes (RFC 5280 §5). The file contains either a single DER-encoded
+/// CRL, or PEM-encoded CRLs from one or more CAs.
+/// </summary>
+/// <remarks>
+/// The CRL file is trusted in the same way as the CA file, so the signatures and dates of the CRLs are not verified.
+/// etcd does not verify them either.
+/// </remarks>
 public sealed class RevocationList
 {
     const string PemLabel = "X509 CRL";
@@ -20,22 +24,23 @@ public sealed class RevocationList
 
     public static RevocationList Empty { get; } = new([]);
 
-    /// <exception cref="FormatException">The file is not such a list, or only a part of one.</exception>
+    /// <summary>Parses a PEM-encoded or DER-encoded CRL file.</summary>
+    /// <exception cref="FormatException">The file is not a revocation list or is truncated.</exception>
     public static RevocationList Parse(byte[] file)
     {
         try
         {
-            // DER begins with the tag of a sequence, PEM with dashes or a comment.
+            // DER starts with a SEQUENCE tag, whereas PEM starts with dashes or a comment.
             if (file is [0x30, ..])
-                return new(Entries(file));
-            var lists = PemFile.Blocks(file).Where(block => block.Label == PemLabel).ToList();
+                return new(ReadEntries(file));
+            var lists = PemFile.ParseBlocks(file).Where(block => block.Label == PemLabel).ToList();
             return lists.Count > 0
-                ? new(lists.SelectMany(list => Entries(list.Data)))
-                : throw new FormatException("no revocation list (X509 CRL) in it");
+                ? new(lists.SelectMany(list => ReadEntries(list.Data)))
+                : throw new FormatException("no revocation list (X509 CRL) found");
         }
         catch (Exception exception) when (exception is AsnContentException or CryptographicException)
         {
-            throw new FormatException("not a revocation list: " + exception.Message);
+            throw new FormatException("invalid revocation list: " + exception.Message);
         }
     }
 
@@ -43,18 +48,18 @@ public sealed class RevocationList
         revoked.Count > 0
         && revoked.Contains((certificate.IssuerName.Name, new(certificate.SerialNumberBytes.Span, isBigEndian: true)));
 
-    static List<(string, BigInteger)> Entries(byte[] der)
+    static List<(string, BigInteger)> ReadEntries(byte[] der)
     {
         var list = new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadSequence();
         if (list.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
-            list.ReadInteger(); // The version.
-        list.ReadSequence(); // The signature's algorithm.
+            list.ReadInteger(); // version
+        list.ReadSequence(); // signature
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
         if (!IsTime(list.PeekTag()))
-            throw new FormatException("not a revocation list: no time of issue");
+            throw new FormatException("invalid revocation list: the issue date (thisUpdate) is missing");
         list.ReadEncodedValue();
         if (list.HasData && IsTime(list.PeekTag()))
-            list.ReadEncodedValue(); // The time of the next update.
+            list.ReadEncodedValue(); // nextUpdate
         if (!list.HasData || !list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
             return [];
         var entries = list.ReadSequence();

@@ -7,28 +7,36 @@ using Store.Tls;
 namespace Store.Net.Certificates;
 
 /// <summary>
-/// The certificate of --auto-tls and --peer-auto-tls. As in etcd, it is stored as cert.pem and key.pem in
-/// fixtures/client or fixtures/peer of the data directory. It is created if it is missing or expired.
+/// Provides the certificate for --auto-tls and --peer-auto-tls. As in etcd, it is stored as cert.pem and key.pem under
+/// fixtures/client or fixtures/peer in the data directory. A new certificate is generated if it is missing or expired.
 /// </summary>
 public static class SelfSignedCertificate
 {
-    /// <summary>The options with files in place of the wish for them.</summary>
-    /// <exception cref="ConfigurationException">The data directory cannot be written.</exception>
-    public static TlsOptions Provide(TlsOptions tls, string dataDirectory, IEnumerable<Uri> urls, TimeProvider time)
+    /// <summary>
+    /// Returns <paramref name="tls"/> with the paths of the self-signed certificate and key, and generates both if
+    /// necessary. Returns the options unchanged if automatic TLS is disabled.
+    /// </summary>
+    /// <exception cref="ConfigurationException">The data directory is not writable.</exception>
+    public static TlsOptions EnsureCreated(
+        TlsOptions tls,
+        string dataDirectory,
+        IEnumerable<Uri> urls,
+        TimeProvider time
+    )
     {
         if (!tls.SelfSigned)
             return tls;
-        var folder = Path.Combine(dataDirectory, "fixtures", tls.FlagPrefix.Length == 0 ? "client" : "peer");
-        var (cert, key) = (Path.Combine(folder, "cert.pem"), Path.Combine(folder, "key.pem"));
+        var directory = Path.Combine(dataDirectory, "fixtures", tls.FlagPrefix.Length == 0 ? "client" : "peer");
+        var (cert, key) = (Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
         try
         {
             if (!IsUsable(cert, key, time))
-                Write(folder, cert, key, urls.Select(url => url.DnsSafeHost).Distinct(), tls.SelfSignedYears, time);
+                Write(directory, cert, key, urls.Select(url => url.DnsSafeHost).Distinct(), tls.SelfSignedYears, time);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new ConfigurationException(
-                $"--{tls.FlagPrefix}auto-tls: cannot keep a certificate in {folder}: {exception.Message}"
+                $"--{tls.FlagPrefix}auto-tls: cannot store the certificate in {directory}: {exception.Message}"
             );
         }
 
@@ -52,10 +60,17 @@ public static class SelfSignedCertificate
         }
     }
 
-    static void Write(string folder, string cert, string key, IEnumerable<string> hosts, int years, TimeProvider time)
+    static void Write(
+        string directory,
+        string cert,
+        string key,
+        IEnumerable<string> hosts,
+        int years,
+        TimeProvider time
+    )
     {
         const UnixFileMode onlyOwner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        Directory.CreateDirectory(folder, onlyOwner);
+        Directory.CreateDirectory(directory, onlyOwner);
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("O=store", pair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
@@ -67,10 +82,10 @@ public static class SelfSignedCertificate
                 critical: false
             )
         );
-        request.CertificateExtensions.Add(Names(hosts));
+        request.CertificateExtensions.Add(CreateSubjectAlternativeNames(hosts));
         var now = time.GetUtcNow();
         using var certificate = request.CreateSelfSigned(now.AddMinutes(-5), now.AddYears(years));
-        // The key first: a certificate without its key is made anew at the next start, never served.
+        // Write the key first. After a crash, a certificate without a matching key is regenerated and never served.
         File.Delete(key);
         var secret = new FileStreamOptions
         {
@@ -83,7 +98,7 @@ public static class SelfSignedCertificate
         File.WriteAllText(cert, certificate.ExportCertificatePem());
     }
 
-    static X509Extension Names(IEnumerable<string> hosts)
+    static X509Extension CreateSubjectAlternativeNames(IEnumerable<string> hosts)
     {
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts)

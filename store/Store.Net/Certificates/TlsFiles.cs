@@ -3,14 +3,16 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Net.Certificates;
 
-/// <summary>One reading of all files of a <see cref="TlsOptions"/>. Files that are not configured are null.</summary>
+/// <summary>
+/// A snapshot of all files that a <see cref="TlsOptions"/> specifies. Files that are not configured are <c>null</c>.
+/// </summary>
 sealed record TlsFiles(
     PemFile Certificate,
     PemFile Key,
     PemFile? ClientCertificate,
     PemFile? ClientKey,
-    PemFile? TrustedCas,
-    PemFile? Revoked
+    PemFile? TrustedCAs,
+    PemFile? Crl
 )
 {
     public static TlsFiles Read(TlsOptions options)
@@ -21,7 +23,7 @@ sealed record TlsFiles(
             PemFile.Read(flag + "key-file", options.KeyFile)!,
             PemFile.Read(flag + "client-cert-file", options.DialCertFile),
             PemFile.Read(flag + "client-key-file", options.DialKeyFile),
-            PemFile.Read(flag + "trusted-ca-file", options.TrustedCaFile),
+            PemFile.Read(flag + "trusted-ca-file", options.TrustedCAFile),
             PemFile.Read(options.FlagPrefix.Length == 0 ? "--client-crl-file" : flag + "crl-file", options.CrlFile)
         );
     }
@@ -32,19 +34,22 @@ sealed record TlsFiles(
         return new(
             server,
             ClientCertificate?.WithKey(ClientKey!) ?? server,
-            TrustedCas?.Certificates(),
-            Revoked?.Parse(RevocationList.Parse) ?? RevocationList.Empty
+            TrustedCAs?.Certificates(),
+            Crl?.Parse(RevocationList.Parse) ?? RevocationList.Empty
         );
     }
 }
 
-/// <summary>What a handshake needs. It comes from one reading, so certificates and keys always match.</summary>
-/// <param name="Server">Presented on incoming connections.</param>
-/// <param name="Client">Presented on outgoing connections.</param>
-/// <param name="TrustedCas">Null selects the system's CAs.</param>
+/// <summary>
+/// The certificates and revocation list that a handshake needs. They are parsed from one snapshot of the files, so
+/// certificates and keys always match.
+/// </summary>
+/// <param name="Server">The certificate presented on incoming connections.</param>
+/// <param name="Client">The certificate presented on outgoing connections.</param>
+/// <param name="TrustedCAs">The trusted CAs, or <c>null</c> to use the system trust store.</param>
 public sealed record TlsMaterial(
     SslStreamCertificateContext Server,
     SslStreamCertificateContext Client,
-    X509Certificate2Collection? TrustedCas,
-    RevocationList Revoked
+    X509Certificate2Collection? TrustedCAs,
+    RevocationList Crl
 );

@@ -6,12 +6,15 @@ public static partial class TlsLog
 {
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the certificate is out of date; connections will fail until it is replaced"
+        Message = "certificate is expired or not yet valid; connections will fail until it is replaced"
     )]
-    public static partial void CertificateOutOfDate(ILogger logger, string reason);
+    public static partial void CertificateOutsideValidityPeriod(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "certificate files cannot be used; the ones before stay in use")]
-    public static partial void CertificatesKept(ILogger logger, string reason);
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "failed to reload certificate files; continuing with the previous certificates"
+    )]
+    public static partial void CertificateReloadFailed(ILogger logger, string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "reloaded certificate files")]
     public static partial void CertificatesReloaded(ILogger logger, string certFile, string subject, string notAfter);
@@ -34,8 +37,8 @@ public static partial class TlsLog
         int suppressed
     );
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "a TLS handshake did not come to an end")]
-    public static partial void HandshakeUnfinished(
+    [LoggerMessage(Level = LogLevel.Information, Message = "TLS handshake did not complete")]
+    public static partial void HandshakeIncomplete(
         ILogger logger,
         string side,
         string remoteAddr,
@@ -47,9 +50,9 @@ public static partial class TlsLog
     [LoggerMessage(Level = LogLevel.Information, Message = "serving client traffic securely")]
     public static partial void ServingSecurely(ILogger logger, string traffic, string address);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "certificates are given but nothing is served with them")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "certificates are configured but no listener uses them")]
     public static partial void CertificatesUnused(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "peer refused the connection")]
-    public static partial void PeerRefused(ILogger logger, string peer, string reason);
+    [LoggerMessage(Level = LogLevel.Error, Message = "peer rejected the connection")]
+    public static partial void RejectedByPeer(ILogger logger, string peer, string reason);
 }

@@ -8,25 +8,28 @@ namespace Store.Net.Connections;
 public sealed class ConnectionActivity
 {
     int running;
-    int arriving;
+    int partialRequests;
     long usedAt = Environment.TickCount64;
 
-    /// <summary>Requests whose message has not arrived, and streams whose caller was denied. Any client can keep these
-    /// open indefinitely.</summary>
-    public int Arriving => Volatile.Read(ref arriving);
+    /// <summary>
+    /// The number of requests that have not been fully received, plus the number of open streams whose caller was
+    /// denied access. Any client can keep such requests and streams open indefinitely, so they do not count as
+    /// activity.
+    /// </summary>
+    public int PartialRequests => Volatile.Read(ref partialRequests);
 
     public bool IsIdleFor(TimeSpan time) =>
-        Volatile.Read(ref running) <= Arriving
+        Volatile.Read(ref running) <= PartialRequests
         && Environment.TickCount64 - Volatile.Read(ref usedAt) >= time.TotalMilliseconds;
 
-    /// <summary>Restarts the idle time.</summary>
+    /// <summary>Resets the idle timer.</summary>
     public void Touch() => Volatile.Write(ref usedAt, Environment.TickCount64);
 
-    /// <summary>A request begins.</summary>
+    /// <summary>Records the start of a request.</summary>
     public void Begin() => Interlocked.Increment(ref running);
 
-    /// <summary>So many more that have not come whole, or are not let in.</summary>
-    public void Arrive(int requests) => Interlocked.Add(ref arriving, requests);
+    /// <summary>Adds <paramref name="requests"/>, which may be negative, to <see cref="PartialRequests"/>.</summary>
+    public void AddPartialRequests(int requests) => Interlocked.Add(ref partialRequests, requests);
 
     public void End()
     {

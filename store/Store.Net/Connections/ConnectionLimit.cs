@@ -7,40 +7,49 @@ using Store.Telemetry.Throttling;
 namespace Store.Net.Connections;
 
 /// <summary>
-/// Bounds the memory and file descriptors of the connections of one kind of port. A burst is queued, not rejected, and
-/// the work per connection is constant.
+/// Limits the memory and file descriptors used by the connections of one type of port. Bursts of new connections are
+/// queued instead of rejected. Each connection is processed in constant time.
 /// </summary>
 /// <remarks>
-/// <para>
-/// An accepted connection is <i>pending</i> and costs little. Once it has sent its first bytes it waits to become
-/// <i>open</i>, for which it needs memory and a turn. Turns keep TLS handshakes from filling the thread pool ahead of
-/// requests and heartbeats. Source addresses take turns. Within one, the newest connection goes first, because its
-/// client is the least likely to have given up.
-/// </para>
-/// <para>
-/// No client can lock others out. Too many pending connections close the oldest of the source that has the most. A
-/// waiting connection replaces an idle one, or one of a source that has more than twice as many as its own.
-/// </para>
+/// <para>An accepted connection starts in the <i>pending</i> state, in which it uses few resources. After the client
+/// sends its first bytes, the connection waits to enter the <i>open</i> state, which requires memory and a handshake
+/// permit. The permits prevent TLS handshakes from filling the thread pool and delaying requests and heartbeats. Source
+/// addresses are served round-robin. For each address, the newest connection is served first, because its client is the
+/// least likely to have timed out.</para>
+/// <para>No client can lock out other clients. If too many connections are pending, the source address with the most
+/// pending connections loses its oldest connection. A waiting connection can evict an idle connection. It can also
+/// evict a connection from an address that has more than twice as many open connections as its own address.</para>
 /// </remarks>
-/// <param name="bytesMax">Three quarters are for open connections, and one quarter is for pending ones.</param>
-public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvider time, ILogger logger)
+/// <param name="maxBytes">
+/// The memory limit in bytes. Three quarters are reserved for open connections and one quarter for pending connections.
+/// </param>
+public sealed class ConnectionLimit(long maxBytes, int maxDescriptors, TimeProvider time, ILogger logger)
 {
-    /// <summary>Measured resident memory per connection, rounded up.</summary>
+    /// <summary>The measured resident memory per connection, rounded up.</summary>
     public const int PendingBytes = 8 << 10,
         PlaintextBytes = 40 << 10,
         TlsBytes = 80 << 10;
 
-    /// <summary>Connections become idle without an event, so a blocked queue looks again after this long.</summary>
+    /// <summary>
+    /// The interval at which a blocked queue is retried. Polling is needed because no event signals that a connection
+    /// has become idle.
+    /// </summary>
     internal static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     static readonly TimeSpan PauseStep = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Accepting may stay paused for as long as 100 connections per second are opened.</summary>
+    /// <summary>
+    /// The amount by which each opened connection extends the time that the accept loop may pause. The pause can
+    /// therefore continue as long as at least 100 connections are opened per second.
+    /// </summary>
     static readonly TimeSpan RefundPerAdmission = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>How many sources, and open connections for each, one attempt to make room looks at.</summary>
-    const int SourcesTriedMax = 8,
-        SweptMax = 64;
+    /// <summary>
+    /// The bounds on one eviction attempt: the maximum number of source addresses to try, and the maximum number of
+    /// open connections to examine for each address.
+    /// </summary>
+    const int MaxSourcesTried = 8,
+        MaxSweepLength = 64;
 
     readonly Lock gate = new();
     readonly ConnectionsBySource pending = new();
@@ -53,33 +62,42 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
     long openBytes;
     long accepted;
     TimeSpan paused;
-    int turns;
+    int activeHandshakes;
     bool isRetrying;
 
-    /// <summary>How many connections may be starting at once.</summary>
-    public int TurnsMax { get; init; } = Environment.ProcessorCount;
-
-    /// <summary>Long enough for a handshake, and for the last response to reach the client.</summary>
-    public TimeSpan IdleAfter { get; init; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long <see cref="PauseWhileFullAsync"/> waits in total while no connection is opened.</summary>
-    public TimeSpan PauseMax { get; init; }
-
-    /// <summary>The number of connections that have entered so far.</summary>
-    public long Accepted => Volatile.Read(ref accepted);
-
-    /// <summary>For the client ports.</summary>
-    public static ConnectionLimit ForClients(long connectionBytes, TimeProvider time, ILogger logger) =>
-        new(connectionBytes, Descriptors() / 8 * 5, time, logger) { PauseMax = TimeSpan.FromSeconds(3) };
-
-    /// <summary>For the peer ports, or for the metrics ports. Each has its own, so clients cannot crowd them out. With
-    /// both, a quarter of the descriptors remains for files: a member that cannot open one exits.</summary>
-    public static ConnectionLimit ForOperations(long connectionBytes, TimeProvider time, ILogger logger) =>
-        new(Math.Clamp(connectionBytes / 8, 4 << 20, 32 << 20), Descriptors() / 16, time, logger);
+    /// <summary>The maximum number of concurrent connection handshakes.</summary>
+    public int MaxConcurrentHandshakes { get; init; } = Environment.ProcessorCount;
 
     /// <summary>
-    /// Call before accepting. A burst that is being worked off then waits in the kernel's backlog. That backlog is not
-    /// fair, so the pause ends when pending connections make no progress, and <see cref="Enter"/> closes them instead.
+    /// The inactivity period after which a connection can be evicted. It is long enough for a handshake to finish and
+    /// for the last response to reach the client.
+    /// </summary>
+    public TimeSpan IdleAfter { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// The maximum total time that <see cref="PauseWhileFullAsync"/> waits while no connection is opened.
+    /// </summary>
+    public TimeSpan MaxPause { get; init; }
+
+    /// <summary>The total number of connections accepted so far.</summary>
+    public long Accepted => Volatile.Read(ref accepted);
+
+    /// <summary>Creates the limit for the client ports.</summary>
+    public static ConnectionLimit ForClients(long connectionBytes, TimeProvider time, ILogger logger) =>
+        new(connectionBytes, GetDescriptorLimit() / 8 * 5, time, logger) { MaxPause = TimeSpan.FromSeconds(3) };
+
+    /// <summary>
+    /// Creates a connection limit for the peer ports or the metrics ports. Each type of port has its own limit, so that
+    /// client connections cannot starve it. All limits together leave a quarter of the file descriptors available for
+    /// files, because a member exits if it cannot open a file.
+    /// </summary>
+    public static ConnectionLimit ForOperations(long connectionBytes, TimeProvider time, ILogger logger) =>
+        new(Math.Clamp(connectionBytes / 8, 4 << 20, 32 << 20), GetDescriptorLimit() / 16, time, logger);
+
+    /// <summary>
+    /// Waits while the queue of pending connections is full. Call this method before accepting a connection, so that
+    /// the rest of a burst waits in the kernel's listen backlog. The backlog is not fair to clients, so the wait ends
+    /// if the pending connections make no progress. <see cref="Enter"/> then evicts pending connections to make room.
     /// </summary>
     public async ValueTask PauseWhileFullAsync(CancellationToken cancellationToken)
     {
@@ -91,22 +109,24 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
     {
         lock (gate)
         {
-            if (HasRoomForPending || paused >= PauseMax)
+            if (HasPendingCapacity || paused >= MaxPause)
                 return false;
             paused += PauseStep;
             return true;
         }
     }
 
-    /// <summary>Counts a connection that was just accepted, until it closes, and adds its slot as a feature.</summary>
+    /// <summary>
+    /// Tracks a newly accepted connection until it closes, and adds its slot to the connection's features.
+    /// </summary>
     public ConnectionSlot Enter(ConnectionContext connection)
     {
         var slot = new ConnectionSlot(this, connection);
         connection.Features.Set(slot);
         lock (gate)
         {
-            slot.ClosedBefore = accepted++ - pending.Count - open.Count;
-            var isFull = !HasRoomForPending;
+            slot.ClosedCountAtAccept = accepted++ - pending.Count - open.Count;
+            var isFull = !HasPendingCapacity;
             slot.Pending = pending.Add(slot);
             if (isFull)
                 Close(pending.Largest!.First!.Value);
@@ -129,14 +149,14 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
         }
     }
 
-    internal void EndTurn(ConnectionSlot slot)
+    internal void ReleaseHandshakePermit(ConnectionSlot slot)
     {
         lock (gate)
         {
-            if (!slot.HasTurn)
+            if (!slot.HasHandshakePermit)
                 return;
-            slot.HasTurn = false;
-            turns--;
+            slot.HasHandshakePermit = false;
+            activeHandshakes--;
             Dispatch();
         }
     }
@@ -152,16 +172,20 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
 
     void Dispatch()
     {
-        for (var blocked = 0; turns < TurnsMax && blocked < Math.Min(rotation.Count, SourcesTriedMax); )
+        for (
+            var blocked = 0;
+            activeHandshakes < MaxConcurrentHandshakes && blocked < Math.Min(rotation.Count, MaxSourcesTried);
+
+        )
         {
             var source = rotation.Dequeue();
-            if (waiting.Of(source)?.Last!.Value is not { } slot)
+            if (waiting.Find(source)?.Last!.Value is not { } slot)
             {
                 inRotation.Remove(source);
                 continue;
             }
             rotation.Enqueue(source);
-            if (MakeRoomFor(slot))
+            if (TryEvictFor(slot))
             {
                 Admit(slot);
                 blocked = 0;
@@ -169,7 +193,7 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
             else
                 blocked++;
         }
-        if (turns < TurnsMax && waiting.Count > 0 && !isRetrying)
+        if (activeHandshakes < MaxConcurrentHandshakes && waiting.Count > 0 && !isRetrying)
             _ = RetryAsync();
     }
 
@@ -188,17 +212,17 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
     void Admit(ConnectionSlot slot)
     {
         LeaveQueue(slot);
-        (slot.Open, slot.Swept, slot.HasTurn) = (open.Add(slot), sweep.AddLast(slot), true);
+        (slot.Open, slot.SweepNode, slot.HasHandshakePermit) = (open.Add(slot), sweep.AddLast(slot), true);
         openBytes += slot.Bytes;
-        turns++;
-        slot.Use.Touch();
+        activeHandshakes++;
+        slot.Activity.Touch();
         slot.Admitted.SetResult(true);
         paused = paused > RefundPerAdmission ? paused - RefundPerAdmission : TimeSpan.Zero;
     }
 
-    bool MakeRoomFor(ConnectionSlot slot)
+    bool TryEvictFor(ConnectionSlot slot)
     {
-        while (openBytes + slot.Bytes > bytesMax / 4 * 3 || open.Count >= descriptorsMax * 3L / 4)
+        while (openBytes + slot.Bytes > maxBytes / 4 * 3 || open.Count >= maxDescriptors * 3L / 4)
         {
             var own = open.CountOf(slot.Source);
             if ((FindIdle(own) ?? FindExcess(own)) is not { } victim)
@@ -208,15 +232,18 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
         return true;
     }
 
-    /// <summary>A clock sweep. A source never displaces one that has fewer connections.</summary>
+    /// <summary>
+    /// Finds an idle connection to evict, using the clock algorithm. A source address can never evict a connection from
+    /// an address that has fewer connections.
+    /// </summary>
     ConnectionSlot? FindIdle(int ownCount)
     {
-        // During a burst, a client is busy with its other handshakes before it sends its first request.
+        // During a burst, a client may be busy with its other handshakes before it sends its first request.
         var idleAfter = IdleAfter + ReadDeadline.PerConnection * (waiting.Count - 1);
-        for (var i = Math.Min(SweptMax, sweep.Count); i > 0; i--)
+        for (var i = Math.Min(MaxSweepLength, sweep.Count); i > 0; i--)
         {
             var next = sweep.First!;
-            if (next.Value.Use.IsIdleFor(idleAfter) && open.CountOf(next.Value.Source) >= ownCount)
+            if (next.Value.Activity.IsIdleFor(idleAfter) && open.CountOf(next.Value.Source) >= ownCount)
                 return next.Value;
             sweep.Remove(next);
             sweep.AddLast(next);
@@ -224,12 +251,15 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
         return null;
     }
 
-    /// <summary>The newest, so that long-lived watches from the same address survive.</summary>
+    /// <summary>
+    /// Finds a connection to evict from a source address that exceeds its fair share. The newest connection is chosen
+    /// so that long-lived watches from the same address survive.
+    /// </summary>
     ConnectionSlot? FindExcess(int ownCount) =>
         open.Largest is { } largest && largest.Count > 2 * ownCount + 1 ? largest.Last!.Value : null;
 
-    bool HasRoomForPending =>
-        (pending.Count + 1L) * PendingBytes <= bytesMax / 4 && open.Count + pending.Count < descriptorsMax;
+    bool HasPendingCapacity =>
+        (pending.Count + 1L) * PendingBytes <= maxBytes / 4 && open.Count + pending.Count < maxDescriptors;
 
     void Close(ConnectionSlot slot)
     {
@@ -245,7 +275,7 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
         slot.Admitted.TrySetResult(false);
         if (!open.Remove(slot.Open))
             return;
-        sweep.Remove(slot.Swept!);
+        sweep.Remove(slot.SweepNode!);
         openBytes -= slot.Bytes;
     }
 
@@ -261,9 +291,11 @@ public sealed class ConnectionLimit(long bytesMax, int descriptorsMax, TimeProvi
         if (!warnings.TryAcquire())
             return;
         var busiest = (open.Count > pending.Count ? open : pending).Largest?.First!.Value.Source;
-        ConnectionLog.ConnectionLimitReached(logger, open.Count, pending.Count, bytesMax, descriptorsMax, $"{busiest}");
+        ConnectionLog.ConnectionLimitReached(logger, open.Count, pending.Count, maxBytes, maxDescriptors, $"{busiest}");
     }
 
-    /// <summary>The runtime has raised the soft limit to the hard one.</summary>
-    static int Descriptors() => (int)Math.Min(ProcessMetrics.FileLimit, int.MaxValue);
+    /// <summary>
+    /// Returns the file descriptor limit. The runtime has already raised the soft limit to the hard limit.
+    /// </summary>
+    static int GetDescriptorLimit() => (int)Math.Min(ProcessMetrics.FileLimit, int.MaxValue);
 }

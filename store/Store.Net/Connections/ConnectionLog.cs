@@ -6,14 +6,14 @@ static partial class ConnectionLog
 {
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "connection limit reached; raise the memory budget or the limit of open files"
+        Message = "connection limit reached; increase the memory budget or the open file limit"
     )]
     public static partial void ConnectionLimitReached(
         ILogger logger,
         int open,
         int pending,
-        long bytesMax,
-        int descriptorsMax,
+        long maxBytes,
+        int maxDescriptors,
         string busiestAddress
     );
 }

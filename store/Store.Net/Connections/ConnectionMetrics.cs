@@ -2,7 +2,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Net.Connections;
 
-/// <summary>Metrics of the connection limit.</summary>
+/// <summary>Defines the metrics of the connection limit.</summary>
 public static class ConnectionMetrics
 {
     public static readonly Counter Evicted = MetricRegistry.Counter(
@@ -12,6 +12,6 @@ public static class ConnectionMetrics
 
     public static readonly Counter Waiting = MetricRegistry.Gauge(
         "storecluster_connections_waiting",
-        "Connections that wait for their TLS handshake or for room within the connection limit."
+        "Number of connections waiting for a TLS handshake or for capacity under the connection limit."
     );
 }

@@ -3,27 +3,33 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Store.Net.Connections;
 
-/// <summary>One connection's place in a <see cref="ConnectionLimit"/>. It is a feature of the connection.</summary>
+/// <summary>
+/// Holds the state of one connection in a <see cref="ConnectionLimit"/>. The slot is available as a connection feature.
+/// </summary>
 public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext connection)
 {
     const int IPv6NetworkBytes = 8;
 
-    /// <summary>The remote address. For IPv6 it is the /64 network, since one client has all of it.</summary>
+    /// <summary>
+    /// The remote address. For IPv6, this is the /64 network, because a single client controls the whole prefix.
+    /// </summary>
     public IPAddress Source { get; } = SourceOf(connection.RemoteEndPoint);
 
-    public ConnectionActivity Use { get; } = new();
+    public ConnectionActivity Activity { get; } = new();
 
-    /// <summary>The connections that existed when this one was accepted, and all that were accepted since.</summary>
-    public long OtherConnections => limit.Accepted - ClosedBefore - 1;
+    /// <summary>
+    /// The number of connections that existed when this connection was accepted, plus all connections accepted since.
+    /// </summary>
+    public long OtherConnections => limit.Accepted - ClosedCountAtAccept - 1;
 
-    // The limit changes the following under its lock.
+    // The following properties are guarded by the lock of the ConnectionLimit.
     internal TaskCompletionSource<bool> Admitted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal long ClosedBefore { get; set; }
+    internal long ClosedCountAtAccept { get; set; }
 
     internal int Bytes { get; set; }
 
-    internal bool HasTurn { get; set; }
+    internal bool HasHandshakePermit { get; set; }
 
     internal LinkedListNode<ConnectionSlot>? Pending { get; set; }
 
@@ -31,25 +37,28 @@ public sealed class ConnectionSlot(ConnectionLimit limit, ConnectionContext conn
 
     internal LinkedListNode<ConnectionSlot>? Open { get; set; }
 
-    internal LinkedListNode<ConnectionSlot>? Swept { get; set; }
+    internal LinkedListNode<ConnectionSlot>? SweepNode { get; set; }
 
-    /// <summary>Waits until there is memory for the connection and a turn to start it. Call <see cref="EndTurn"/> once
-    /// the CPU-bound start is over.</summary>
-    /// <param name="bytes">What the connection takes once it is open.</param>
-    /// <returns>False if the connection was closed first.</returns>
+    /// <summary>
+    /// Waits until memory and a handshake permit are available for the connection. Call
+    /// <see cref="ReleaseHandshakePermit"/> when the CPU-bound part of the connection setup is complete.
+    /// </summary>
+    /// <param name="bytes">The memory that the connection uses once it is open.</param>
+    /// <returns><c>false</c> if the connection was closed before it was admitted.</returns>
     public async Task<bool> AdmitAsync(int bytes)
     {
         limit.Enqueue(this, bytes);
         if (Admitted.Task.IsCompleted)
             return await Admitted.Task;
         var isAdmitted = await Admitted.Task;
-        // Through the global queue: a chain of handshakes on one thread's own queue would starve open connections.
+        // Yield to the thread pool's global queue. Running handshakes back to back from a thread's local queue would
+        // starve the connections that are already open.
         await Task.Yield();
         return isAdmitted;
     }
 
-    /// <summary>Idempotent.</summary>
-    public void EndTurn() => limit.EndTurn(this);
+    /// <summary>Releases the handshake permit. This method is idempotent.</summary>
+    public void ReleaseHandshakePermit() => limit.ReleaseHandshakePermit(this);
 
     internal void Release() => limit.Release(this);
 

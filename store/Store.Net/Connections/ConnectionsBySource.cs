@@ -2,8 +2,10 @@ using System.Net;
 
 namespace Store.Net.Connections;
 
-/// <summary>Connections grouped by source address, oldest first. Every operation takes constant time, including finding
-/// the source that has the most. Not thread-safe.</summary>
+/// <summary>
+/// Groups connections by source address, oldest first. Every operation takes constant time, including finding the
+/// source with the most connections. This class is not thread-safe.
+/// </summary>
 sealed class ConnectionsBySource
 {
     readonly Dictionary<IPAddress, LinkedListNode<LinkedList<ConnectionSlot>>> groups = [];
@@ -12,14 +14,14 @@ sealed class ConnectionsBySource
 
     public int Count { get; private set; }
 
-    /// <summary>The connections of the source that has the most, or null if there are none.</summary>
+    /// <summary>The largest group of connections from one source, or <c>null</c> if the collection is empty.</summary>
     public LinkedList<ConnectionSlot>? Largest => groupsBySize.GetValueOrDefault(largestSize)?.First!.Value;
 
-    public LinkedList<ConnectionSlot>? Of(IPAddress source) => groups.GetValueOrDefault(source)?.Value;
+    public LinkedList<ConnectionSlot>? Find(IPAddress source) => groups.GetValueOrDefault(source)?.Value;
 
-    public int CountOf(IPAddress source) => Of(source)?.Count ?? 0;
+    public int CountOf(IPAddress source) => Find(source)?.Count ?? 0;
 
-    /// <returns>The handle for <see cref="Remove"/>.</returns>
+    /// <summary>Adds a connection and returns the handle to pass to <see cref="Remove"/>.</summary>
     public LinkedListNode<ConnectionSlot> Add(ConnectionSlot slot)
     {
         if (groups.TryGetValue(slot.Source, out var group))
@@ -33,7 +35,9 @@ sealed class ConnectionsBySource
         return handle;
     }
 
-    /// <summary>False if the handle is null or was removed before.</summary>
+    /// <summary>
+    /// Removes a connection. Returns <c>false</c> if the handle is <c>null</c> or has already been removed.
+    /// </summary>
     public bool Remove(LinkedListNode<ConnectionSlot>? handle)
     {
         if (handle?.List is null)
@@ -53,16 +57,16 @@ sealed class ConnectionsBySource
 
     void Rank(LinkedListNode<LinkedList<ConnectionSlot>> group)
     {
-        if (!groupsBySize.TryGetValue(group.Value.Count, out var equals))
-            groupsBySize[group.Value.Count] = equals = [];
-        equals.AddLast(group);
+        if (!groupsBySize.TryGetValue(group.Value.Count, out var sameSize))
+            groupsBySize[group.Value.Count] = sameSize = [];
+        sameSize.AddLast(group);
     }
 
     void Unrank(LinkedListNode<LinkedList<ConnectionSlot>> group)
     {
-        var equals = group.List!;
-        equals.Remove(group);
-        if (equals.Count == 0)
+        var sameSize = group.List!;
+        sameSize.Remove(group);
+        if (sameSize.Count == 0)
             groupsBySize.Remove(group.Value.Count);
     }
 }

@@ -9,10 +9,14 @@ using Store.Tls;
 
 namespace Store.Net.Dialing;
 
-/// <summary>Opens HTTP connections to other members, through a forward proxy if the environment names one. With TLS it
-/// presents this member's certificate and verifies the peer's, using the files as they are on disk now.</summary>
-/// <param name="certificates">Null: no certificate of its own, and the system's CAs.</param>
-/// <param name="from">The source address; null lets the system choose.</param>
+/// <summary>
+/// Opens HTTP connections to other members, through a forward proxy if the environment specifies one. With TLS, it
+/// presents this member's certificate and verifies the peer's certificate, using the files that are currently on disk.
+/// </summary>
+/// <param name="certificates">
+/// The peer certificates, or <c>null</c> to present no certificate and use the system trust store.
+/// </param>
+/// <param name="from">The source address, or <c>null</c> to let the operating system choose.</param>
 public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, ILogger logger)
 {
     readonly Lock gate = new();
@@ -20,13 +24,15 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
 
     public ProxyRules Proxies { get; init; } = ProxyRules.None;
 
-    /// <summary>A handler for requests to one member. Create one for each connection: it keeps the certificates that
-    /// were current when it was created.</summary>
-    public SocketsHttpHandler HttpHandler(Uri url) => HttpHandler(url, reason => LogRejected(url, reason));
+    /// <summary>
+    /// Creates a handler for requests to one member. Create a new handler for each connection, because a handler keeps
+    /// the certificates that were current when it was created.
+    /// </summary>
+    public SocketsHttpHandler CreateHandler(Uri url) => CreateHandler(url, reason => LogRejected(url, reason));
 
     /// <summary>Sends one request on a new connection, without retries, and logs TLS failures.</summary>
-    /// <returns>The response, and the socket if neither TLS nor a tunnel is on top of it.</returns>
-    /// <exception cref="IOException">There was no response.</exception>
+    /// <returns>The response, and the underlying socket if the connection uses neither TLS nor a tunnel.</returns>
+    /// <exception cref="IOException">No response was received.</exception>
     public async Task<(HttpResponseMessage Response, Socket? Socket)> SendOnceAsync(
         Uri url,
         HttpRequestMessage request,
@@ -35,11 +41,14 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
     {
         Stream? established = null;
         string? rejection = null;
-        using var handler = HttpHandler(url, reason => rejection = reason);
+        using var handler = CreateHandler(url, reason => rejection = reason);
         var connect = handler.ConnectCallback!;
-        // The handler would retry when a connection ends without a response, and so defeat the caller's backoff.
+        // Allow only one connection attempt. The handler would otherwise retry when a connection closes without a
+        // response, bypassing the caller's backoff.
         handler.ConnectCallback = (context, token) =>
-            established is null ? connect(context, token) : throw new IOException("closed without a response");
+            established is null
+                ? connect(context, token)
+                : throw new IOException("connection closed without a response");
         handler.PlaintextStreamFilter = (context, _) =>
         {
             if (context.InitialRequestMessage == request)
@@ -56,15 +65,16 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
         }
         catch (HttpRequestException exception)
         {
-            throw new IOException(Explain(url, exception, rejection, established), exception);
+            throw new IOException(DescribeFailure(url, exception, rejection, established), exception);
         }
     }
 
     /// <summary>
-    /// Whether a peer that connected with this certificate is authenticated as strongly as if this member had dialed
-    /// the URL. The listener has already checked the CA, revocation, the allowed names and the source address.
+    /// Returns whether the certificate of an incoming connection identifies the peer at <paramref name="peerUrl"/>. The
+    /// check is as strict as it would be for an outgoing connection to that URL. The listener has already checked the
+    /// CA, revocation, the allowed names and the source address.
     /// </summary>
-    /// <param name="certificate">Null if the listener did not require one.</param>
+    /// <param name="certificate">The peer's certificate, or <c>null</c> if the listener did not require one.</param>
     public bool Authenticates(X509Certificate2? certificate, string peerUrl)
     {
         if (!Uri.TryCreate(peerUrl, UriKind.Absolute, out var url))
@@ -73,13 +83,13 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             return true;
         if (certificate is null || certificates is null)
             return false;
-        // With these options, the certificates that members dial with are not expected to name their hosts.
+        // With these options, peer client certificates are not expected to contain the member's host name.
         return certificates.Options is { SkipClientSanVerification: true } or { DialCertFile.Length: > 0 }
             || UnixSockets.IsUnix(url)
             || (Uri.CheckHostName(url.IdnHost) != UriHostNameType.Unknown && certificate.MatchesHostname(url.IdnHost));
     }
 
-    SocketsHttpHandler HttpHandler(Uri url, Action<string> reject)
+    SocketsHttpHandler CreateHandler(Uri url, Action<string> reject)
     {
         var proxy = Proxies.For(url);
         return new()
@@ -102,7 +112,7 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
         };
     }
 
-    string Explain(Uri url, HttpRequestException failure, string? rejection, Stream? established)
+    string DescribeFailure(Uri url, HttpRequestException failure, string? rejection, Stream? established)
     {
         var cause = failure.GetBaseException().Message;
         if (rejection is not null)
@@ -110,18 +120,19 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
             LogRejected(url, rejection);
             return $"TLS handshake with {url.Authority}: {rejection}";
         }
-        // A member rejects a certificate after the handshake and cannot send an alert then. The words are etcd's.
+        // A peer validates the client certificate after the handshake, when it can no longer send a TLS alert, so it
+        // closes the connection instead. The log message starts with the same text as etcd's message for this failure.
         if (established is SslStream)
             return LogRejectedByPeer(
                 url,
                 "remote error: tls: bad certificate (assumed, because the peer closed the connection right after the"
-                    + " TLS handshake; its log has the reason)"
+                    + " TLS handshake; see the peer's log for the reason)"
             );
         if (failure.InnerException is AuthenticationException)
             return $"TLS handshake with {url.Authority}: {LogRejectedByPeer(url, cause)}";
         return Proxies.For(url) is { Address: { } proxy }
-            ? $"through the proxy {proxy.Authority}: {cause.TrimEnd('.')}; it must allow CONNECT to {url.Authority},"
-                + " or NO_PROXY must list the member"
+            ? $"cannot connect through the proxy {proxy.Authority}: {cause.TrimEnd('.')}; allow CONNECT to"
+                + $" {url.Authority} on the proxy, or add the member to NO_PROXY"
             : cause;
     }
 
@@ -130,13 +141,17 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
         if (certificates is null)
             return new() { AllowTlsResume = false };
         var material = certificates.Current;
-        var options = TlsClient.Options(material.Client, material.TrustedCas is { } cas ? () => cas : null, server =>
-        {
-            if (certificates.Options.SelfSigned || Validate(url, server, material) is not { } error)
-                return true;
-            reject(error);
-            return false;
-        });
+        var options = TlsClient.Options(
+            material.Client,
+            material.TrustedCAs is { } trustedCAs ? () => trustedCAs : null,
+            server =>
+            {
+                if (certificates.Options.SelfSigned || Validate(url, server, material) is not { } error)
+                    return true;
+                reject(error);
+                return false;
+            }
+        );
         options.CertificateChainPolicy ??= ChainValidator.Policy(trusted: null, ChainValidator.ServerAuth);
         options.EnabledSslProtocols = certificates.Options.Protocols;
         options.CipherSuitesPolicy = certificates.Suites;
@@ -149,7 +164,7 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
         ?? (
             server.MatchesHost || UnixSockets.IsUnix(url)
                 ? null
-                : $"certificate of \"{server.Certificate.Subject}\": not for {url.DnsSafeHost}"
+                : $"certificate of \"{server.Certificate.Subject}\": not valid for {url.DnsSafeHost}"
         );
 
     void LogRejected(Uri url, string reason)
@@ -161,11 +176,14 @@ public sealed class HttpDialer(CertificateStore? certificates, IPAddress? from, 
     string LogRejectedByPeer(Uri url, string reason)
     {
         if (IsNewError(url, reason))
-            TlsLog.PeerRefused(logger, url.Authority, reason);
+            TlsLog.RejectedByPeer(logger, url.Authority, reason);
         return reason;
     }
 
-    /// <summary>Attempts are repeated for as long as it takes; the line is not.</summary>
+    /// <summary>
+    /// Returns whether the error differs from the last error for this peer, so that retries do not repeat the same log
+    /// message.
+    /// </summary>
     bool IsNewError(Uri url, string error)
     {
         lock (gate)

@@ -3,15 +3,18 @@ using System.Net;
 namespace Store.Net.Dialing;
 
 /// <summary>
-/// HTTP_PROXY, HTTPS_PROXY and NO_PROXY for connections to peers, with the rules of Go and therefore of etcd. .NET's
-/// own rules would send loopback addresses, networks and subdomains in NO_PROXY to the proxy.
+/// Applies HTTP_PROXY, HTTPS_PROXY and NO_PROXY to peer connections, following the rules that etcd inherits from Go.
+/// The built-in .NET rules differ: they use the proxy even for loopback addresses, and for networks and subdomains that
+/// are listed in NO_PROXY.
 /// </summary>
 public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions)
 {
     public static readonly ProxyRules None = Read(_ => null);
 
-    /// <summary>As in Go, a value that is not a proxy URL is ignored.</summary>
-    /// <param name="variable">Returns the value of an environment variable, or null.</param>
+    /// <summary>
+    /// Reads the proxy settings from the environment. As in Go, a value that is not a valid proxy URL is ignored.
+    /// </summary>
+    /// <param name="variable">Returns the value of an environment variable, or <c>null</c> if it is not set.</param>
     public static ProxyRules Read(Func<string, string?> variable)
     {
         string Value(string name) =>
@@ -20,7 +23,7 @@ public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions)
         return new(Parse(Value("HTTP_PROXY")), Parse(Value("HTTPS_PROXY")), Value("NO_PROXY").Split(',', Entries));
     }
 
-    /// <summary>Null for a direct connection.</summary>
+    /// <summary>Returns the proxy for <paramref name="url"/>, or <c>null</c> for a direct connection.</summary>
     public WebProxy? For(Uri url)
     {
         var proxy = url.Scheme switch
@@ -47,8 +50,11 @@ public sealed class ProxyRules(Uri? http, Uri? https, string[] exceptions)
             : null;
     }
 
-    /// <param name="entry">"*", a network, or an address or domain with an optional port. A domain includes its
-    /// subdomains; with a leading "." or "*." it means only those.</param>
+    /// <summary>Returns whether a NO_PROXY entry matches <paramref name="url"/>.</summary>
+    /// <param name="entry">
+    /// The entry, which can be "*", a network, an IP address or a domain. Addresses and domains can include a port. A
+    /// domain also matches its subdomains. A domain with a leading "." or "*." matches only its subdomains.
+    /// </param>
     static bool Matches(string entry, Uri url)
     {
         if (entry == "*")

@@ -13,9 +13,11 @@ using Store.Protocol;
 
 namespace Store.Net.Listeners;
 
-/// <summary>The sockets of one member's client side, taken before anything else starts: a port in use must not cost a
-/// boot.</summary>
-/// <param name="operations">The limit of the metrics ports and the debug socket.</param>
+/// <summary>
+/// Owns the client-facing sockets of a member. They are bound before anything else starts, so that a port conflict is
+/// detected before the member spends time on startup.
+/// </summary>
+/// <param name="operations">The connection limit for the metrics ports and the debug socket.</param>
 public sealed class ClientPorts(
     SocketTransportFactory sockets,
     ConnectionLimit operations,
@@ -29,15 +31,20 @@ public sealed class ClientPorts(
 
     public IReadOnlyList<SharedPort> Clients => clients;
 
-    /// <summary>For plain HTTP alone; the client ports are then for gRPC alone.</summary>
+    /// <summary>The ports that serve only HTTP. If any are configured, the client ports serve only gRPC.</summary>
     public IReadOnlyList<SharedPort> Http => http;
 
     public IReadOnlyList<SharedPort> Metrics => metrics;
 
-    /// <summary>See <see cref="DebugSocket"/>; null until the data directory is this member's.</summary>
+    /// <summary>
+    /// The port of the <see cref="DebugSocket"/>, or <c>null</c> until the member has locked its data directory.
+    /// </summary>
     public SharedPort? Debug { get; private set; }
 
-    /// <exception cref="ConfigurationException">A port is taken, or an address is not this machine's.</exception>
+    /// <summary>Binds the client, HTTP and metrics ports.</summary>
+    /// <exception cref="ConfigurationException">
+    /// A port is already in use, or an address is not local to this machine.
+    /// </exception>
     public static async Task<ClientPorts> BindAsync(
         ListenerOptions options,
         ILoggerFactory logging,
@@ -65,17 +72,23 @@ public sealed class ClientPorts(
 
         async Task BindAllAsync(string flag, ImmutableArray<Uri> urls, List<SharedPort> bound, ConnectionLimit limit)
         {
-            // One address may have several URLs: http:// and https://, as in etcd.
-            foreach (var ofOne in urls.GroupBy(EndPointOf))
+            // As in etcd, an http:// URL and an https:// URL can share one address.
+            foreach (var endPointUrls in urls.GroupBy(EndPointOf))
             {
-                var endPoint = ofOne.Key;
+                var endPoint = endPointUrls.Key;
                 try
                 {
                     if (endPoint is UnixDomainSocketEndPoint)
-                        UnixSockets.RemoveAbandoned(endPoint);
+                        UnixSockets.RemoveStale(endPoint);
                     var listener = await sockets.BindAsync(endPoint, cancellationToken);
                     bound.Add(
-                        new(listener, [.. ofOne.SelectMany(url => ProtocolsOf(url)).Distinct()], limit, time, logger)
+                        new(
+                            listener,
+                            [.. endPointUrls.SelectMany(url => ProtocolsOf(url)).Distinct()],
+                            limit,
+                            time,
+                            logger
+                        )
                     );
                     if (endPoint is UnixDomainSocketEndPoint)
                         File.SetUnixFileMode(endPoint.ToString()!, options.UnixSocketMode);
@@ -83,8 +96,8 @@ public sealed class ClientPorts(
                 catch (AddressInUseException)
                 {
                     throw new ConfigurationException(
-                        $"listen {Network(endPoint)} {endPoint}: bind: address already in use; stop the"
-                            + $" process that holds it or change --{flag}"
+                        $"listen {Network(endPoint)} {endPoint}: bind: address already in use; stop the process that is"
+                            + $" using the address or change --{flag}"
                     );
                 }
                 catch (SocketException exception)
@@ -97,7 +110,10 @@ public sealed class ClientPorts(
         }
     }
 
-    /// <summary>Once the member holds its data directory: whatever stands there is of one that was killed.</summary>
+    /// <summary>
+    /// Binds the debug socket. Call this method only after locking the data directory. The lock guarantees that any
+    /// existing socket file was left behind by a killed process.
+    /// </summary>
     public async Task BindDebugAsync(string dataDirectory, CancellationToken cancellationToken)
     {
         if (DebugSocket.EndPointIn(dataDirectory) is not { } endPoint)
@@ -110,9 +126,10 @@ public sealed class ClientPorts(
     }
 
     /// <summary>
-    /// With Kestrel's pinned memory pool, which only its service collection hands out. A factory made by hand rents
-    /// each block from the shared array pool, whose caches are per thread: blocks rented on one and given back on
-    /// another are allocated anew, 4 of the 10 KiB that a Put once allocated.
+    /// Creates a socket transport that uses Kestrel's pinned memory pool, which is available only through dependency
+    /// injection. A manually constructed factory rents blocks from the shared array pool, which has per-thread caches.
+    /// That pool keeps allocating new blocks when they are rented on one thread and returned on another. In
+    /// measurements, this caused 4 KiB of the 10 KiB allocated for each Put request.
     /// </summary>
     static SocketTransportFactory CreateTransport(ListenerOptions options, ILoggerFactory logging)
     {
@@ -138,7 +155,9 @@ public sealed class ClientPorts(
     static EndPoint EndPointOf(Uri url) =>
         UnixSockets.EndPointOf(url) ?? new IPEndPoint(AddressOf(url.Host.Trim('[', ']')), url.Port);
 
-    /// <summary>0.0.0.0 is every address, of both families: a pod may have IPv6 alone.</summary>
+    /// <summary>
+    /// Parses a listen address. 0.0.0.0 binds to all IPv4 and IPv6 addresses, because a pod may be IPv6-only.
+    /// </summary>
     static IPAddress AddressOf(string host) =>
         host switch
         {
@@ -153,7 +172,8 @@ public sealed class ClientPorts(
             await port.DisposeAsync();
         if (Debug is not { } debug)
             return;
-        // Once: afterwards the file may be that of the next process.
+        // Delete the socket file only once, because the next member process may already have created a new socket at
+        // the same path.
         Debug = null;
         await debug.DisposeAsync();
         File.Delete(debug.EndPoint.ToString()!);

@@ -5,23 +5,25 @@ using Store.Tls;
 namespace Store.Net.Listeners;
 
 /// <summary>
-/// Where `store debug` talks to a running member: a socket in its data directory, which nobody but the member's own
-/// user may enter. So it needs no flag at the start, no
-/// certificate and no password, and answers when the client ports do not.
+/// Provides access to the Unix socket through which <c>store debug</c> communicates with a running member. The socket
+/// is in the data directory, which only the member's user can access. It therefore needs no flag, certificate or
+/// password, and it remains available when the client ports are unresponsive.
 /// </summary>
 public static class DebugSocket
 {
     public static string PathIn(string dataDirectory) => Path.Combine(Path.GetFullPath(dataDirectory), "debug.sock");
 
-    /// <summary>Null where the path is too long for a socket.</summary>
+    /// <summary>Returns the socket's endpoint, or <c>null</c> if the path is too long for a Unix socket.</summary>
     internal static UnixDomainSocketEndPoint? EndPointIn(string dataDirectory) =>
-        PathIn(dataDirectory) is var path && Encoding.UTF8.GetByteCount(path) <= UnixSockets.PathBytesMax
+        PathIn(dataDirectory) is var path && Encoding.UTF8.GetByteCount(path) <= UnixSockets.MaxPathBytes
             ? new(path)
             : null;
 
-    /// <summary>The process of a member that was stopped (SIGSTOP): it takes connections, and never answers. Null when
-    /// it is none.</summary>
-    public static int? StoppedMember(string dataDirectory)
+    /// <summary>
+    /// Returns the process ID of the member if it is suspended (SIGSTOP), or <c>null</c> otherwise. A suspended member
+    /// accepts connections but never responds.
+    /// </summary>
+    public static int? FindSuspendedProcess(string dataDirectory)
     {
         const int SocketLevel = 1,
             PeerCredentials = 17;
@@ -31,7 +33,7 @@ public static class DebugSocket
         try
         {
             socket.Connect(endPoint);
-            // Process, user and group of whoever listens.
+            // SO_PEERCRED returns the process, user and group IDs of the listening process.
             Span<byte> credentials = stackalloc byte[12];
             socket.GetRawSocketOption(SocketLevel, PeerCredentials, credentials);
             var process = BitConverter.ToInt32(credentials);
@@ -44,15 +46,17 @@ public static class DebugSocket
         }
     }
 
-    /// <summary>What a running member answers.</summary>
-    /// <exception cref="HttpRequestException">No member runs on the data directory.</exception>
-    public static async Task<byte[]> AskAsync(string dataDirectory, string path, CancellationToken cancellationToken)
+    /// <summary>Sends a GET request to the running member and returns the response body.</summary>
+    /// <exception cref="HttpRequestException">No member is running in the data directory.</exception>
+    public static async Task<byte[]> GetAsync(string dataDirectory, string path, CancellationToken cancellationToken)
     {
-        var endPoint = EndPointIn(dataDirectory) ?? throw new HttpRequestException("the path is too long for a socket");
+        var endPoint = EndPointIn(dataDirectory)
+            ?? throw new HttpRequestException("the path is too long for a Unix socket");
         using var http = new HttpClient(
             new SocketsHttpHandler
             {
-                // .NET would speak to the socket as to the proxy of ALL_PROXY.
+                // Disable the proxy, because .NET would otherwise treat the debug socket as the proxy that ALL_PROXY
+                // specifies.
                 UseProxy = false,
                 ConnectCallback = (_, token) => SocketDialer.ConnectAsync(endPoint, source: null, token),
             }

@@ -9,7 +9,7 @@ static partial class ListenerLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "`store debug` will not work: the path of its socket is too long; give a shorter --data-dir"
+        Message = "`store debug` is unavailable because the socket path is too long; use a shorter --data-dir"
     )]
     public static partial void DebugSocketMissing(ILogger logger, string path);
 }

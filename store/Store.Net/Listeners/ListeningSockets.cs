@@ -4,32 +4,38 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Store.Net.Listeners;
 
-/// <summary>The sockets behind all ports.</summary>
+/// <summary>Configures the listening sockets of all ports.</summary>
 public static class ListeningSockets
 {
-    // <asm-generic/socket.h>, which x64 and arm64 follow.
+    // These values are from <asm-generic/socket.h>, which applies to both x64 and arm64.
     const int SolSocket = 1;
     const int SoReusePort = 15;
 
-    /// <summary>As in etcd. A watch may be silent for hours. A gateway on its way that forgets such a connection tells
-    /// neither end.</summary>
+    /// <summary>
+    /// The TCP keepalive period in seconds, which is the same as in etcd. Keepalives are needed because a watch can be
+    /// idle for hours, and network gateways can drop idle connections without notifying either side.
+    /// </summary>
     const int KeepAliveSeconds = 30;
 
-    /// <param name="shared">
-    /// Several processes listen on each port (--socket-reuse-port): the kernel deals new connections out among them.
-    /// For a process that takes over from another before that has ended; two members that stay on one port each get a
-    /// part of the other's clients.
+    /// <summary>Applies the backlog, keepalive and port reuse settings.</summary>
+    /// <param name="reusePort">
+    /// Whether several processes may listen on each port (--socket-reuse-port). The kernel then distributes new
+    /// connections among those processes. This option lets a new process start listening before the process that it
+    /// replaces has exited. If two different members share a port, each receives some of the connections intended for
+    /// the other.
     /// </param>
-    public static void Apply(SocketTransportOptions options, bool shared)
+    public static void Apply(SocketTransportOptions options, bool reusePort)
     {
-        // The kernel lowers it to net.core.somaxconn, which is what etcd gets.
+        // The kernel caps the backlog at net.core.somaxconn, which is the value that etcd uses.
         options.Backlog = ushort.MaxValue;
         options.CreateBoundListenSocket = endPoint =>
         {
             if (endPoint is not IPEndPoint address)
                 return SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
-            var socket = shared ? BindShared(address) : SocketTransportOptions.CreateDefaultBoundListenSocket(address);
-            // Linux passes them on to every connection.
+            var socket = reusePort
+                ? BindShared(address)
+                : SocketTransportOptions.CreateDefaultBoundListenSocket(address);
+            // On Linux, accepted connections inherit these options.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
@@ -42,7 +48,7 @@ public static class ListeningSockets
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // As Kestrel has it by default: [::] is for IPv4, too.
+            // Match Kestrel's default, where [::] also accepts IPv4 connections.
             if (address.Address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
             socket.SetRawSocketOption(SolSocket, SoReusePort, BitConverter.GetBytes(1));

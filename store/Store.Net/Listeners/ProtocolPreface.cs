@@ -2,8 +2,10 @@ using System.Buffers;
 
 namespace Store.Net.Listeners;
 
-/// <summary>What a connection speaks once it was looked at; with <see cref="Tls"/> the handshake's ALPN chooses the
-/// HTTP version within.</summary>
+/// <summary>
+/// The protocol detected on a connection. For <see cref="Tls"/>, the HTTP version is negotiated with ALPN during the
+/// handshake.
+/// </summary>
 public enum ClientProtocol
 {
     Http1,
@@ -11,16 +13,19 @@ public enum ClientProtocol
     Tls,
 }
 
-/// <summary>Tells HTTP/2 with prior knowledge from HTTP/1.1 by the connection's first bytes (RFC 9113 §3.4).</summary>
+/// <summary>
+/// Distinguishes HTTP/2 with prior knowledge from HTTP/1.1 by the first bytes of a connection (RFC 9113 §3.4).
+/// </summary>
 public static class ProtocolPreface
 {
     public static ReadOnlySpan<byte> Http2 => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>
-    /// The protocol, or null when the bytes so far fit both. No HTTP/1.1 request starts like the preface: after "PRI *
-    /// HTTP/" comes a 2. One byte is usually enough: only PUT, POST, PATCH and PROPFIND share the first letter.
+    /// Returns the protocol, or <c>null</c> if the bytes received so far could belong to either protocol. No HTTP/1.1
+    /// request starts with the HTTP/2 preface, because the preface contains "HTTP/2.0". One byte is usually enough,
+    /// because only the PUT, POST, PATCH and PROPFIND methods start with the same letter as the preface.
     /// </summary>
-    public static ClientProtocol? Recognize(in ReadOnlySequence<byte> bytes)
+    public static ClientProtocol? Detect(in ReadOnlySequence<byte> bytes)
     {
         Span<byte> start = stackalloc byte[Http2.Length];
         var count = (int)Math.Min(bytes.Length, Http2.Length);

@@ -10,11 +10,13 @@ using Store.Net.Connections;
 namespace Store.Net.Listeners;
 
 /// <summary>
-/// One socket that serves HTTP/2 with prior knowledge (gRPC), HTTP/1.1 and, as in etcd, TLS. Kestrel treats every
-/// plaintext connection of a mixed endpoint as HTTP/1.1. So each protocol has its own Kestrel endpoint, and <see
-/// cref="AcceptLoopAsync"/> routes connections by their first bytes.
+/// Serves HTTP/2 with prior knowledge (gRPC), HTTP/1.1 and TLS on one socket, as etcd does. Kestrel treats every
+/// plaintext connection on a mixed endpoint as HTTP/1.1, so each protocol has its own Kestrel endpoint, and
+/// <see cref="AcceptLoopAsync"/> routes connections by their first bytes.
 /// </summary>
-/// <param name="listener">Already bound. Connections wait in its backlog until <see cref="Release"/>.</param>
+/// <param name="listener">
+/// The bound listener. Connections wait in its backlog until <see cref="Release"/> is called.
+/// </param>
 public sealed class SharedPort(
     IConnectionListener listener,
     ImmutableArray<ClientProtocol> protocols,
@@ -23,9 +25,11 @@ public sealed class SharedPort(
     ILogger logger
 ) : IAsyncDisposable
 {
-    /// <summary>A connection that has not shown its protocol by then is closed: it may be a port scan or a client that
-    /// died.</summary>
-    public static readonly TimeSpan RecognitionTimeMax = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// The time after which a connection is closed if its protocol is still unknown. Such a connection may be a port
+    /// scan or a crashed client.
+    /// </summary>
+    public static readonly TimeSpan ProtocolDetectionTimeout = TimeSpan.FromSeconds(10);
 
     readonly CancellationTokenSource stopping = new();
     readonly Channel<ConnectionContext>[] accepted =
@@ -39,7 +43,7 @@ public sealed class SharedPort(
 
     public EndPoint EndPoint => listener.EndPoint;
 
-    /// <summary>Each has its endpoint.</summary>
+    /// <summary>The protocols served on this port, each of which has its own Kestrel endpoint.</summary>
     public ImmutableArray<ClientProtocol> Protocols => protocols;
 
     public SharedPortEndPoint For(ClientProtocol protocol) => new(this, protocol);
@@ -55,7 +59,7 @@ public sealed class SharedPort(
         return new ProtocolListener(this, endPoint);
     }
 
-    /// <summary>Lets clients in.</summary>
+    /// <summary>Allows the port to start accepting connections.</summary>
     public void Release()
     {
         lock (gate)
@@ -65,8 +69,10 @@ public sealed class SharedPort(
         }
     }
 
-    /// <summary>Only when all endpoints are there: a connection must never wait for one that is still to
-    /// come.</summary>
+    /// <summary>
+    /// Starts the accept loop once all endpoints are registered, so that a connection never waits for a missing
+    /// endpoint.
+    /// </summary>
     void StartAccepting()
     {
         if (released && open == Protocols.Length)
@@ -80,8 +86,8 @@ public sealed class SharedPort(
             while (await listener.AcceptAsync(stopping.Token) is { } connection)
             {
                 limit.Enter(connection);
-                // Not awaited: a slow connection keeps nobody waiting but itself.
-                _ = RecognizeAsync(connection);
+                // The task is not awaited, so a slow connection does not delay other connections.
+                _ = RouteAsync(connection);
                 await limit.PauseWhileFullAsync(stopping.Token);
             }
         }
@@ -97,7 +103,7 @@ public sealed class SharedPort(
         }
     }
 
-    async Task RecognizeAsync(ConnectionContext connection)
+    async Task RouteAsync(ConnectionContext connection)
     {
         try
         {
@@ -110,32 +116,35 @@ public sealed class SharedPort(
         await connection.DisposeAsync();
     }
 
-    /// <summary>Null when the peer went away or the time was up. Leaves every byte in the pipe, and the next read
-    /// returns at once.</summary>
+    /// <summary>
+    /// Detects the protocol, or returns <c>null</c> if the client disconnects or the timeout expires. No bytes are
+    /// consumed from the pipe, and the next read returns immediately.
+    /// </summary>
     async Task<ClientProtocol?> PeekAsync(PipeReader input)
     {
         await using var timeout = time.CreateTimer(
             static reader => ((PipeReader)reader!).CancelPendingRead(),
             input,
-            RecognitionTimeMax,
+            ProtocolDetectionTimeout,
             Timeout.InfiniteTimeSpan
         );
-        return await FirstBytes.PeekAsync(input, Recognize, stopping.Token);
+        return await InitialRead.PeekAsync(input, DetectProtocol, stopping.Token);
     }
 
-    ClientProtocol? Recognize(ReadOnlySequence<byte> start) =>
-        start.FirstSpan is [FirstBytes.HandshakeRecord, ..] && Protocols.Contains(ClientProtocol.Tls)
+    ClientProtocol? DetectProtocol(ReadOnlySequence<byte> start) =>
+        start.FirstSpan is [InitialRead.HandshakeRecord, ..] && Protocols.Contains(ClientProtocol.Tls)
             ? ClientProtocol.Tls
-            : ProtocolPreface.Recognize(start);
+            : ProtocolPreface.Detect(start);
 
-    /// <summary>Takes no more connections; those that are there go on.</summary>
+    /// <summary>Stops accepting connections. Existing connections are not affected.</summary>
     public async ValueTask UnbindAsync()
     {
         await listener.UnbindAsync(CancellationToken.None);
         await stopping.CancelAsync();
         if (acceptLoop is { } running)
             await running;
-        // A port that was never released has no accept loop to complete the queues that Kestrel waits on.
+        // Complete the queues that Kestrel waits on. The accept loop normally does this, but it never runs if Release
+        // was not called.
         foreach (var queue in accepted)
             queue.Writer.TryComplete();
     }
@@ -146,7 +155,7 @@ public sealed class SharedPort(
         await listener.DisposeAsync();
     }
 
-    /// <summary>What Kestrel sees of the port: the connections of one protocol.</summary>
+    /// <summary>Exposes the connections of one protocol to Kestrel.</summary>
     sealed class ProtocolListener(SharedPort port, SharedPortEndPoint endPoint) : IConnectionListener
     {
         public EndPoint EndPoint => endPoint;
@@ -176,8 +185,9 @@ public sealed class SharedPortEndPoint(SharedPort port, ClientProtocol protocol)
     public override string ToString() => port.EndPoint.ToString()!;
 }
 
-/// <summary>Lets Kestrel listen on a <see cref="SharedPortEndPoint"/>; every other address stays with the socket
-/// transport.</summary>
+/// <summary>
+/// Lets Kestrel listen on a <see cref="SharedPortEndPoint"/>. The socket transport handles all other addresses.
+/// </summary>
 public sealed class SharedPortListenerFactory : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     public bool CanBind(EndPoint endpoint) => endpoint is SharedPortEndPoint;

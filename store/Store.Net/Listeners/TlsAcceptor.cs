@@ -16,17 +16,19 @@ using Store.Tls;
 namespace Store.Net.Listeners;
 
 /// <summary>
-/// Adds TLS to a listener. Every listener goes through the same checks here (GHSA-3wh4-j44w-pg92 was a listener that
-/// skipped them).
+/// Adds TLS to a listener. All listeners share the checks in this class, because GHSA-3wh4-j44w-pg92 was caused by a
+/// listener that skipped them.
 /// </summary>
-/// <param name="side">"client" or "peer", for the log.</param>
+/// <param name="side">Either "client" or "peer", for use in log messages.</param>
 public sealed class TlsAcceptor(CertificateStore certificates, string side, ILogger logger)
 {
     readonly TokenBucket rejections = TokenBucket.ForLogLines(TimeProvider.System);
     readonly TokenBucket abandonments = TokenBucket.ForLogLines(TimeProvider.System);
 
-    /// <summary>Everything that is added to the listener afterwards sees the inside. ALPN offers what the listener's
-    /// protocols say.</summary>
+    /// <summary>
+    /// Adds the TLS middleware. Middleware that is added afterward sees the decrypted stream. ALPN offers the
+    /// listener's configured protocols.
+    /// </summary>
     public void Use(ListenOptions listen)
     {
         listen.Use(next => connection => HandshakeAsync(connection, next));
@@ -34,7 +36,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
             new TlsHandshakeCallbackOptions
             {
                 OnConnection = context => ValueTask.FromResult(OptionsFor(context)),
-                HandshakeTimeout = ReadDeadline.Longest,
+                HandshakeTimeout = ReadDeadline.MaxTimeout,
             }
         );
         listen.Use(next => connection => AdmitAsync(connection, next));
@@ -50,13 +52,13 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
             ServerCertificateContext = material.Server,
             EnabledSslProtocols = certificates.Options.Protocols,
             CipherSuitesPolicy = certificates.Suites,
-            // A resumed session would carry a certificate that may have been revoked since.
+            // Disable session resumption, because the certificate may have been revoked since the original handshake.
             AllowTlsResume = false,
         };
-        if (!certificates.Options.AsksForCertificate)
+        if (!certificates.Options.RequiresClientCertificate)
             return options;
         options.ClientCertificateRequired = true;
-        options.CertificateChainPolicy = ChainValidator.Policy(material.TrustedCas, ChainValidator.ClientAuth);
+        options.CertificateChainPolicy = ChainValidator.Policy(material.TrustedCAs, ChainValidator.ClientAuth);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
             Validate(connection, certificate as X509Certificate2, chain, material);
         return options;
@@ -69,14 +71,14 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
                 ? "tls: client didn't provide a certificate"
                 : CertificateValidator.Validate(
                     certificate,
-                    ChainValidator.Validate(chain, material.TrustedCas),
+                    ChainValidator.Validate(chain, material.TrustedCAs),
                     material,
                     certificates.Options
                 );
         if (error is not null)
             connection.Features.Get<Handshake>()!.Error = error;
         else
-            connection.Features.Set(ClientCertificateName.Of(certificate!));
+            connection.Features.Set(ClientCertificateName.Parse(certificate!));
         return error is null;
     }
 
@@ -84,19 +86,21 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
     {
         var handshake = connection.Features.Get<Handshake>()!;
         handshake.Deadline?.Dispose();
-        connection.Features.GetRequiredFeature<ConnectionSlot>().EndTurn();
+        connection.Features.GetRequiredFeature<ConnectionSlot>().ReleaseHandshakePermit();
         handshake.Error = await ValidateAddressAsync(connection);
         if (handshake.Error is not null)
             return;
         handshake.Done = true;
-        if (await FirstBytes.AnyAsync(connection))
+        if (await InitialRead.WaitForDataAsync(connection))
             await next(connection);
     }
 
-    /// <summary>Peers only: clients come from anywhere.</summary>
+    /// <summary>
+    /// Validates the source address of a peer against its certificate. Clients may connect from any address.
+    /// </summary>
     async Task<string?> ValidateAddressAsync(ConnectionContext connection)
     {
-        if (certificates.Options is not { FlagPrefix: "peer-", AsksForCertificate: true })
+        if (certificates.Options is not { FlagPrefix: "peer-", RequiresClientCertificate: true })
             return null;
         if (
             connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is not { } certificate
@@ -111,7 +115,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         }
         catch (OperationCanceledException)
         {
-            return $"certificate of \"{certificate.Subject}\": its names could not be looked up in time";
+            return $"certificate of \"{certificate.Subject}\": timed out resolving its DNS names";
         }
     }
 
@@ -147,24 +151,27 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         var took = Stopwatch.GetElapsedTime(started);
         if (!abandonments.TryAcquire(out var abandoned))
             return;
-        TlsLog.HandshakeUnfinished(
+        TlsLog.HandshakeIncomplete(
             logger,
             side,
             address,
             (long)took.TotalMilliseconds,
-            handshake.Deadline is { HasPassed: true }
-                ? "it took too long"
-                : "the other side went away, does not trust the certificate, or offered no TLS, version or"
-                    + " cipher suite that is allowed here",
+            handshake.Deadline is { IsExpired: true }
+                ? "the handshake timed out"
+                : "the remote side disconnected, does not trust the certificate, did not use TLS, or offered no allowed"
+                    + " TLS version or cipher suite",
             abandoned
         );
     }
 
-    /// <summary>The client chooses this text, so its length in the log is bounded.</summary>
+    /// <summary>Truncates client-controlled text to limit the size of log entries.</summary>
     static string Truncate(string text, int length) => text.Length <= length ? text : text[..length] + "...";
 
-    /// <summary>The ClientHello is buffered, so the signature is computed before <paramref name="next"/> returns. The
-    /// turn ends there: a client that is distant or slow on purpose holds up no other.</summary>
+    /// <summary>
+    /// Starts the TLS handshake and releases the handshake permit. The ClientHello is already buffered, so the
+    /// CPU-intensive signing step finishes before the <paramref name="next"/> delegate returns its task. Releasing the
+    /// permit at that point prevents a high-latency or deliberately slow client from delaying other clients.
+    /// </summary>
     static Task StartHandshake(ConnectionContext connection, ConnectionSlot slot, ConnectionDelegate next)
     {
         try
@@ -173,35 +180,37 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
         }
         finally
         {
-            slot.EndTurn();
+            slot.ReleaseHandshakePermit();
         }
     }
 
     static async Task<bool> HasClientHelloAsync(ConnectionContext connection, Handshake handshake)
     {
-        using var deadline = handshake.Deadline = FirstBytes.Deadline(connection, TlsOptions.HandshakeTimeout);
+        using var deadline = handshake.Deadline = InitialRead.StartDeadline(connection, TlsOptions.HandshakeTimeout);
         try
         {
-            return await FirstBytes.ClientHelloAsync(connection.Transport.Input, CancellationToken.None);
+            return await InitialRead.WaitForClientHelloAsync(connection.Transport.Input, CancellationToken.None);
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
-            // Evicted or reset.
+            // The connection was evicted or reset.
             return false;
         }
     }
 
-    /// <summary>How far a connection came.</summary>
+    /// <summary>Tracks the progress of one handshake.</summary>
     sealed class Handshake
     {
         public bool Done { get; set; }
 
-        /// <summary>Of the ClientHello, and then of the rest of the handshake.</summary>
+        /// <summary>
+        /// The current deadline, which first covers the ClientHello and then the rest of the handshake.
+        /// </summary>
         public ReadDeadline? Deadline { get; set; }
 
         public string? Error { get; set; }
 
-        /// <summary>That the other side has asked for; empty for none.</summary>
+        /// <summary>The server name that the client requested (SNI), or an empty string if it sent none.</summary>
         public string ServerName { get; set; } = "";
     }
 }

@@ -12,8 +12,11 @@ using Store.Telemetry.Logging;
 
 namespace Store.Node.Bootstrap;
 
-/// <summary>A member's data, open and ready for the core.</summary>
-/// <param name="KnownMembers">Whom the flags or the running cluster named; what the state tells of is newer.</param>
+/// <summary>Holds a member's opened storage, ready for the Raft core.</summary>
+/// <param name="KnownMembers">
+/// The members listed by the flags or by the running cluster. The membership stored in the state machine takes
+/// precedence over this list.
+/// </param>
 public sealed record BootedStorage(
     ulong ClusterId,
     NodeId Self,
@@ -26,20 +29,24 @@ public sealed record BootedStorage(
 )
 {
     /// <summary>
-    /// The log holds the first members of a new cluster and nothing else: this member has promised nothing to anybody,
-    /// or its disk was lost and it does not know what it has promised.
+    /// Whether the Raft log contains only the entries that add the initial members of a new cluster. This normally
+    /// means that the member has never voted or acknowledged an entry. It can also mean that the member lost its disk
+    /// and was bootstrapped again.
     /// </summary>
     public bool IsNew =>
         Start.Snapshot.Index == LogIndex.Zero
         && Start.HardState is { Term.Value: 1, VotedFor.IsNone: true, Recovering: false };
 
-    /// <summary><see cref="State"/> is an empty placeholder, and the log does not reach back far enough to rebuild
-    /// it.</summary>
+    /// <summary>
+    /// Whether <see cref="State"/> is an empty placeholder. This happens when the state was lost and the Raft log no
+    /// longer contains all of the entries needed to rebuild it.
+    /// </summary>
     public bool IsStateLost => State.Applied < Start.Applied;
 
     /// <summary>
-    /// Once a member has begun its data directory alone says who it is: --initial-cluster and the rest are for the
-    /// first start (etcd's rule, which lets manifests stay as they are).
+    /// Opens the data directory and bootstraps, joins or restarts the member. After the first start, only the data
+    /// directory determines the member's identity, and --initial-cluster and related flags are ignored. This is etcd's
+    /// rule, and it allows manifests to remain unchanged.
     /// </summary>
     public static async Task<BootedStorage> OpenAsync(
         NodeOptions options,
@@ -66,8 +73,8 @@ public sealed record BootedStorage(
             var (clusterId, self, members) =
                 data.Identity is { } owner ? (owner.ClusterId, owner.Member, [])
                 : options.InitialClusterState == InitialClusterState.New
-                    ? await ClusterJoin.BeginAsync(options, tls, time, cancellationToken)
-                : await ClusterJoin.AskAsync(options, tls, time, cancellationToken);
+                    ? await ClusterJoin.BootstrapAsync(options, tls, time, cancellationToken)
+                : await ClusterJoin.FetchMembersAsync(options, tls, time, cancellationToken);
             var rebuild = new StartupRebuild(options, tls, time, logger);
             BootedStorage? booted = null;
             while (booted is null)
@@ -84,7 +91,7 @@ public sealed record BootedStorage(
             }
             foreach (var notice in data.Notices)
                 BootstrapLog.DataNotice(logger, notice);
-            var how =
+            var mode =
                 members.Count == 0 ? "restart"
                 : options.InitialClusterState == InitialClusterState.New ? "new cluster"
                 : "join";
@@ -93,7 +100,7 @@ public sealed record BootedStorage(
                 logger,
                 self.ToString(),
                 clusterId.ToString("x"),
-                how,
+                mode,
                 booted.State.Applied.Value,
                 last.Value,
                 (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds
@@ -115,17 +122,22 @@ public sealed record BootedStorage(
         }
         catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
         {
-            throw StartupRebuild.Unrecoverable(options, e, "no copy of the identity is intact, so replace this member");
+            throw StartupRebuild.Unrecoverable(
+                options,
+                e,
+                "all copies of the member identity are corrupt, so the member must be replaced"
+            );
         }
     }
 
-    /// <summary>Does to the disk what a start with --force-new-cluster does, and starts nobody.</summary>
-    public static void Force(NodeOptions options)
+    /// <summary>Applies the on-disk changes of --force-new-cluster without starting the member.</summary>
+    public static void ForceNewCluster(NodeOptions options)
     {
         using var data = DataDirectory.Open(options.DataDirectory, options.WalDirectory);
         var owner = data.Identity
             ?? throw new BootException(
-                $"{options.DataDirectory}: no member has begun here; give the --data-dir of one"
+                $"{options.DataDirectory}: no member data found; set --data-dir to the data directory of an existing"
+                    + $" member"
             );
         options = options with { ForceNewCluster = true };
         var forced = Open(options, data, owner, [], isStateLost: false, NullLogger.Instance);
@@ -133,16 +145,19 @@ public sealed record BootedStorage(
         forced.Log.Dispose();
     }
 
-    /// <summary>The flags, or what was discovered, may name others than before the crash: then nobody has promised
-    /// anything, and it is for the user to say who is right.</summary>
-    static IReadOnlyList<ClusterMember> FirstMembers(NodeOptions options, ulong clusterId)
+    /// <summary>
+    /// Returns the initial members for a member whose Raft log is empty. If the member crashed during its first start,
+    /// the flags or discovery may now describe a different cluster than the data directory. Startup then fails, because
+    /// only the user can decide which member list is correct.
+    /// </summary>
+    static IReadOnlyList<ClusterMember> GetInitialMembers(NodeOptions options, ulong clusterId)
     {
-        var (named, _, members) = InitialMembership.Of(options);
+        var (named, _, members) = InitialMembership.FromOptions(options);
         return named == clusterId
             ? members
             : throw new BootException(
-                $"{options.DataDirectory} was made for cluster {clusterId:x}, but the members named now are"
-                    + $" those of {named:x}; it holds nothing yet: remove it, and start again"
+                $"{options.DataDirectory} was initialized for cluster {clusterId:x}, but the configured members belong"
+                    + $" to cluster {named:x}; the directory contains no data yet, so remove it and restart the member"
             );
     }
 
@@ -161,7 +176,7 @@ public sealed record BootedStorage(
             identity,
             StorageOptions.Wal(options, logger),
             StorageOptions.Rocks(options, logger),
-            isStateLost ? null : StateMachine.PointOf
+            isStateLost ? null : StateMachine.ReadSnapshotMetadata
         );
         BootstrapLog.BackendOpened(logger, data.Path, GoDuration.Format(Stopwatch.GetElapsedTime(started)));
         try
@@ -170,24 +185,25 @@ public sealed record BootedStorage(
             BootstrapLog.StateRestored(logger, state.View.Revision.Value);
             if (state.View.Cluster.Removed.Contains(self))
                 throw new BootException(
-                    $"the member {self} has been permanently removed from the cluster; remove its data"
-                        + " directory, and add the member anew to bring it back",
+                    $"the member {self} has been permanently removed from the cluster; to rejoin, delete its data"
+                        + $" directory and add the member again",
                     ExitCode.Success
                 );
             var content = storage.Content;
             if (isStateLost && state.Applied < content.Start.Index)
                 return Booted(WithoutState(content, members));
             if (data.Identity is null)
-                data.Begin(identity);
+                data.Initialize(identity);
             else if (!IsEmpty(content))
                 RestoredMembership.Compare(options, content, state.View.Cluster, logger);
-            // Also when a crash came between the two: an empty log has promised nothing to anybody.
+            // Write the initial entries whenever the log is empty, including after a crash that left only the identity
+            // on disk. This is safe because a member with an empty log has not voted or acknowledged any entry.
             if (
                 options.InitialClusterState == InitialClusterState.New
                 && IsEmpty(content)
                 && state.Applied == LogIndex.Zero
             )
-                content = Begin(storage.Log, content, FirstMembers(options, clusterId));
+                content = WriteInitialEntries(storage.Log, content, GetInitialMembers(options, clusterId));
             var boot = BootRule.Decide(content, state.Applied, state.AppliedTerm, state.Config, storage.Installed);
             if (boot.Repair is { } repair)
                 storage.Log.Persist([repair]);
@@ -211,15 +227,18 @@ public sealed record BootedStorage(
         }
     }
 
-    /// <summary>The configuration is lost with the state. Until a snapshot brings it back, all members count as
-    /// learners: this member can ask them for the state, and it votes, but it does not campaign.</summary>
+    /// <summary>
+    /// Returns the Raft start state for a member that has lost its state machine data, which includes the cluster
+    /// configuration. All members are treated as learners until a snapshot restores the configuration. In the meantime,
+    /// this member can request a snapshot and vote, but it does not start elections.
+    /// </summary>
     static RaftStart WithoutState(WalContent log, IReadOnlyList<ClusterMember> members) =>
         new(log.HardState, log.Start, log.Entries, log.Start.Index, new([], [.. members.Select(member => member.Id)]));
 
     static bool IsEmpty(WalContent content) =>
         content.Entries.Count == 0 && content.HardState == default && content.Start.Index == LogIndex.Zero;
 
-    static WalContent Begin(WriteAheadLog log, WalContent content, IReadOnlyList<ClusterMember> members)
+    static WalContent WriteInitialEntries(WriteAheadLog log, WalContent content, IReadOnlyList<ClusterMember> members)
     {
         var first = InitialMembership.Entries(members);
         log.Persist([first]);

@@ -6,14 +6,18 @@ using Store.Raft;
 namespace Store.Node.Bootstrap;
 
 /// <summary>
-/// What peers send to a member that has just begun. A peer is heard once it has said that it does not know this member
-/// from an earlier life:
+/// Buffers the messages that a newly bootstrapped member receives, until each sender confirms that the member was not
+/// bootstrapped before. This prevents data loss in the following scenario:
 /// <list type="number">
-/// <item>1 and 2 have acknowledged a write, 3 was away. All stop, and 2 loses its disk.</item>
-/// <item>All start together. 2 has nothing to load: it asks the others before they listen, and begins anew.</item>
-/// <item>3 stands for election. If 2 heard of it, it would vote for 3, and the write would be gone.</item>
+/// <item>Members 1 and 2 acknowledge a write while member 3 is down. Then all members stop, and member 2 loses its
+/// disk.</item>
+/// <item>All members start together. Member 2 starts fastest because it has no data to load. It queries the other
+/// members before they are listening, gets no response, and bootstraps again.</item>
+/// <item>Member 3 starts an election. If member 2 received the vote request, it would vote for member 3, and the write
+/// would be lost.</item>
 /// </list>
-/// With the first leader this is over: it was asked, and from then on all know this member by its new life.
+/// The guard is disabled once a leader is known. By then, the guard has already queried the leader, and all members
+/// will learn about the current incarnation of this member.
 /// </summary>
 sealed class BootstrapGuard(
     NodeOptions options,
@@ -23,56 +27,66 @@ sealed class BootstrapGuard(
     CancellationToken stopping
 )
 {
-    /// <summary>Of one peer, until it has answered. Raft repairs what is lost.</summary>
-    const int HeldMax = 100;
+    /// <summary>
+    /// The maximum number of messages buffered per peer until it responds. Raft recovers from dropped messages.
+    /// </summary>
+    const int MaxBufferedMessages = 100;
 
-    /// <summary>Whoever speaks can answer. Where it cannot be reached, such as by a name that is not known yet, a new
-    /// cluster must form all the same.</summary>
+    /// <summary>
+    /// The time after which a peer's messages are delivered even though the peer has not responded to the query. A peer
+    /// that sends messages can normally respond. The timeout lets a new cluster bootstrap when this member cannot reach
+    /// the peer, for example because the peer's name does not resolve yet.
+    /// </summary>
     static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(3);
 
     readonly Lock gate = new();
 
-    /// <summary>What came from peers that are being asked; null for those that have answered.</summary>
-    readonly Dictionary<NodeId, List<Message>?> held = [];
-    volatile bool isOver;
+    /// <summary>
+    /// The buffered messages of each peer that is being queried. The value is <c>null</c> once the peer has responded.
+    /// </summary>
+    readonly Dictionary<NodeId, List<Message>?> buffered = [];
+    volatile bool isDisabled;
 
-    public void End() => isOver = true;
+    public void Disable() => isDisabled = true;
 
-    /// <param name="messages">All from one peer.</param>
+    /// <summary>Delivers or buffers a batch of messages.</summary>
+    /// <param name="messages">The messages, which must all be from the same peer.</param>
     public void Receive(IReadOnlyList<Message> messages)
     {
-        if (isOver || !Hold(messages[0].From, messages))
+        if (isDisabled || !TryBuffer(messages[0].From, messages))
             loop.Receive(messages);
     }
 
-    /// <summary>False: the peer may be heard.</summary>
-    bool Hold(NodeId peer, IReadOnlyList<Message> messages)
+    /// <summary>
+    /// Buffers or drops the messages of an unconfirmed peer. Returns <c>false</c> if the messages can be delivered.
+    /// </summary>
+    bool TryBuffer(NodeId peer, IReadOnlyList<Message> messages)
     {
         lock (gate)
         {
-            if (!held.TryGetValue(peer, out var waiting))
+            if (!buffered.TryGetValue(peer, out var waiting))
             {
-                // Strangers can make up ids, but have no addresses then.
+                // Drop messages from a member ID that has no URL, because an unknown sender may have invented the ID.
                 if (network.UrlOf(peer, attempt: 0) is null)
                     return true;
-                held.Add(peer, waiting = []);
-                _ = Task.Run(() => AskAsync(peer), CancellationToken.None);
+                buffered.Add(peer, waiting = []);
+                _ = Task.Run(() => ConfirmWithPeerAsync(peer), CancellationToken.None);
             }
-            if (waiting is { Count: < HeldMax })
+            if (waiting is { Count: < MaxBufferedMessages })
                 waiting.AddRange(messages);
             return waiting is not null;
         }
     }
 
-    async Task AskAsync(NodeId peer)
+    async Task ConfirmWithPeerAsync(NodeId peer)
     {
         try
         {
             var (attempt, since) = (0, network.Time.GetTimestamp());
             while (
-                !isOver && network.Time.GetElapsedTime(since) < PollTimeout && !await HasAnsweredAsync(peer, attempt)
+                !isDisabled && network.Time.GetElapsedTime(since) < PollTimeout && !await TryConfirmAsync(peer, attempt)
             )
-                await Task.Delay(PeerDialer.Redials.Delay(attempt++), network.Time, stopping);
+                await Task.Delay(PeerDialer.RedialBackoff.Delay(attempt++), network.Time, stopping);
             Release(peer);
         }
         catch (Exception e)
@@ -81,20 +95,22 @@ sealed class BootstrapGuard(
         }
     }
 
-    /// <exception cref="BootException">The peer knows this member from before.</exception>
-    async Task<bool> HasAnsweredAsync(NodeId peer, int attempt)
+    /// <summary>Queries a peer for its member list and returns whether it responded conclusively.</summary>
+    /// <exception cref="BootException">The peer reports that this member was bootstrapped before.</exception>
+    async Task<bool> TryConfirmAsync(NodeId peer, int attempt)
     {
         if (
             network.UrlOf(peer, attempt) is not { } url
-            || await ClusterJoin.TryAskAsync(network.Tls, url, stopping) is not { } answer
-            || answer.ClusterId != network.ClusterId
+            || await ClusterJoin.TryFetchMembersAsync(network.Tls, url, stopping) is not { } response
+            || response.ClusterId != network.ClusterId
         )
             return false;
-        // It may not have read its log yet.
-        if (answer.Members.FirstOrDefault(member => member.Id == network.Self) is not { } self)
+        // If the peer does not list this member, it may not have replayed its log yet, so the response is inconclusive.
+        if (response.Members.FirstOrDefault(member => member.Id == network.Self) is not { } self)
             return false;
-        // This member tells the others its addresses as soon as there is a leader.
-        if (!await loop.AskAsync(replica => replica.LeaderChanges > 0))
+        // Published client URLs indicate an earlier bootstrap only until a leader is elected, because this member then
+        // publishes its own client URLs.
+        if (!await loop.QueryAsync(replica => replica.LeaderChanges > 0))
             ClusterJoin.RequireNew(options, self);
         return true;
     }
@@ -104,8 +120,8 @@ sealed class BootstrapGuard(
         List<Message>? waiting;
         lock (gate)
         {
-            waiting = held[peer];
-            held[peer] = null;
+            waiting = buffered[peer];
+            buffered[peer] = null;
         }
         if (waiting is { Count: > 0 })
             loop.Receive(waiting);

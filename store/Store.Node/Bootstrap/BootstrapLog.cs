@@ -21,7 +21,7 @@ static partial class BootstrapLog
     [LoggerMessage(Level = LogLevel.Information, Message = "kvstore restored")]
     public static partial void StateRestored(ILogger logger, long currentRev);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "notice about the data directory")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "data directory notice")]
     public static partial void DataNotice(ILogger logger, string notice);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "booted member")]
@@ -29,7 +29,7 @@ static partial class BootstrapLog
         ILogger logger,
         string member,
         string cluster,
-        string how,
+        string method,
         ulong applied,
         ulong lastIndex,
         long tookMs
@@ -37,11 +37,11 @@ static partial class BootstrapLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "forced a new cluster of this member alone: all others were removed; take --force-new-cluster away"
-            + " again"
+        Message = "forced a new single-member cluster and removed all other members; remove --force-new-cluster before"
+            + " the next start"
     )]
     public static partial void ClusterForced(ILogger logger, string member, int changes);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "found the members of the new cluster")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "discovered the members of the new cluster")]
     public static partial void Discovered(ILogger logger, string initialCluster);
 }

@@ -4,28 +4,30 @@ using Store.Raft;
 namespace Store.Node.Bootstrap;
 
 /// <summary>
-/// Implements --force-new-cluster: appends committed entries at startup that remove all other members.
+/// Implements --force-new-cluster. At startup, it appends committed log entries that remove all other members.
 /// </summary>
 /// <remarks>
-/// Cluster and member keep their ids, as in etcd: clients, monitoring and manifests go on. What keeps the old members
-/// out is that they count as removed: whoever of them reaches this member is told so and ends, and its id never comes
-/// back. (A new cluster id would keep them from talking to us, but leave two of them serving the same clients side by
-/// side.) The new term is above all that this member has seen.
-///
-/// Unlike etcd, entries that are not known to be committed are kept: some of them may have been acknowledged, since a
-/// member learns of a commit later than the client.
+/// <para>As in etcd, the cluster and the member keep their IDs, so clients, monitoring and manifests continue to work.
+/// The old members are fenced off by being marked as removed. An old member that contacts this member learns of its
+/// removal and exits, and its ID is never reused. Changing the cluster ID would also stop the old members from
+/// connecting. However, two old members could then form a separate cluster and keep serving the same clients. The new
+/// term is higher than any term that this member has seen.</para>
+/// <para>Unlike etcd, this implementation keeps entries that are not known to be committed. Some of these entries may
+/// have been acknowledged to clients, because a member can learn of a commit later than the client does.</para>
 /// </remarks>
 public static class ForcedNewCluster
 {
-    /// <summary>What is to be written to the log; null when this member is alone already. Throws when it is no
-    /// member.</summary>
+    /// <summary>
+    /// Returns the entries to append to the log, or <c>null</c> if this member is already the only member.
+    /// </summary>
+    /// <exception cref="BootException">This member is not part of the stored membership.</exception>
     public static PersistRequest? Entries(RaftStart start, NodeId self)
     {
         var (voters, learners) = Members(start);
         if (!voters.Contains(self) && !learners.Contains(self))
             throw new BootException(
-                $"--force-new-cluster: {self} is not a member of the cluster that its data describe; start a"
-                    + " member that is, or restore a snapshot"
+                $"--force-new-cluster: {self} is not a member of the cluster stored in its data directory; use the data"
+                    + $" directory of a current member, or restore a snapshot"
             );
         var changes = new List<(ConfigChangeKind, Member)>();
         if (learners.Contains(self))
@@ -46,7 +48,9 @@ public static class ForcedNewCluster
             Entries = [.. start.Entries, .. forced.Entries],
         };
 
-    /// <summary>With the changes that stand in the log behind the state.</summary>
+    /// <summary>
+    /// Returns the membership, including configuration changes that are in the log but not yet applied.
+    /// </summary>
     public static (HashSet<NodeId> Voters, HashSet<NodeId> Learners) Members(RaftStart start)
     {
         var config = start.Config ?? start.Snapshot.Config;

@@ -9,12 +9,15 @@ using Store.State;
 
 namespace Store.Node.Bootstrap;
 
-/// <summary>The members that a new cluster begins with, by etcd's rules: the same flags give the same ids and the same
-/// first entries on every member.</summary>
+/// <summary>
+/// Computes the initial members of a new cluster with etcd's rules. The same flags produce the same IDs and the same
+/// initial log entries on every member.
+/// </summary>
 public static class InitialMembership
 {
-    /// <summary>Who this member is by the flags. Throws with one clear line when they contradict each other.</summary>
-    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) Of(NodeOptions options)
+    /// <summary>Computes the cluster ID, this member's ID and the member list from the flags.</summary>
+    /// <exception cref="BootException">The flags are inconsistent.</exception>
+    public static (ulong ClusterId, NodeId Self, IReadOnlyList<ClusterMember> Members) FromOptions(NodeOptions options)
     {
         RequireSelf(options);
         var members = options
@@ -32,12 +35,14 @@ public static class InitialMembership
         {
             throw new BootException(
                 $"--initial-cluster has {new InitialMember(options.Name, self.PeerUrls)} but missing from"
-                    + $" --initial-advertise-peer-urls={string.Join(',', options.InitialAdvertisePeerUrls)} (the two"
-                    + " must name the same URLs)"
+                    + $" --initial-advertise-peer-urls={string.Join(',', options.InitialAdvertisePeerUrls)} (both flags"
+                    + $" must list the same URLs)"
             );
         }
         if (members.Select(member => member.Id).Distinct().Count() != members.Count)
-            throw new BootException("--initial-cluster names the same peer URLs twice: every member needs its own");
+            throw new BootException(
+                "--initial-cluster lists the same peer URLs twice; each member must have unique peer URLs"
+            );
         return (
             MemberIds.Cluster(members.Select(member => member.Id)),
             self.Id,
@@ -45,11 +50,14 @@ public static class InitialMembership
         );
     }
 
-    /// <summary>Of a member that starts for the first time, also into a cluster that runs.</summary>
+    /// <summary>
+    /// Verifies that --initial-cluster is valid and lists this member. This applies to every first start, including a
+    /// join to an existing cluster.
+    /// </summary>
     public static void RequireSelf(NodeOptions options)
     {
-        if (options.InitialClusterFlaw is { } flaw)
-            throw new BootException(flaw);
+        if (options.InitialClusterError is { } error)
+            throw new BootException(error);
         if (!options.InitialCluster.Any(member => member.Name == options.Name))
             throw new BootException(
                 $"couldn't find local name \"{options.Name}\" in the initial cluster configuration; add"
@@ -59,17 +67,18 @@ public static class InitialMembership
     }
 
     /// <summary>
-    /// One change for each member at index 1..n of term 1, committed from the start, as etcd has them: members that
-    /// join later learn of the first ones from the log like of any other.
+    /// Creates one committed configuration change per initial member. As in etcd, the entries have term 1 and indexes 1
+    /// to n. Members that join later learn about the initial members from the log, in the same way that they learn
+    /// about any other membership change.
     /// </summary>
     public static PersistRequest Entries(IReadOnlyList<ClusterMember> members) =>
         Committed(
             new(1),
             after: LogIndex.Zero,
-            members.Select(member => (ConfigChangeKind.AddVoter, MemberResponses.Of(member)))
+            members.Select(member => (ConfigChangeKind.AddVoter, MemberResponses.ToMessage(member)))
         );
 
-    /// <summary>The write that appends the changes to the log and commits them without an election.</summary>
+    /// <summary>Creates a log write that appends the changes and commits them without an election.</summary>
     internal static PersistRequest Committed(Term term, LogIndex after, IEnumerable<(ConfigChangeKind, Member)> changes)
     {
         var entries = new List<Entry>();
@@ -82,7 +91,10 @@ public static class InitialMembership
     }
 }
 
-/// <summary>This member cannot start; the message is one line that says what is wrong and what to do.</summary>
+/// <summary>
+/// The exception that is thrown when a member cannot start. The message is one line that describes the problem and how
+/// to fix it.
+/// </summary>
 public sealed class BootException(string message, ExitCode exitCode = ExitCode.Failure) : Exception(message)
 {
     public ExitCode ExitCode => exitCode;

@@ -4,7 +4,7 @@ using Store.State;
 
 namespace Store.Node.Bootstrap;
 
-/// <summary>The body of GET /members on the peer port, in etcd's format.</summary>
+/// <summary>Serializes the response body of GET /members on the peer port in etcd's format.</summary>
 [JsonSerializable(typeof(MemberItem[]))]
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -15,6 +15,7 @@ public sealed partial class MemberListJson : JsonSerializerContext
     public static byte[] Format(ClusterView cluster) =>
         JsonSerializer.SerializeToUtf8Bytes([.. cluster.Members.Values.Select(ToItem)], Default.MemberItemArray);
 
+    /// <summary>Parses a member list.</summary>
     /// <exception cref="JsonException">The body is not a member list.</exception>
     public static IReadOnlyList<ClusterMember> Parse(byte[] json) =>
         JsonSerializer.Deserialize(json, Default.MemberItemArray) is { } items && items.All(item => item is { Id: > 0 })

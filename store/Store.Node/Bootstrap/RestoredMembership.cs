@@ -8,44 +8,54 @@ using Store.Storage;
 namespace Store.Node.Bootstrap;
 
 /// <summary>
-/// Compares --initial-cluster with the members that a restore has put on the disk, at the first start after it. etcd
-/// ignores the flag as soon as there is data, and so does a later start here. But three members that were each restored
-/// without their flags would be three clusters, each of one healthy member, and a write to one would be missing on the
-/// others.
+/// Compares --initial-cluster with the restored membership on the first start after a restore. On later starts, the
+/// flag is ignored, as it is in etcd whenever data exists. Without this check, three members that were restored without
+/// the cluster flags would form three independent single-member clusters. Each cluster would appear healthy, but a
+/// write to one member would be missing from the others.
 /// </summary>
 static class RestoredMembership
 {
-    /// <summary>A new cluster begins in term 1 without a vote, and its first election is for term 2.</summary>
-    static bool HasServed(HardState hardState) =>
+    /// <summary>
+    /// Returns whether the member has taken part in an election. A new cluster starts in term 1 without a vote, and its
+    /// first election is for term 2.
+    /// </summary>
+    static bool HasJoinedElection(HardState hardState) =>
         hardState.Term > new Term(1) || hardState.VotedFor != NodeId.None || hardState.Recovering;
 
-    /// <exception cref="BootException">The flags name more members than the disk holds.</exception>
+    /// <summary>Logs a notice or throws if --initial-cluster differs from the restored membership.</summary>
+    /// <exception cref="BootException">The flags list more members than the data directory contains.</exception>
     public static void Compare(NodeOptions options, WalContent content, ClusterView state, ILogger logger)
     {
         if (
-            HasServed(content.HardState)
+            HasJoinedElection(content.HardState)
             || options is { ForceNewCluster: true } or { MemberDiscovery: not null }
             || options.InitialClusterState != InitialClusterState.New
         )
             return;
-        var held = Held(content, state);
-        var named = options.InitialCluster.SelectMany(member => member.PeerUrls.Select(url => (member.Name, Url: url)));
-        if (named.All(member => held.Any(known => known.Url == member.Url)))
+        var stored = GetStoredMembers(content, state);
+        var configured = options.InitialCluster.SelectMany(member =>
+            member.PeerUrls.Select(url => (member.Name, Url: url))
+        );
+        if (configured.All(member => stored.Any(known => known.Url == member.Url)))
             return;
         var difference =
-            $"{options.DataDirectory} was restored for {Describe(held)}, and --initial-cluster names {Describe(named)}";
-        if (named.Count() > held.Count)
+            $"{options.DataDirectory} was restored for {Describe(stored)}, but --initial-cluster lists"
+            + $" {Describe(configured)}";
+        if (configured.Count() > stored.Count)
             throw new BootException(
-                $"{difference}: this member would be a cluster of its own; restore it again into an empty"
-                    + " folder, with the --name, --initial-cluster and --initial-advertise-peer-urls that it is"
-                    + " started with"
+                $"{difference}: this member would form a separate cluster; restore it again into an empty directory,"
+                    + $" and use the same --name, --initial-cluster and --initial-advertise-peer-urls to restore and to"
+                    + $" start it"
             );
-        BootstrapLog.DataNotice(logger, $"{difference}; what the disk holds counts");
+        BootstrapLog.DataNotice(logger, $"{difference}; using the restored membership");
     }
 
-    /// <summary>A member that was stopped before it served may not have applied its first entries, or not have flushed
-    /// them: then it knows the others from its log.</summary>
-    static List<(string Name, string Url)> Held(WalContent content, ClusterView state)
+    /// <summary>
+    /// Returns the members that are recorded in either the state or the Raft log. If a member was stopped before it
+    /// started serving, it may not have applied or flushed its initial entries. In that case, only the log lists the
+    /// other members.
+    /// </summary>
+    static List<(string Name, string Url)> GetStoredMembers(WalContent content, ClusterView state)
     {
         var fromState = state.Members.Values.SelectMany(member => member.PeerUrls.Select(url => (member.Name, url)));
         var fromLog = content

@@ -10,30 +10,33 @@ using Store.Storage;
 namespace Store.Node.Bootstrap;
 
 /// <summary>
-/// Prepares the rebuild of a member that finds its data corrupt at startup. Nothing is moved until another member of
-/// the cluster has responded, so the last copy of the data stays as it is for `store salvage`.
+/// Prepares the rebuild of a member that detects corrupt data at startup. No files are moved until another member has
+/// responded, so the last copy of the data remains untouched for <c>store salvage</c>.
 /// </summary>
 sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider time, ILogger logger)
 {
     readonly List<CorruptPart> quarantined = [];
 
-    /// <summary>The members as the source lists them; empty until one has responded.</summary>
+    /// <summary>
+    /// The member list reported by the peer that this member rebuilds from. The list is empty until a peer has
+    /// responded.
+    /// </summary>
     public IReadOnlyList<ClusterMember> Members { get; private set; } = [];
 
     public bool IsStateLost => quarantined.Contains(CorruptPart.State);
 
-    /// <summary>Quarantines the part of the data that has caused the failure.</summary>
-    /// <exception cref="BootException">There is no source to rebuild from.</exception>
+    /// <summary>Quarantines the part of the data that caused the failure.</summary>
+    /// <exception cref="BootException">No member is available to rebuild from.</exception>
     public async Task PrepareAsync(DataDirectory data, StorageException failure, CancellationToken cancellationToken)
     {
         if (data.Identity is not { } owner || options.ForceNewCluster)
             throw Unrecoverable(options, failure, "this member cannot be rebuilt automatically");
-        var part = data.Locate(StateMachine.PointOf);
+        var part = data.FindCorruptPart(StateMachine.ReadSnapshotMetadata);
         if (quarantined.Contains(part))
-            throw Unrecoverable(options, failure, "its replacement is corrupt as well, so check the disk");
+            throw Unrecoverable(options, failure, "the replacement data is also corrupt, so check the disk");
         var urls = SourceUrls(data, part);
         if (urls.Count == 0)
-            throw Unrecoverable(options, failure, "there is no other member to rebuild this one from");
+            throw Unrecoverable(options, failure, "no other member is available to rebuild from");
 
         var name = part == CorruptPart.Log ? "log" : "state";
         BootstrapLog.CorruptAtStartup(logger, name, failure.Message, urls);
@@ -41,10 +44,11 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
             ?? throw Unrecoverable(
                 options,
                 failure,
-                $"no healthy member responds at {string.Join(',', urls)}, so start the others and then this one"
+                $"no healthy member responded at {string.Join(',', urls)}, so start the other members first and then"
+                    + $" restart this member"
             );
         if (part == CorruptPart.Log)
-            data.QuarantineLog(StateMachine.PointOf, StorageOptions.Wal(options, logger));
+            data.QuarantineLog(StateMachine.ReadSnapshotMetadata, StorageOptions.Wal(options, logger));
         else
             data.QuarantineState();
         quarantined.Add(part);
@@ -60,15 +64,20 @@ sealed class StartupRebuild(NodeOptions options, HttpDialer tls, TimeProvider ti
             ExitCode.DataCorrupt
         );
 
-    /// <summary>Any member can provide the state, but only voters can vouch for the log.</summary>
+    /// <summary>
+    /// Returns the peer URLs of the members to rebuild from. Any member can provide the state, but recovering the log
+    /// requires voters.
+    /// </summary>
     List<string> SourceUrls(DataDirectory data, CorruptPart part)
     {
         var urls = data.Peers?.Peers.Where(peer => part == CorruptPart.State || !peer.IsLearner)
             .SelectMany(peer => peer.PeerUrls)
-            ?? ClusterJoin.Others(options);
+            ?? ClusterJoin.OtherPeerUrls(options);
         return
         [
-            .. urls.Select(url => options.PeerNamespace is "" ? url : PeerUrlRewriter.Move(url, options.PeerNamespace)),
+            .. urls.Select(url =>
+                options.PeerNamespace is "" ? url : PeerUrlRewriter.Rewrite(url, options.PeerNamespace)
+            ),
         ];
     }
 }

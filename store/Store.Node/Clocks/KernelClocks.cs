@@ -2,17 +2,19 @@ using System.Runtime.InteropServices;
 
 namespace Store.Node.Clocks;
 
-/// <summary>The clocks of Linux that .NET does not offer.</summary>
+/// <summary>Reads Linux clocks that .NET does not expose.</summary>
 static unsafe partial class KernelClocks
 {
-    /// <summary>CLOCK_BOOTTIME.</summary>
+    /// <summary>The ID of CLOCK_BOOTTIME.</summary>
     const int BootTime = 7;
 
-    /// <summary>Monotonic, and includes the time during which the machine was suspended.</summary>
+    /// <summary>
+    /// Returns the monotonic time since boot, including any time during which the machine was suspended.
+    /// </summary>
     public static TimeSpan SinceBoot() =>
         Read(BootTime) ?? throw new PlatformNotSupportedException("the kernel does not provide CLOCK_BOOTTIME");
 
-    /// <summary>Null if there is no clock with this ID.</summary>
+    /// <summary>Reads a clock. Returns <c>null</c> if no clock has this ID.</summary>
     public static TimeSpan? Read(int clock)
     {
         var time = stackalloc long[2];

@@ -5,23 +5,29 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Node.Clocks;
 
-/// <summary>Reads the wall clock together with the monotonic clock, and logs steps of the wall clock.</summary>
-/// <param name="sinceBoot">The monotonic clock. It must keep running while the machine is suspended, unlike the
-/// timestamps of <paramref name="time"/>: otherwise a suspend would be recorded as a step.</param>
+/// <summary>Reads the wall clock together with the monotonic clock, and logs wall clock jumps.</summary>
+/// <param name="sinceBoot">
+/// The monotonic clock. Unlike the timestamps of <paramref name="time"/>, it must keep running while the machine is
+/// suspended. Otherwise, a suspend would be recorded as a clock jump.
+/// </param>
 sealed partial class MemberClock(TimeProvider time, Func<TimeSpan> sinceBoot, ILogger logger)
 {
-    /// <summary>The monotonic clock is shared by all processes of a boot, so steps are measured across
-    /// restarts.</summary>
+    /// <summary>
+    /// The kernel's boot ID. All processes share the monotonic clock until the next reboot, so clock jumps can be
+    /// measured across member restarts.
+    /// </summary>
     static readonly ulong BootId = ReadBootId();
 
     readonly TokenBucket steps = TokenBucket.ForLogLines(time);
     long? differenceMs;
 
-    /// <summary>May be called on any thread.</summary>
+    /// <summary>Reads both clocks. This method is thread-safe.</summary>
     public ClockReading Read() =>
         new(time.GetUtcNow().ToUnixTimeMilliseconds(), (long)sinceBoot().TotalMilliseconds, BootId);
 
-    /// <summary>Called on the consensus thread.</summary>
+    /// <summary>
+    /// Reads both clocks and logs a warning if the wall clock has jumped. Must be called on the consensus thread.
+    /// </summary>
     public ClockReading ReadForTick()
     {
         var reading = Read();

@@ -1,52 +1,62 @@
 namespace Store.Node.Clocks;
 
 /// <summary>
-/// Detects from late timers that this process had no CPU: it was stopped, throttled by its CPU limit, or the machine is
-/// overloaded. The slow request log would otherwise attribute that time to the disk or to another member.
+/// Detects periods in which the process received no CPU time, by measuring how late timer callbacks run. Such pauses
+/// occur when the process is suspended, when it is throttled by its CPU limit, or when the machine is overloaded. The
+/// slow request log would otherwise attribute that time to the disk or to another member.
 /// </summary>
 sealed class PauseDetector : IDisposable
 {
-    /// <summary>A pause for garbage, or a short burst of others' work, is none.</summary>
-    static readonly TimeSpan Least = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// The minimum delay that counts as a pause. It excludes garbage collections and short bursts of load from other
+    /// processes.
+    /// </summary>
+    static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>On a busy machine a long one is followed by short ones, and requests have waited for all.</summary>
-    static readonly TimeSpan Remembered = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The time for which a long pause is remembered before a shorter pause can replace it. On a busy machine, short
+    /// pauses often follow a long pause, and pending requests were delayed by all of them.
+    /// </summary>
+    static readonly TimeSpan PauseRetention = TimeSpan.FromSeconds(5);
 
     readonly TimeProvider time;
     readonly TimeSpan interval;
     readonly ITimer timer;
     readonly Lock gate = new();
-    long seen;
+    long lastCheck;
     TimeInterval last = TimeInterval.None;
 
     public PauseDetector(TimeProvider time, TimeSpan interval)
     {
-        (this.time, this.interval, seen) = (time, interval, time.GetTimestamp());
-        timer = time.CreateTimer(_ => Look(), null, interval, interval);
+        (this.time, this.interval, lastCheck) = (time, interval, time.GetTimestamp());
+        timer = time.CreateTimer(_ => Check(), null, interval, interval);
     }
 
-    /// <summary>The last one, or a longer one a moment before it. Who asks right behind it need not wait for the
-    /// timer.</summary>
+    /// <summary>
+    /// The most recent pause. If a longer pause occurred within <see cref="PauseRetention"/> before it, the longer
+    /// pause is returned instead. Reading the property checks for a pause immediately instead of waiting for the next
+    /// timer callback.
+    /// </summary>
     public TimeInterval Last
     {
         get
         {
-            Look();
+            Check();
             return last;
         }
     }
 
-    void Look()
+    void Check()
     {
         lock (gate)
         {
             var now = time.GetTimestamp();
-            var late = time.GetElapsedTime(seen, now) - interval;
-            seen = now;
-            var began = now - (long)(late.TotalSeconds * time.TimestampFrequency);
-            var isShorter = now - began < last.Ended - last.Began;
-            if (late >= Least && !(isShorter && time.GetElapsedTime(last.Ended, now) < Remembered))
-                last = new(began, now);
+            var late = time.GetElapsedTime(lastCheck, now) - interval;
+            lastCheck = now;
+            var started = now - (long)(late.TotalSeconds * time.TimestampFrequency);
+            var isShorter = now - started < last.End - last.Start;
+            if (late >= MinPause && !(isShorter && time.GetElapsedTime(last.End, now) < PauseRetention))
+                last = new(started, now);
         }
     }
 

@@ -2,20 +2,22 @@ using System.Runtime.InteropServices;
 
 namespace Store.Node.Clocks;
 
-/// <summary>The CPU time of one thread, readable from any other.</summary>
+/// <summary>Measures the CPU time of one thread. Any other thread can read the value.</summary>
 sealed partial class ThreadCpuClock
 {
-    /// <summary>Zero until <see cref="Attach"/>. Linux gives thread clocks negative IDs.</summary>
+    /// <summary>
+    /// The clock ID, or zero until <see cref="Attach"/> is called. Linux assigns negative IDs to thread clocks.
+    /// </summary>
     volatile int clock;
 
-    /// <summary>From now on, measures the calling thread.</summary>
+    /// <summary>Starts measuring the calling thread.</summary>
     public void Attach()
     {
         if (GetCpuClockId(Self(), out var id) == 0)
             clock = id;
     }
 
-    /// <summary>Zero before the thread has attached, and after it has exited.</summary>
+    /// <summary>Returns the thread's CPU time, or zero if the thread has not attached yet or has exited.</summary>
     public TimeSpan Read() => clock == 0 ? TimeSpan.Zero : KernelClocks.Read(clock) ?? TimeSpan.Zero;
 
     [LibraryImport("libc", EntryPoint = "pthread_self")]

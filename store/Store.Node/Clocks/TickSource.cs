@@ -1,21 +1,23 @@
 namespace Store.Node.Clocks;
 
 /// <summary>
-/// When the loop's next ticks are due, by a clock that only runs forward. The first is due at once: it makes the only
-/// voter a leader. Ticks that were missed are made up for, but only a few: after a stall (SIGSTOP, a suspended machine)
-/// a burst of ticks would let leases and leaders run out before the messages that have queued meanwhile were read.
+/// Schedules the ticks of the replica loop with a monotonic clock. The first tick is due immediately, so that a single
+/// voter becomes leader without delay. After a stall, such as SIGSTOP or a suspended machine, only a few of the missed
+/// ticks are replayed. Replaying all of them would expire leases and trigger election timeouts before the queued
+/// messages were processed.
 /// </summary>
 sealed class TickSource(TimeProvider time, TimeSpan interval)
 {
-    const int TicksAtOnceMax = 3;
+    const int MaxTicksPerBatch = 3;
 
     long due = time.GetTimestamp();
 
-    /// <summary>Zero or less: a tick is due.</summary>
+    /// <summary>The time until the next tick. The value is zero or negative if a tick is due.</summary>
     public TimeSpan UntilNext => TimeSpan.FromSeconds((due - time.GetTimestamp()) / (double)time.TimestampFrequency);
 
-    /// <param name="skipped">Time that no tick is given for.</param>
-    public int Take(out TimeSpan skipped)
+    /// <summary>Consumes the ticks that are due and returns their number.</summary>
+    /// <param name="skipped">The elapsed time for which ticks were dropped.</param>
+    public int ConsumeDueTicks(out TimeSpan skipped)
     {
         skipped = TimeSpan.Zero;
         var now = time.GetTimestamp();
@@ -24,9 +26,9 @@ sealed class TickSource(TimeProvider time, TimeSpan interval)
         var step = Math.Max(1, (long)(interval.TotalSeconds * time.TimestampFrequency));
         var ticks = (now - due) / step + 1;
         due += ticks * step;
-        if (ticks <= TicksAtOnceMax)
+        if (ticks <= MaxTicksPerBatch)
             return (int)ticks;
-        skipped = interval * (ticks - TicksAtOnceMax);
-        return TicksAtOnceMax;
+        skipped = interval * (ticks - MaxTicksPerBatch);
+        return MaxTicksPerBatch;
     }
 }

@@ -1,11 +1,11 @@
 namespace Store.Node.Clocks;
 
 /// <summary>An interval between two timestamps.</summary>
-public sealed record TimeInterval(long Began, long Ended)
+public sealed record TimeInterval(long Start, long End)
 {
-    public const long Lasts = long.MaxValue;
+    public const long Ongoing = long.MaxValue;
 
     public static TimeInterval None { get; } = new(0, 0);
 
-    public bool IsNow => Ended == Lasts;
+    public bool IsOngoing => End == Ongoing;
 }

@@ -1,18 +1,22 @@
 namespace Store.Node.Configuration;
 
-/// <summary>When everything that members hold is read and compared, beside what they always compare while they
-/// run.</summary>
+/// <summary>
+/// Schedules the full corruption checks, which read and compare all data of all members. They run in addition to the
+/// continuous comparison between running members.
+/// </summary>
 public sealed record IntegrityOptions
 {
     public bool AtStart { get; init; }
 
-    /// <summary>Zero: never.</summary>
+    /// <summary>The interval between periodic checks. Zero disables them.</summary>
     public TimeSpan Interval { get; init; }
 
-    /// <summary>How often it is looked whether there was a compaction; zero: never.</summary>
+    /// <summary>
+    /// The interval at which the leader polls for a new compaction, which triggers a check. Zero disables these checks.
+    /// </summary>
     public TimeSpan AfterCompactionInterval { get; init; }
 
-    /// <summary>The pause between two passes of the scrubber. Zero disables it.</summary>
+    /// <summary>The delay between two scrubber passes. Zero disables the scrubber.</summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromMinutes(10);
 
     public long ScrubBytesPerSecond { get; init; } = 8 << 20;

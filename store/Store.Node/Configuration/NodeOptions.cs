@@ -7,60 +7,71 @@ using Store.Storage;
 
 namespace Store.Node.Configuration;
 
-/// <summary>The configuration of a member's storage, consensus and peer transport. URLs are validated.</summary>
+/// <summary>
+/// The configuration of a member's storage, consensus and peer transport. All URLs have already been validated.
+/// </summary>
 public record NodeOptions
 {
     public required string Name { get; init; }
     public required string DataDirectory { get; init; }
 
-    /// <summary>Null: in the data directory.</summary>
+    /// <summary>The WAL directory, or <c>null</c> to store the WAL in the data directory.</summary>
     public string? WalDirectory { get; init; }
     public required ImmutableArray<string> AdvertiseClientUrls { get; init; }
     public required ImmutableArray<string> InitialAdvertisePeerUrls { get; init; }
 
-    /// <summary>The Kubernetes namespace that replaces the one in peer URLs; empty for none.</summary>
+    /// <summary>
+    /// The Kubernetes namespace that replaces the namespace in peer URLs. If empty, the URLs are used unchanged.
+    /// </summary>
     public string PeerNamespace { get; init; } = "";
 
-    /// <summary>In name order, as the flag has it: a member that has its data may be missing.</summary>
+    /// <summary>
+    /// The members in --initial-cluster, sorted by name. A member that already has data does not need to be listed.
+    /// </summary>
     public required ImmutableArray<InitialMember> InitialCluster { get; init; }
 
-    /// <summary>Why the flag cannot be read; null when it can.</summary>
-    public string? InitialClusterFlaw { get; init; }
+    /// <summary>The error from parsing --initial-cluster, or <c>null</c> if the flag is valid.</summary>
+    public string? InitialClusterError { get; init; }
     public InitialClusterState InitialClusterState { get; init; } = InitialClusterState.New;
     public string InitialClusterToken { get; init; } = "etcd-cluster";
     public int HeartbeatIntervalMs { get; init; } = 100;
     public int ElectionTimeoutMs { get; init; } = 1000;
     public bool StrictReconfigCheck { get; init; } = true;
-    public int LearnersMax { get; init; } = 1;
+    public int MaxLearners { get; init; } = 1;
     public long SnapshotCatchUpEntries { get; init; } = 5_000;
-    public const long QuotaDefaultBytes = 2L << 30;
+    public const long DefaultQuotaBytes = 2L << 30;
 
-    /// <summary>Zero or less: no quota.</summary>
-    public long QuotaBytes { get; init; } = QuotaDefaultBytes;
-    public int TxnOperationsMax { get; init; } = 128;
-    public int RequestBytesMax { get; init; } = 1536 * 1024;
+    /// <summary>The storage quota in bytes. Zero or a negative value disables the quota.</summary>
+    public long QuotaBytes { get; init; } = DefaultQuotaBytes;
+    public int MaxTxnOperations { get; init; } = 128;
+    public int MaxRequestBytes { get; init; } = 1536 * 1024;
     public AutoCompactionMode AutoCompactionMode { get; init; } = AutoCompactionMode.Off;
 
-    /// <summary>For the periodic mode.</summary>
+    /// <summary>The history retention period in periodic mode.</summary>
     public TimeSpan AutoCompactionPeriod { get; init; }
 
-    /// <summary>For the revision mode.</summary>
+    /// <summary>The number of revisions to retain in revision mode.</summary>
     public long AutoCompactionRevisions { get; init; }
     public IntegrityOptions Integrity { get; init; } = new();
     public bool UnsafeNoSync { get; init; }
 
-    /// <summary>All other members are removed at the start.</summary>
+    /// <summary>Whether to remove all other members at startup.</summary>
     public bool ForceNewCluster { get; init; }
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
-    public long ReadResponseBytesMax { get; init; } = 128 << 20;
+    public long MaxReadResponseBytes { get; init; } = 128 << 20;
 
-    /// <summary>How long a request may wait for the cluster: 5 s and two election timeouts, as in etcd.</summary>
+    /// <summary>
+    /// The time that a request may wait for the cluster. As in etcd, it is 5 seconds plus two election timeouts.
+    /// </summary>
     public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(5000 + 2 * ElectionTimeoutMs);
 
-    /// <summary>An apply that takes longer is logged.</summary>
-    public TimeSpan SlowApply { get; init; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>The threshold above which applying a log entry is logged as slow.</summary>
+    public TimeSpan SlowApplyThreshold { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Replaces <see cref="InitialCluster"/> at the first start; null without discovery.</summary>
+    /// <summary>
+    /// The discovery mechanism that replaces <see cref="InitialCluster"/> on the first start, or <c>null</c> if
+    /// discovery is not used.
+    /// </summary>
     public MemberDiscovery? MemberDiscovery { get; init; }
 
     public TimeSpan HeartbeatInterval => TimeSpan.FromMilliseconds(HeartbeatIntervalMs);
@@ -69,7 +80,7 @@ public record NodeOptions
 
     internal ReplicaOptions ToReplicaOptions(NodeId self)
     {
-        var disk = DiskLayout.Of(WalDirectory ?? DataDirectory);
+        var disk = DiskLayout.ForPath(WalDirectory ?? DataDirectory);
         return new()
         {
             Raft = new()
@@ -77,20 +88,20 @@ public record NodeOptions
                 Id = self,
                 ElectionTimeoutTicks = Math.Max(2, ElectionTimeoutMs / HeartbeatIntervalMs),
                 HeartbeatTicks = 1,
-                UncommittedBytesMax = Memory.Log,
-                InflightBytesMax = Memory.Inflight,
+                MaxUncommittedBytes = Memory.Log,
+                MaxInflightBytes = Memory.Inflight,
             },
             Incarnation = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
             Namespace = PeerNamespace,
             TickMilliseconds = HeartbeatIntervalMs,
             State = ToStateOptions(),
-            LearnersMax = LearnersMax,
+            MaxLearners = MaxLearners,
             StrictReconfigCheck = StrictReconfigCheck,
             CatchUpEntries = (ulong)Math.Max(0, SnapshotCatchUpEntries),
-            PendingBytesMax = Memory.Proposals + RequestBytesMax,
+            MaxPendingBytes = Memory.Proposals + MaxRequestBytes,
             LogMemoryBytes = Math.Min(Memory.Log, disk.LogBytes),
             CatchUpBytes = Math.Min(Memory.CatchUpLog, disk.SegmentBytes),
-            AwaitedLogBytes = Math.Min(Memory.AwaitedLog, disk.LogBytes / 2),
+            LaggingFollowerLogBytes = Math.Min(Memory.LaggingMemberLog, disk.LogBytes / 2),
         };
     }
 
@@ -98,11 +109,11 @@ public record NodeOptions
         new()
         {
             QuotaBytes = QuotaBytes,
-            AnswerBytesMax = ReadResponseBytesMax,
-            ResidentBytesMax = Memory.State,
+            MaxResponseBytes = MaxReadResponseBytes,
+            MaxResidentBytes = Memory.State,
             ValueCacheBytes = Memory.Values,
             EventTailBytes = Memory.Events,
-            LeaseTtlMinSeconds = (3 * ElectionTimeoutMs / 2 + 999) / 1000,
+            MinLeaseTtlSeconds = (3 * ElectionTimeoutMs / 2 + 999) / 1000,
         };
 }
 
@@ -112,7 +123,7 @@ public enum InitialClusterState
     Existing,
 }
 
-/// <summary>A member of the cluster as `--initial-cluster` names it.</summary>
+/// <summary>A member as listed in <c>--initial-cluster</c>.</summary>
 public sealed record InitialMember(string Name, ImmutableArray<string> PeerUrls)
 {
     public override string ToString() => string.Join(',', PeerUrls.Select(url => $"{Name}={url}"));
@@ -125,8 +136,12 @@ public enum AutoCompactionMode
     Revision,
 }
 
-/// <param name="FindsRunningClusters">True for SRV records. A discovery token serves only new clusters.</param>
-/// <param name="FindAsync">Returns the members in name order.</param>
+/// <summary>Describes a mechanism for discovering the initial members.</summary>
+/// <param name="FindsRunningClusters">
+/// Whether the mechanism can be used to join an existing cluster. This is true for SRV records, whereas a discovery
+/// token can only bootstrap a new cluster.
+/// </param>
+/// <param name="FindAsync">Returns the members sorted by name.</param>
 public sealed record MemberDiscovery(
     bool FindsRunningClusters,
     Func<CancellationToken, Task<ImmutableArray<InitialMember>>> FindAsync

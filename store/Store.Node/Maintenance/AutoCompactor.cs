@@ -11,10 +11,10 @@ using Store.Telemetry.Logging;
 namespace Store.Node.Maintenance;
 
 /// <summary>
-/// `--auto-compaction-mode`: keeps so much history, by time or by number of revisions, and less if that does not fit
-/// into memory. Each member runs it; only the leader acts.
+/// Implements <c>--auto-compaction-mode</c>. It retains history by age or by number of revisions, and compacts earlier
+/// if the history does not fit in memory. It runs on every member, but only the leader proposes compactions.
 /// </summary>
-/// <param name="describe">Returns etcd's text for an error.</param>
+/// <param name="describe">Returns etcd's message for an error.</param>
 public sealed class AutoCompactor(
     NodeOptions options,
     INode loop,
@@ -27,19 +27,22 @@ public sealed class AutoCompactor(
     static readonly TimeSpan PressureInterval = TimeSpan.FromMilliseconds(100);
     static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Until cancelled.</summary>
+    /// <summary>Runs until <paramref name="cancellationToken"/> is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (options.AutoCompactionMode == AutoCompactionMode.Off)
             return;
         try
         {
-            await Task.WhenAll(KeepRetentionAsync(cancellationToken), RelieveMemoryAsync(cancellationToken));
+            await Task.WhenAll(
+                EnforceRetentionAsync(cancellationToken),
+                CompactOnMemoryPressureAsync(cancellationToken)
+            );
         }
         catch (OperationCanceledException) { }
     }
 
-    async Task RelieveMemoryAsync(CancellationToken cancellationToken)
+    async Task CompactOnMemoryPressureAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(PressureInterval, time);
         var hasWarned = false;
@@ -55,7 +58,7 @@ public sealed class AutoCompactor(
         }
     }
 
-    async Task KeepRetentionAsync(CancellationToken cancellationToken)
+    async Task EnforceRetentionAsync(CancellationToken cancellationToken)
     {
         var samples = new RevisionSamples(options.AutoCompactionPeriod);
         var interval = options.AutoCompactionMode == AutoCompactionMode.Revision ? RevisionInterval : samples.Interval;
@@ -87,7 +90,7 @@ public sealed class AutoCompactor(
             new Command { Compaction = new CompactionRequest { Revision = target.Value } }
         );
         var error = reply.Error != StoreError.None ? reply.Error : reply.Result!.Error;
-        // Somebody else may have compacted as far already: just as good.
+        // If a client has already compacted to this revision, the compaction counts as successful.
         if (error is StoreError.None or StoreError.Compacted)
         {
             var took = GoDuration.Format(Stopwatch.GetElapsedTime(started));
@@ -101,17 +104,18 @@ public sealed class AutoCompactor(
 }
 
 /// <summary>
-/// Revisions by age. With a period of an hour a sample is taken each six minutes (a tenth), and once eleven are there
-/// the oldest, an hour old, may be compacted. Periods over an hour sample by the hour's tenth too. Between two
-/// compactions there are ten samples: clients that come back late find the period and up to an hour more. All as in
-/// etcd.
+/// Samples the current revision at regular intervals to determine which revision was current one retention period ago,
+/// as etcd does. With a period of one hour, a sample is taken every six minutes (a tenth of the period). Once there are
+/// eleven samples, the oldest sample is an hour old, and the history before it can be compacted. Longer periods are
+/// also sampled every six minutes. Compaction runs once every ten samples, so the store keeps the full retention period
+/// plus up to one more hour of history.
 /// </summary>
 sealed class RevisionSamples
 {
     const int SamplesPerInterval = 10;
 
     readonly Queue<Revision> samples = new();
-    readonly int kept;
+    readonly int retainedSamples;
     int sinceCompaction = SamplesPerInterval;
 
     public RevisionSamples(TimeSpan period)
@@ -120,18 +124,20 @@ sealed class RevisionSamples
         Interval = span / SamplesPerInterval;
         if (Interval <= TimeSpan.Zero)
             Interval = TimeSpan.FromMilliseconds(1);
-        kept = (int)Math.Max(1, period / Interval);
+        retainedSamples = (int)Math.Max(1, period / Interval);
     }
 
     public TimeSpan Interval { get; }
 
-    /// <summary>The revision of one period ago; None while there is no such history, or the last compaction is too
-    /// new.</summary>
+    /// <summary>
+    /// Records a sample and returns the revision that was current one retention period ago. Returns
+    /// <see cref="Revision.None"/> if there is not enough history yet or the last compaction is too recent.
+    /// </summary>
     public Revision Add(Revision now)
     {
         samples.Enqueue(now);
         sinceCompaction++;
-        if (samples.Count <= kept)
+        if (samples.Count <= retainedSamples)
             return Revision.None;
         var oldest = samples.Dequeue();
         return sinceCompaction < SamplesPerInterval ? Revision.None : oldest;

@@ -5,7 +5,8 @@ using Store.State;
 namespace Store.Node.Maintenance;
 
 /// <summary>
-/// Schedules the leader's comparison of all members' content: periodically, and optionally after compactions.
+/// Schedules the corruption checks in which the leader compares the data of all members. Checks run periodically and,
+/// optionally, after compactions.
 /// </summary>
 sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeProvider time)
 {
@@ -13,11 +14,11 @@ sealed class CorruptionChecker(IntegrityOptions options, ReplicaLoop loop, TimeP
 
     public Task RunAsync(CancellationToken stopping) =>
         Task.WhenAll(
-            EveryAsync(options.Interval, () => true, stopping),
-            EveryAsync(options.AfterCompactionInterval, HasCompactedAgain, stopping)
+            RunPeriodicallyAsync(options.Interval, () => true, stopping),
+            RunPeriodicallyAsync(options.AfterCompactionInterval, HasCompactedAgain, stopping)
         );
 
-    async Task EveryAsync(TimeSpan interval, Func<bool> isDue, CancellationToken stopping)
+    async Task RunPeriodicallyAsync(TimeSpan interval, Func<bool> isDue, CancellationToken stopping)
     {
         if (interval <= TimeSpan.Zero)
             return;

@@ -2,17 +2,17 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node.Maintenance;
 
-/// <summary>Metrics of the scrubber and of free disk space.</summary>
+/// <summary>Defines the metrics of the scrubber and the disk space monitor.</summary>
 public static class DiskMetrics
 {
     public static readonly Counter ReserveBytes = MetricRegistry.Gauge(
         "storecluster_disk_reserve_bytes",
-        "Disk space that the member currently holds in reserve."
+        "Disk space in bytes that the member currently holds in reserve."
     );
 
     public static readonly Counter SpaceLow = MetricRegistry.Gauge(
         "storecluster_disk_space_low",
-        "1 while the member is down to its reserve of disk space or inodes."
+        "Whether the member is low on disk space or inodes and has only its reserve left. 1 if low, 0 otherwise."
     );
 
     public static readonly Counter ScrubFailures = MetricRegistry.Counter(

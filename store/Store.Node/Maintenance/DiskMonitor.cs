@@ -8,11 +8,11 @@ using Store.Storage;
 namespace Store.Node.Maintenance;
 
 /// <summary>
-/// Watches the free space of a member's file systems. It keeps the reserves filled, reports a shortage to the cluster,
-/// and returns the space of compacted history to the file system while the shortage lasts.
+/// Monitors the free space of a member's file systems. It replenishes the disk reserves, reports low disk space to the
+/// cluster, and reclaims the space of compacted history while disk space is low.
 /// </summary>
-/// <param name="isEngineBusy">Whether RocksDB is flushing or compacting.</param>
-/// <param name="defragment">Blocks until the engine has released what deleted rows occupy.</param>
+/// <param name="isEngineBusy">Returns whether RocksDB is flushing or compacting.</param>
+/// <param name="defragment">Blocks until the engine has released the space of deleted rows.</param>
 sealed class DiskMonitor(
     IReadOnlyList<DiskReserve> reserves,
     ReplicaLoop loop,
@@ -28,16 +28,17 @@ sealed class DiskMonitor(
 
     bool isLow;
 
-    /// <summary>The compacted revision whose space was last reclaimed during the current shortage.</summary>
+    /// <summary>The last compaction revision for which disk space was reclaimed since disk space became low.</summary>
     Revision? reclaimed;
 
-    /// <summary>The compacted revision before the current shortage.</summary>
+    /// <summary>The compaction revision at the time when disk space became low.</summary>
     Revision compactedBefore = loop.View.Compacted;
     Task reclaiming = Task.CompletedTask;
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        // A shortage that began before a restart ends only at the upper threshold, too.
+        // If disk space was low before the restart, it is still considered low until free space reaches the upper
+        // threshold.
         isLow = loop.View.Cluster.Disks.ContainsKey(loop.Status.Id);
         for (; ; await Task.Delay(Interval, time, stopping))
         {
@@ -52,7 +53,7 @@ sealed class DiskMonitor(
     }
 
     DiskSpace? NextReport() =>
-        DiskSpaceRule.ReportOf(loop.Status.Id, isLow, loop.IsLeader, loop.View.Cluster, isReachable);
+        DiskSpaceRule.NextReport(loop.Status.Id, isLow, loop.IsLeader, loop.View.Cluster, isReachable);
 
     void Measure()
     {
@@ -60,14 +61,14 @@ sealed class DiskMonitor(
             reserve.Refill(IsEngineBusy);
         var headrooms = reserves.Select(reserve => reserve.Measure()).ToList();
         var wasLow = isLow;
-        isLow = isLow ? !headrooms.TrueForAll(each => each.IsAmple) : headrooms.Exists(each => each.IsLow);
-        var tightest = headrooms.MinBy(each => each.Bytes);
+        isLow = isLow ? !headrooms.TrueForAll(each => each.IsSufficient) : headrooms.Exists(each => each.IsLow);
+        var lowest = headrooms.MinBy(each => each.Bytes);
         DiskMetrics.SpaceLow.Set(isLow ? 1 : 0);
-        DiskMetrics.ReserveBytes.Set(reserves.Sum(reserve => reserve.HeldBytes));
+        DiskMetrics.ReserveBytes.Set(reserves.Sum(reserve => reserve.ReservedBytes));
         if (isLow && !wasLow)
             MaintenanceLog.DiskSpaceLow(
                 logger,
-                tightest.ReserveBytes / 2 - tightest.Bytes,
+                lowest.ReserveBytes / 2 - lowest.Bytes,
                 headrooms.Min(each => each.Inodes)
             );
         if (wasLow && !isLow)
@@ -85,7 +86,7 @@ sealed class DiskMonitor(
         }
         catch (ObjectDisposedException)
         {
-            // A snapshot is replacing the engine.
+            // Treat the storage engine as busy, because a snapshot is replacing it.
             return true;
         }
     }
@@ -100,7 +101,8 @@ sealed class DiskMonitor(
             return;
         var isFirst = reclaimed is null && compacted == compactedBefore;
         reclaimed = compacted;
-        // Defragmenting releases reserve, which a process that is still filling the disk would take.
+        // Skip defragmentation if there is little to reclaim. It releases the disk reserve, and another process that is
+        // still filling the disk would consume that space.
         if (isFirst && !HasGarbage())
             return;
         reclaiming = Task.Factory.StartNew(
@@ -131,7 +133,7 @@ sealed class DiskMonitor(
         }
         catch (Exception e) when (e is StorageException or ObjectDisposedException)
         {
-            // The engine was replaced, or it has failed in a way that the flusher and the replica report.
+            // The engine was either replaced or has failed. The flusher and the replica already report engine failures.
         }
     }
 }

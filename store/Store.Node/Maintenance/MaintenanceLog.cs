@@ -4,7 +4,7 @@ namespace Store.Node.Maintenance;
 
 static partial class MaintenanceLog
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "rebuilt this member; deleted the quarantined data")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "member rebuild completed; deleted the quarantined data")]
     public static partial void RebuiltAfterStartup(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "the scrubber repaired a corrupt file; check the disk")]
@@ -15,23 +15,26 @@ static partial class MaintenanceLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "the disk is almost full or out of inodes; free space, grow the volume, or delete keys and compact"
+        Message = "the disk is almost full or out of inodes; free up space, expand the volume, or delete keys and"
+            + " compact the history"
     )]
     public static partial void DiskSpaceLow(ILogger logger, long missingBytes, long freeInodes);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "the disk has enough free space again")]
     public static partial void DiskSpaceSufficient(ILogger logger);
 
-    /// <param name="mode">"periodic" or "revision".</param>
+    /// <summary>
+    /// Logs the start of an automatic compaction. <paramref name="mode"/> is "periodic" or "revision".
+    /// </summary>
     [LoggerMessage(Level = LogLevel.Information, Message = "starting auto {mode} compaction")]
     public static partial void CompactionStarting(ILogger logger, string mode, long revision);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "compacting early because the history does not fit into memory; raise the memory limit, or lower"
+        Message = "compacting early because the history does not fit in memory; increase the memory limit or reduce"
             + " --auto-compaction-retention"
     )]
-    public static partial void CompactingEarly(ILogger logger, long stateBytesMax);
+    public static partial void CompactingEarly(ILogger logger, long maxStateBytes);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "completed auto {mode} compaction")]
     public static partial void CompactionCompleted(ILogger logger, string mode, long revision, string took);

@@ -8,8 +8,10 @@ using Store.Storage;
 
 namespace Store.Node.Maintenance;
 
-/// <summary>The background work for <see cref="StartupRebuild"/>: keeps <see cref="PeersFile"/> current, and deletes
-/// the quarantine when the member has been rebuilt. A failure of either does not stop the member.</summary>
+/// <summary>
+/// Performs the background work for <see cref="StartupRebuild"/>. It keeps <see cref="PeersFile"/> up to date and
+/// deletes the quarantined data after the member has been rebuilt. A failure in either task does not stop the member.
+/// </summary>
 sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvider time, ILogger logger)
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
@@ -17,8 +19,8 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
     readonly Channel<bool> membersChanged = Channel.CreateBounded<bool>(1);
     object? members;
 
-    /// <summary>Called on the loop's thread with each new view.</summary>
-    public void Applied(StateView view)
+    /// <summary>Detects membership changes. Called on the replica loop thread for each new view.</summary>
+    public void OnApplied(StateView view)
     {
         if (ReferenceEquals(members, view.Cluster.Members))
             return;
@@ -26,7 +28,8 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
         membersChanged.Writer.TryWrite(true);
     }
 
-    /// <param name="known">The members according to the flags or another member; may be empty.</param>
+    /// <summary>Runs both tasks until the member stops.</summary>
+    /// <param name="known">The members listed by the flags or by another member. The list may be empty.</param>
     public Task RunAsync(IReadOnlyList<ClusterMember> known, CancellationToken stopping) =>
         Task.WhenAll(SavePeersAsync(known, stopping), DeleteQuarantineAsync(stopping));
 
@@ -36,7 +39,8 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
             Try(() => data.SavePeers(LogIndex.Zero, known));
         do
         {
-            // While a new member replays the log, the state lists the members from before it was added.
+            // Skip an outdated membership. While a new member replays the log, its state lists only the members that
+            // existed before it was added.
             if (loop.View is var view && view.Cluster.Members.ContainsKey(loop.Status.Id))
                 Try(() => data.SavePeers(view.Applied, view.Cluster.Members.Values));
         } while (await membersChanged.Reader.ReadAsync(stopping));
@@ -46,7 +50,7 @@ sealed class RebuildMaintenance(DataDirectory data, ReplicaLoop loop, TimeProvid
     {
         if (!data.HasQuarantine)
             return;
-        // A linearizable read succeeds only on a state that has everything that is committed.
+        // A successful linearizable read proves that the state contains all committed entries.
         while (
             loop.Status.Recovery != RecoveryPhase.None
             || !loop.HasLeader

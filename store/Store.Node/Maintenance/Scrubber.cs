@@ -9,11 +9,11 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Maintenance;
 
 /// <summary>
-/// Reads all files of the member back from the disk at a limited rate, so that corruption is found while other members
-/// still have a healthy copy. A corrupt SST file marks the engine as corrupt, which starts a rebuild. All other files
-/// are repaired from memory, so that the next start succeeds.
+/// Reads all of the member's files from disk at a limited rate, so that corruption is detected while other members
+/// still have a healthy copy. A corrupt SST file marks the engine as corrupt, which triggers a rebuild. All other files
+/// are repaired from memory so that the next start succeeds.
 /// </summary>
-/// <param name="engine">Returns the engine in use.</param>
+/// <param name="engine">Returns the current engine.</param>
 sealed class Scrubber(
     IntegrityOptions options,
     DataDirectory data,
@@ -26,7 +26,10 @@ sealed class Scrubber(
     CancellationToken stopping
 )
 {
-    /// <summary>Files can rot while the member is down, and a start reads only some of them.</summary>
+    /// <summary>
+    /// The delay before the first pass. It is short because files can become corrupt while the member is down, and
+    /// startup reads only some of them.
+    /// </summary>
     static readonly TimeSpan FirstPassDelay = TimeSpan.FromSeconds(5);
 
     static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(30);
@@ -38,7 +41,7 @@ sealed class Scrubber(
         time
     );
 
-    /// <summary>Runs on a thread of its own until the member stops.</summary>
+    /// <summary>Runs the scrubber on a dedicated thread until the member stops.</summary>
     public Task RunAsync() =>
         options.ScrubInterval <= TimeSpan.Zero
             ? Task.CompletedTask
@@ -56,21 +59,25 @@ sealed class Scrubber(
         while (true)
         {
             var scrubbed = engine();
-            Pass(reader);
-            AwaitNextPass(scrubbed);
+            RunPass(reader);
+            WaitForNextPass(scrubbed);
         }
     }
 
-    /// <summary>A state from a snapshot was verified as it arrived. It is read back from this disk without waiting for
-    /// the interval.</summary>
-    void AwaitNextPass(RocksEngine scrubbed)
+    /// <summary>
+    /// Waits until the scrub interval elapses or a snapshot replaces the engine. A new snapshot is scrubbed
+    /// immediately, because it was verified only in transit and not after it was written to the local disk.
+    /// </summary>
+    void WaitForNextPass(RocksEngine scrubbed)
     {
         for (var left = options.ScrubInterval; left > TimeSpan.Zero && engine() == scrubbed; left -= FirstPassDelay)
             Sleep(left < FirstPassDelay ? left : FirstPassDelay);
     }
 
-    /// <summary>A part that fails does not keep the others from being checked.</summary>
-    void Pass(ScrubReader reader)
+    /// <summary>
+    /// Runs one scrubber pass. A failure in one part does not prevent the other parts from being checked.
+    /// </summary>
+    void RunPass(ScrubReader reader)
     {
         Action<ScrubReader>[] parts = [ScrubSmallFiles, ScrubState, ScrubLog];
         var failed = parts.Count(part => !TryScrub(part, reader));
@@ -93,13 +100,13 @@ sealed class Scrubber(
 
     void ScrubSmallFiles(ScrubReader reader)
     {
-        foreach (var problem in data.RepairSmallFiles(reader))
-            Repaired(problem);
+        foreach (var problem in data.RepairMetadataFiles(reader))
+            RecordRepair(problem);
     }
 
     void ScrubState(ScrubReader reader)
     {
-        var scrub = new StateScrub(engine(), reader, Repaired);
+        var scrub = new StateScrub(engine(), reader, RecordRepair);
         try
         {
             scrub.Run();
@@ -112,8 +119,11 @@ sealed class Scrubber(
             flusher.SaveIndex();
     }
 
-    /// <summary>The log is not rewritten but made unnecessary: a new segment repeats the term and the vote, and the
-    /// older ones are deleted once the state holds their entries durably. Followers are served from memory.</summary>
+    /// <summary>
+    /// Verifies the WAL. Corrupt segments are discarded instead of rewritten. The current term and vote are written to
+    /// a new segment, and the older segments are deleted once the state machine has flushed their entries. Replication
+    /// is not affected, because followers are served from the in-memory log.
+    /// </summary>
     void ScrubLog(ScrubReader reader)
     {
         if (new SegmentScrub(reader, () => OnWriter(log => log.Extents())).FindCorruption() is not { } problem)
@@ -124,12 +134,12 @@ sealed class Scrubber(
             TryFlushThrough(last)
             && OnWriter(log =>
             {
-                log.Cut(last);
+                log.Compact(last);
                 return log.Extents().All(segment => segment.Path != newestSuspect);
             });
         if (!isRepaired)
-            throw new StorageException($"{problem}; it cannot be deleted before its entries are applied");
-        Repaired(problem);
+            throw new StorageException($"{problem}; the segment cannot be deleted until its entries are applied");
+        RecordRepair(problem);
     }
 
     bool TryFlushThrough(LogIndex index)
@@ -152,7 +162,7 @@ sealed class Scrubber(
         }
     }
 
-    void Repaired(string problem)
+    void RecordRepair(string problem)
     {
         StorageMetrics.CorruptionsDetected.Add();
         MaintenanceLog.ScrubRepaired(logger, problem);

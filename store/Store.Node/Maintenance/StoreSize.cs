@@ -1,7 +1,8 @@
 namespace Store.Node.Maintenance;
 
-/// <summary>What a member tells of the size of its state.</summary>
-/// <param name="AllocatedBytes">On disk, and at least what is in use.</param>
-/// <param name="InUseBytes">What counts for the quota: keys and values with their revisions, before they are
-/// compressed.</param>
+/// <summary>The size of the state as reported by a member.</summary>
+/// <param name="AllocatedBytes">The size on disk. It is never less than the size in use.</param>
+/// <param name="InUseBytes">
+/// The size that counts toward the quota, which covers all revisions of keys and values before compression.
+/// </param>
 public readonly record struct StoreSize(long AllocatedBytes, long InUseBytes);

@@ -1,37 +1,46 @@
 namespace Store.Node.Memory;
 
-/// <summary>
-/// Memory for what becomes data of the log's entries. The log keeps its last entries in memory, some seconds of writes:
-/// as arrays of their own nearly all of them outlived a collection, which moves each by itself while everything waits
-/// (of 5.5 MiB moved at 2,000 puts of 1 KiB a second, 4.4 were theirs). They stand one after the other in slabs that
-/// the collector does not move, as rows do in the cache of values. A slab is never used again: whoever holds a piece of
-/// it may hold it for as long as he likes, and the collector finds out when nobody does.
-/// </summary>
+/// <summary>Allocates the payloads of log entries from slabs that the garbage collector does not move.</summary>
+/// <remarks>
+/// The Raft log keeps a few seconds of recent writes in memory. If each payload is a separate array, nearly all
+/// payloads survive a garbage collection and are moved one by one while all threads are paused. In a benchmark with
+/// 2,000 puts of 1 KiB per second, the garbage collector moved 5.5 MiB, of which 4.4 MiB were payloads. Payloads are
+/// therefore allocated sequentially in slabs, like rows in the value cache. Slabs are never reused, so a caller can
+/// keep a slice indefinitely. The garbage collector frees a slab when it is no longer referenced.
+/// </remarks>
 static class EntryMemory
 {
-    /// <summary>More than the collector moves (85,000 bytes).</summary>
+    /// <summary>
+    /// The slab size. It exceeds the large object heap threshold of 85,000 bytes, so slabs are not moved.
+    /// </summary>
     const int SlabBytes = 256 << 10;
 
-    /// <summary>Anything larger would leave too much of a slab unused, and is one object to move at least.</summary>
-    internal const int LargestBytes = SlabBytes / 4;
+    /// <summary>
+    /// The largest allocation that is served from a slab. A larger allocation would waste too much of a slab. It also
+    /// benefits less from a slab, because the garbage collector moves a large array as a single object.
+    /// </summary>
+    internal const int MaxSlabAllocationBytes = SlabBytes / 4;
 
     static readonly Lock Gate = new();
-    static Slab filling = new();
+    static Slab current = new();
 
-    /// <summary>So many bytes, of unspecified content, nobody else's. From any thread.</summary>
-    public static Memory<byte> Take(int length)
+    /// <summary>
+    /// Allocates an uninitialized buffer of <paramref name="length"/> bytes for the caller's exclusive use. This method
+    /// is thread-safe.
+    /// </summary>
+    public static Memory<byte> Allocate(int length)
     {
-        if (length > LargestBytes)
+        if (length > MaxSlabAllocationBytes)
             return GC.AllocateUninitializedArray<byte>(length);
         while (true)
         {
-            var slab = Volatile.Read(ref filling);
-            if (slab.TryTake(length, out var taken))
-                return taken;
+            var slab = Volatile.Read(ref current);
+            if (slab.TryAllocate(length, out var allocated))
+                return allocated;
             lock (Gate)
             {
-                if (filling == slab)
-                    Volatile.Write(ref filling, new());
+                if (current == slab)
+                    Volatile.Write(ref current, new());
             }
         }
     }
@@ -41,13 +50,13 @@ static class EntryMemory
         readonly byte[] bytes = GC.AllocateUninitializedArray<byte>(SlabBytes);
         int used;
 
-        /// <summary>False when it is full.</summary>
-        public bool TryTake(int length, out Memory<byte> taken)
+        /// <summary>Allocates from the slab. Returns <c>false</c> if the slab is full.</summary>
+        public bool TryAllocate(int length, out Memory<byte> allocated)
         {
-            // Full is full for everybody, also for a smaller one that would have fitted: each thread comes here once
-            // more at most.
+            // A failed allocation is not rolled back, so later allocations from this slab also fail even if they would
+            // have fit. The counter cannot overflow, because each thread tries a full slab at most once.
             var end = Interlocked.Add(ref used, length);
-            taken = end <= SlabBytes ? bytes.AsMemory(end - length, length) : default;
+            allocated = end <= SlabBytes ? bytes.AsMemory(end - length, length) : default;
             return end <= SlabBytes;
         }
     }

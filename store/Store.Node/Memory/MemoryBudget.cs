@@ -3,126 +3,167 @@ using Store.Storage;
 namespace Store.Node.Memory;
 
 /// <summary>
-/// The memory of the whole process, and the share of each queue, log, cache and buffer. All values are in bytes unless
-/// they say otherwise. docs/design/memory.md explains how each bound is enforced.
+/// Divides the memory of the process among its queues, logs, caches and buffers. All values are in bytes unless stated
+/// otherwise. See docs/design/memory.md for how each limit is enforced.
 /// </summary>
-/// <param name="Bytes">--memory-budget, else the container's limit, else the machine's memory.</param>
-/// <param name="IsLimit">False for the machine's memory, which the member shares with other processes.</param>
+/// <param name="Bytes">
+/// The total budget, which is the value of --memory-budget. It defaults to the container's memory limit, or to the
+/// machine's memory if there is no limit.
+/// </param>
+/// <param name="IsLimit">
+/// Whether the budget is an actual memory limit. It is <c>false</c> if the budget is the machine's memory, which the
+/// member shares with other processes.
+/// </param>
 public sealed record MemoryBudget(long Bytes, bool IsLimit = true)
 {
     const long MiB = 1 << 20;
 
-    public const long LeastBytes = 256 * MiB;
+    public const long MinBytes = 256 * MiB;
 
-    /// <summary>The memory that the runtime found when the process started. It may be below the minimum.</summary>
-    public static MemoryBudget Available { get; } = Of(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, MachineBytes());
+    /// <summary>The memory that the runtime detected at process start. It may be below the minimum budget.</summary>
+    public static MemoryBudget Available { get; } =
+        FromHeapLimit(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, MachineBytes());
 
-    /// <summary>For commands that open a data directory without serving it.</summary>
-    public static MemoryBudget Default { get; } = Available with { Bytes = Math.Max(Available.Bytes, LeastBytes) };
+    /// <summary>The budget for commands that open a data directory without serving it.</summary>
+    public static MemoryBudget Default { get; } = Available with { Bytes = Math.Max(Available.Bytes, MinBytes) };
 
-    /// <param name="heap">The runtime's default heap limit: three quarters of a container's limit, else the machine's
-    /// memory.</param>
-    internal static MemoryBudget Of(long heap, long machine) =>
+    /// <summary>Derives the budget from the runtime's heap limit.</summary>
+    /// <param name="heap">
+    /// The runtime's default heap limit. In a container with a memory limit, this is three quarters of that limit.
+    /// Otherwise, it is the machine's memory.
+    /// </param>
+    internal static MemoryBudget FromHeapLimit(long heap, long machine) =>
         heap < machine / 10 * 9 ? new((heap * 4 / 3 + MiB / 2) / MiB * MiB) : new(machine, IsLimit: false);
 
-    /// <summary>Caches fill whatever they are given, so without a limit they are sized as for 2 GiB.</summary>
+    /// <summary>
+    /// The memory size from which cache sizes are derived. Caches grow to their full capacity, so this value is capped
+    /// at 2 GiB when there is no memory limit.
+    /// </summary>
     long CacheBasis => IsLimit ? Bytes : Math.Min(Bytes, 2048 * MiB);
 
-    /// <summary>Code, thread stacks, the garbage collector's tables and the kernel's memory for the process.</summary>
+    /// <summary>
+    /// The memory for code, thread stacks, garbage collector tables and kernel memory charged to the process.
+    /// </summary>
     public long Runtime => 44 * MiB + Bytes / 64;
 
-    /// <summary>RocksDB's block cache, with the indexes of its tables.</summary>
+    /// <summary>The size of the RocksDB block cache, including table indexes.</summary>
     public long Blocks => CacheBasis / 32;
 
-    /// <summary>One of RocksDB's memtables. There are two, and two of half the size.</summary>
+    /// <summary>
+    /// The size of one RocksDB memtable. There are two memtables of this size and two of half this size.
+    /// </summary>
     public long Memtable => Math.Min(CacheBasis / 64, 64 * MiB);
 
-    /// <summary>All of RocksDB: two engines are open while a snapshot is installed, and flushes and compactions have
-    /// buffers.</summary>
+    /// <summary>
+    /// The total memory for RocksDB. It allows for two open engines during snapshot installation, and for flush and
+    /// compaction buffers.
+    /// </summary>
     public long Engine => 2 * (Blocks + 3 * Memtable) + 8 * MiB;
 
-    /// <summary>The hard limit of the managed heap, which contains all following shares.</summary>
+    /// <summary>
+    /// The hard limit of the managed heap. All of the memory shares that are defined below are part of the heap.
+    /// </summary>
     public long Heap => Bytes - Runtime - Engine;
 
-    /// <summary>Not handed out: the framework's own objects, and garbage between two collections.</summary>
+    /// <summary>
+    /// The unassigned part of the heap, left for framework objects and for garbage between collections.
+    /// </summary>
     public long Headroom => Share(32, 8);
 
-    /// <summary>The newest values of keys. Recent events can keep as much alive again.</summary>
+    /// <summary>
+    /// The size of the cache that holds the latest value of each key. Recent watch events can keep up to the same
+    /// amount of additional memory alive.
+    /// </summary>
     public long Values => (CacheBasis - 160 * MiB) * 4 / 59;
 
-    /// <summary>The newest events, for watchers.</summary>
+    /// <summary>The memory for recent events, from which watchers are served.</summary>
     public long Events => CacheBasis / 128;
 
-    /// <summary>The Raft log in memory.</summary>
+    /// <summary>The memory for the in-memory Raft log.</summary>
     public long Log => Math.Min(Share(16, 16), 1024 * MiB);
 
-    /// <summary>The part of <see cref="Log"/> for members that are far behind or receive a snapshot.</summary>
-    public long AwaitedLog => Log / 8 * 5;
+    /// <summary>
+    /// The part of <see cref="Log"/> retained for members that are far behind or are receiving a snapshot.
+    /// </summary>
+    public long LaggingMemberLog => Log / 8 * 5;
 
-    /// <summary>The part of <see cref="Log"/> for members that were briefly unreachable.</summary>
+    /// <summary>The part of <see cref="Log"/> retained for members that were briefly unreachable.</summary>
     public long CatchUpLog => Math.Min(Log / 2, 32 * MiB);
 
-    /// <summary>One file of the write-ahead log. A restart loads up to one more than was in memory.</summary>
+    /// <summary>
+    /// The size of one WAL segment. After a restart, the in-memory log can be up to one segment larger than it was
+    /// before.
+    /// </summary>
     public int WalSegment => (int)(Math.Min(CacheBasis / 32 / MiB, 64) * MiB);
 
-    /// <summary>Requests, streams, watchers and HTTP/2 buffers of all clients.</summary>
+    /// <summary>The memory for the requests, streams, watchers and HTTP/2 buffers of all clients.</summary>
     public long Clients => Math.Min(Share(20, 12), 1024 * MiB);
 
-    /// <summary>This member's proposals that wait for their result. They become part of <see cref="Log"/>.</summary>
+    /// <summary>The memory for this member's pending proposals, which later become part of <see cref="Log"/>.</summary>
     public long Proposals => Math.Min(Clients / 4, 64 * MiB);
 
-    /// <summary>Large responses of one client, unless --read-response-bytes-max is set.</summary>
-    public long Answers => Math.Min(Share(4, 64), 128 * MiB);
+    /// <summary>The memory for one client's large responses, unless --max-read-response-bytes is set.</summary>
+    public long ResponsesPerClient => Math.Min(Share(4, 64), 128 * MiB);
 
-    /// <summary>The number of snapshots and backups that clients receive at a time.</summary>
-    public int Snapshots => (int)Math.Clamp(Answers / (8 * MiB), 3, 16);
+    /// <summary>The maximum number of snapshots and backups that can be streamed to clients concurrently.</summary>
+    public int Snapshots => (int)Math.Clamp(ResponsesPerClient / (8 * MiB), 3, 16);
 
-    /// <summary>A snapshot or backup of up to this size is buffered. A larger one is read twice.</summary>
-    public int SnapshotBuffer => (int)Math.Min(Answers / 4, 16 * MiB);
+    /// <summary>The largest snapshot or backup that is buffered in memory. Larger ones are read twice.</summary>
+    public int SnapshotBuffer => (int)Math.Min(ResponsesPerClient / 4, 16 * MiB);
 
-    /// <summary>Large responses, watch events, JSON messages and snapshots of all clients.</summary>
-    public long Responses => Answers * 11 / 2 + Snapshots * SnapshotBuffer;
+    /// <summary>The memory for the large responses, watch events, JSON messages and snapshots of all clients.</summary>
+    public long Responses => ResponsesPerClient * 11 / 2 + Snapshots * SnapshotBuffer;
 
-    /// <summary>Client connections with their socket and TLS buffers.</summary>
+    /// <summary>The memory for client connections, including their socket and TLS buffers.</summary>
     public long Connections => Math.Min(Share(16, 6), 2048 * MiB);
 
-    /// <summary>What is read ahead from one client's socket.</summary>
+    /// <summary>The size of the read-ahead buffer of one client socket.</summary>
     public long SocketBuffer => Math.Clamp(Connections / 1024, 32 << 10, MiB);
 
-    /// <summary>Messages to and from other members.</summary>
+    /// <summary>The memory for messages to and from other members.</summary>
     public long Peers => Math.Min(Share(6, 32), 256 * MiB);
 
-    /// <summary>Unacknowledged appends to one follower.</summary>
+    /// <summary>The limit on unacknowledged appends to one follower.</summary>
     public long Inflight => Math.Min(Peers / 8, 8 * MiB);
 
-    /// <summary>What may wait for one peer's connection. Flow control keeps it far below this.</summary>
+    /// <summary>
+    /// The limit on data queued for one peer connection. Flow control normally keeps the queue far smaller.
+    /// </summary>
     public long PeerOutbox => Peers + Proposals;
 
-    /// <summary>Audit events that wait for their output.</summary>
+    /// <summary>The memory for audit events that are waiting to be written.</summary>
     public long AuditQueue => Math.Min(Share(1, 128), 16 * MiB);
 
-    /// <summary>The queues of the audit log and of the log, which has 1 MiB. Each has two buffers.</summary>
+    /// <summary>The memory for the audit log queue and the 1 MiB server log queue. Both are double-buffered.</summary>
     public long Diagnostics => 2 * (AuditQueue + MiB);
 
-    /// <summary>Simple authentication tokens.</summary>
+    /// <summary>The memory for simple authentication tokens.</summary>
     public long Tokens => Heap / 160;
 
     /// <summary>
-    /// The key index, leases, users and roles: half of what is left. The other half is for a second version of them,
-    /// while a snapshot is installed, a long read keeps an old one, or a command deletes many keys.
+    /// The memory for the key index, leases, users and roles, which is half of the heap that remains after all other
+    /// shares. The other half is reserved for a second version of this state. A second version exists while a snapshot
+    /// is installed, while a long read retains an old version, or while a command deletes many keys.
     /// </summary>
     public long State =>
         (Heap - Headroom - 2 * Values - Events - Log - Clients - Responses - Connections - Peers - Diagnostics - Tokens)
         / 2;
 
-    /// <summary>The number of keys that one command may delete, with a tombstone and an event for each.</summary>
+    /// <summary>
+    /// The maximum number of keys that one command may delete. Each key needs a tombstone and an event.
+    /// </summary>
     public long DeletedKeys => Math.Max(State / 384, 50_000);
 
-    /// <summary>The highest --max-request-bytes. A request is copied several times on its way to the disk.</summary>
+    /// <summary>
+    /// The highest allowed value of --max-request-bytes. A request is copied several times before it reaches the disk.
+    /// </summary>
     public long RequestBytes => Bytes / 48;
 
-    /// <summary>So many MiB of the smallest heap, and a part of what a larger heap has beyond that.</summary>
-    long Share(long leastMiB, int divisor) => leastMiB * MiB + (Heap - 160 * MiB) / divisor;
+    /// <summary>
+    /// Returns the size of a share of the heap. Each share gets <paramref name="minMiB"/> MiB, plus a fraction of the
+    /// heap that exceeds the minimum heap size.
+    /// </summary>
+    long Share(long minMiB, int divisor) => minMiB * MiB + (Heap - 160 * MiB) / divisor;
 
-    static long MachineBytes() => LibC.SystemValue(LibC.PhysicalPages) * Environment.SystemPageSize;
+    static long MachineBytes() => LibC.Sysconf(LibC.PhysicalPages) * Environment.SystemPageSize;
 }

@@ -3,14 +3,18 @@ using System.IO.Pipelines;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// A connection that Kestrel accepted, as a stream that behaves like a dialed one: it throws <see cref="IOException"/>
-/// once the connection has ended. Kestrel's pipes instead report a cancellation, or discard what is written.
+/// Wraps a connection that Kestrel accepted in a stream. Like the stream of an outgoing connection, it throws
+/// <see cref="IOException"/> once the connection is closed. Kestrel's pipes instead report a cancellation or silently
+/// discard writes.
 /// </summary>
 sealed class AcceptedStream(IDuplexPipe transport) : Stream
 {
     readonly TaskCompletionSource disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The request handler must keep the connection until this completes, and then abort it.</summary>
+    /// <summary>
+    /// A task that completes when the stream is disposed. The request handler must keep the connection open until then,
+    /// and abort it afterward.
+    /// </summary>
     public Task Disposed => disposed.Task;
 
     public override bool CanRead => true;

@@ -6,22 +6,27 @@ using Store.Raft;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Opens a connection for requests or a snapshot to a peer that cannot be dialed, by asking the peer to dial this
-/// member. The roles are then the usual ones: the member that asked is the client.
+/// Opens an RPC or snapshot connection to a peer that cannot be dialed, by having the peer dial this member instead.
+/// The member that requested the connection still acts as the client.
 /// </summary>
 /// <remarks>
-/// The request names no address: the peer dials the URL that it knows, with the usual TLS and handshake checks. The
-/// request carries a random nonce over an authenticated connection, and only the caller that presents it is accepted.
+/// The dial-back request contains no address. The peer dials the URL that it already knows, with the usual TLS and
+/// handshake checks. The request is sent over an authenticated connection and carries a random nonce. The new
+/// connection is accepted only if it presents this nonce.
 /// </remarks>
 sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
 {
-    /// <summary>Per peer, which needs one connection of each kind and may be replacing both.</summary>
-    const int ServedMax = 8;
+    /// <summary>
+    /// The maximum number of dial-back connections served per peer. A peer needs one connection of each kind and may be
+    /// replacing both.
+    /// </summary>
+    const int MaxConnectionsPerPeer = 8;
 
     readonly ConcurrentDictionary<(NodeId, PeerChannel, ulong), TaskCompletionSource<Stream>> expected = new();
     readonly Lock gate = new();
     readonly List<(NodeId Peer, Task Serving)> served = [];
 
+    /// <summary>Requests a dial-back from the peer and waits for the connection.</summary>
     /// <exception cref="IOException">The peer did not connect in time.</exception>
     public async Task<Stream> RequestAsync(
         NodeId peer,
@@ -36,20 +41,23 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
         await ((Task)arrival.Task.WaitAsync(PeerDialer.DialTimeout, network.Time, cancellationToken)).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing
         );
-        // Whichever side removes the entry decides, so an arriving connection always has an owner.
+        // The timeout can race with an incoming connection. If TryComplete removed the entry first, use its connection
+        // so that the connection is not leaked.
         if (!expected.TryRemove((peer, channel, nonce), out _))
             return await arrival.Task;
         cancellationToken.ThrowIfCancellationRequested();
-        throw new IOException("the member cannot be dialed and did not dial back");
+        throw new IOException("the member cannot be reached directly and did not open a reverse connection");
     }
 
-    /// <summary>Hands an accepted connection to the request that waits for it. False if there is none.</summary>
+    /// <summary>
+    /// Passes an accepted connection to the pending dial-back request. Returns <c>false</c> if no request matches.
+    /// </summary>
     public bool TryComplete(PeerHandshake hello, Stream connection) =>
         expected.TryRemove((hello.From, hello.Channel, hello.DialBackNonce), out var arrival)
         && arrival.TrySetResult(connection);
 
-    /// <summary>Dials the peer at its request, and serves the connection in the background.</summary>
-    /// <exception cref="InvalidDataException">No member would send this request.</exception>
+    /// <summary>Dials the peer at its request and serves the connection in the background.</summary>
+    /// <exception cref="InvalidDataException">The request is invalid.</exception>
     public void Start(NodeId peer, ulong nonce, PeerChannel channel)
     {
         if (nonce == 0 || channel == PeerChannel.Messages || !Enum.IsDefined(channel))
@@ -59,7 +67,7 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
         lock (gate)
         {
             served.RemoveAll(each => each.Serving.IsCompleted);
-            if (served.Count(each => each.Peer == peer) < ServedMax)
+            if (served.Count(each => each.Peer == peer) < MaxConnectionsPerPeer)
                 served.Add((peer, Task.Run(() => DialAndServeAsync(link, nonce, channel), link.Stopping)));
         }
     }
@@ -77,9 +85,9 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
             var input = PipeReader.Create(stream, PeerDialer.ReaderOptions);
             await network.ServeChannel(link.Id, channel, input, PipeWriter.Create(stream), closed.Token);
         }
-        catch (Exception e) when (PeerServer.EndsConnection(e))
+        catch (Exception e) when (PeerServer.IsConnectionClosure(e))
         {
-            network.ConnectionEnded(link.Id, e);
+            network.ConnectionClosed(link.Id, e);
         }
         finally
         {
@@ -87,7 +95,9 @@ sealed class DialBackCoordinator(PeerNetwork network) : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the served connections, which end with their links.</summary>
+    /// <summary>
+    /// Waits until all dial-back connections have closed. Each connection closes when its peer link stops.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         Task all;

@@ -6,19 +6,22 @@ using Store.State;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Frames of the peer protocol, written one after the other into memory of their own: length of what follows the
-/// checksum (4 bytes), CRC-32C of it (4), type (1), payload. All numbers little-endian. Not for two threads at once.
+/// Writes peer protocol frames sequentially into a growable buffer. A frame consists of the body length (4 bytes), the
+/// CRC-32C of the body (4 bytes) and the body. The body consists of the frame type (1 byte) and the payload. All
+/// numbers are little-endian. This class is not thread-safe.
 /// </summary>
 public sealed class FrameBuffer : IBufferWriter<byte>
 {
     internal const int HeaderBytes = 8;
 
-    /// <summary>A reader refuses longer frames. Raft bounds an append at 1 MiB plus one entry, requests at a few
-    /// MiB.</summary>
-    public const int FrameBytesMax = 64 << 20;
+    /// <summary>
+    /// The maximum frame size that a reader accepts. Raft limits an append to 1 MiB plus one entry, and requests are
+    /// limited to a few MiB.
+    /// </summary>
+    public const int MaxFrameBytes = 64 << 20;
 
-    /// <summary>Memory beyond this is given back once it was emptied.</summary>
-    const int KeepBytesMax = 1 << 20;
+    /// <summary>The largest buffer that is retained after it has been emptied.</summary>
+    const int MaxRetainedBytes = 1 << 20;
 
     byte[] bytes = new byte[16 << 10];
     int start;
@@ -55,13 +58,13 @@ public sealed class FrameBuffer : IBufferWriter<byte>
 
     public void WriteBool(bool value) => WriteByte(value ? (byte)1 : (byte)0);
 
-    public void WriteInt(int value)
+    public void WriteInt32(int value)
     {
         BinaryPrimitives.WriteInt32LittleEndian(GetSpan(4), value);
         end += 4;
     }
 
-    public void WriteLong(ulong value)
+    public void WriteUInt64(ulong value)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(GetSpan(8), value);
         end += 8;
@@ -69,7 +72,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>
 
     public void WriteBytes(ReadOnlySpan<byte> value)
     {
-        WriteInt(value.Length);
+        WriteInt32(value.Length);
         value.CopyTo(GetSpan(value.Length));
         end += value.Length;
     }
@@ -86,7 +89,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>
     public void Clear()
     {
         start = end = 0;
-        if (bytes.Length > KeepBytesMax)
+        if (bytes.Length > MaxRetainedBytes)
             bytes = new byte[16 << 10];
     }
 

@@ -6,12 +6,14 @@ using Store.Telemetry.Metrics;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// One end of a request or snapshot connection. It sends pings, also while its owner is busy, so a peer that is stopped
-/// or unreachable is detected within <see cref="PeerLink.SilenceMax"/>.
+/// Represents one side of an RPC or snapshot connection. The channel sends pings even while its owner is busy, so a
+/// suspended or unreachable peer is detected within <see cref="PeerLink.LivenessTimeout"/>.
 /// </summary>
 sealed class FrameChannel : IAsyncDisposable
 {
-    /// <summary>A peer that pings but accepts no data for this long has a hung disk.</summary>
+    /// <summary>
+    /// The write timeout. A peer that sends pings but accepts no data for this long is assumed to have a hung disk.
+    /// </summary>
     static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
 
     readonly PipeReader input;
@@ -22,7 +24,7 @@ sealed class FrameChannel : IAsyncDisposable
     readonly SemaphoreSlim writing = new(1, 1);
     readonly FrameBuffer frame = new();
     readonly ITimer writeTimer;
-    readonly ITimer silenceTimer;
+    readonly ITimer readTimer;
     readonly Task pinging;
     string? abortReason;
 
@@ -37,14 +39,14 @@ sealed class FrameChannel : IAsyncDisposable
         (this.input, this.output, this.bytesSent, this.time) = (input, output, bytesSent, time);
         aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         writeTimer = AbortTimer($"the peer accepted no data for {WriteTimeout.TotalSeconds} s");
-        silenceTimer = AbortTimer($"the peer was silent for {PeerLink.SilenceMax.TotalSeconds} s");
+        readTimer = AbortTimer($"the peer sent no data for {PeerLink.LivenessTimeout.TotalSeconds} s");
         pinging = PingAsync();
     }
 
-    /// <summary>Canceled when the connection is abandoned.</summary>
+    /// <summary>A token that is canceled when the connection is aborted.</summary>
     public CancellationToken Aborted => aborted.Token;
 
-    /// <summary>The first reason given to <see cref="Abort"/>, or null.</summary>
+    /// <summary>The first reason passed to <see cref="Abort"/>, or <c>null</c> if it has not been called.</summary>
     public string? AbortReason => Volatile.Read(ref abortReason);
 
     /// <summary>Cancels all pending and future operations. Must not be called after disposal.</summary>
@@ -54,12 +56,15 @@ sealed class FrameChannel : IAsyncDisposable
         _ = aborted.CancelAsync();
     }
 
-    /// <param name="cancellationToken">Ends only the wait for earlier frames: half a frame would break the
-    /// connection.</param>
+    /// <summary>Sends one frame.</summary>
+    /// <param name="cancellationToken">
+    /// A token that cancels the wait for earlier frames to be sent. It does not cancel a write in progress, because a
+    /// partially written frame would corrupt the connection.
+    /// </param>
     public async Task SendAsync(FrameType type, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(Aborted, cancellationToken);
-        await writing.WaitAsync(either.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(Aborted, cancellationToken);
+        await writing.WaitAsync(linked.Token);
         try
         {
             frame.Clear();
@@ -77,21 +82,23 @@ sealed class FrameChannel : IAsyncDisposable
         }
     }
 
-    /// <summary>The peer's frames, except pings and pongs. Time that the caller spends on a frame does not count as
-    /// silence.</summary>
+    /// <summary>
+    /// Returns the frames from the peer, except pings and pongs. The time that the caller spends processing a frame
+    /// does not count toward the read timeout.
+    /// </summary>
     public async IAsyncEnumerable<(FrameType Type, ReadOnlyMemory<byte> Payload)> ReceiveAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        Arm(silenceTimer, PeerLink.SilenceMax);
+        Arm(readTimer, PeerLink.LivenessTimeout);
         await foreach (var received in PeerFrames.EnumerateAsync(input, cancellationToken))
         {
-            Arm(silenceTimer, Timeout.InfiniteTimeSpan);
-            // The reader returns buffered data without checking the token.
+            Arm(readTimer, Timeout.InfiniteTimeSpan);
+            // Check for cancellation explicitly, because the reader returns buffered data without checking the token.
             cancellationToken.ThrowIfCancellationRequested();
             if (received.Type is not (FrameType.Ping or FrameType.Pong))
                 yield return received;
-            Arm(silenceTimer, PeerLink.SilenceMax);
+            Arm(readTimer, PeerLink.LivenessTimeout);
         }
     }
 
@@ -107,16 +114,17 @@ sealed class FrameChannel : IAsyncDisposable
 
     static void Arm(ITimer timer, TimeSpan due) => timer.Change(due, Timeout.InfiniteTimeSpan);
 
-    /// <summary>Leaves the connection open.</summary>
+    /// <summary>Stops the pings and timers without closing the underlying connection.</summary>
     public async ValueTask DisposeAsync()
     {
         await aborted.CancelAsync();
-        // A ping fails only on a broken connection, which the owner reports.
+        // Ignore ping failures. A ping fails only if the connection is broken, and the owner of the channel reports
+        // that error.
         await pinging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // Canceled senders must leave the semaphore before it is disposed.
+        // Wait for canceled senders to release the semaphore before disposing it.
         await writing.WaitAsync(CancellationToken.None);
         await writeTimer.DisposeAsync();
-        await silenceTimer.DisposeAsync();
+        await readTimer.DisposeAsync();
         aborted.Dispose();
         writing.Dispose();
     }

@@ -1,6 +1,9 @@
 namespace Store.Node.Peers;
 
-/// <summary>What a frame carries. Values are on the wire: never renumbered within a protocol version.</summary>
+/// <summary>
+/// The type of a peer protocol frame. The values are part of the wire format and must not change within a protocol
+/// version.
+/// </summary>
 public enum FrameType : byte
 {
     PreVote = 1,
@@ -27,21 +30,26 @@ public enum FrameType : byte
     Ping = 32,
     Pong = 33,
 
-    /// <summary>Nonce (8), channel (1): see <see cref="DialBackCoordinator"/>.</summary>
+    /// <summary>
+    /// A dial-back request with a nonce (8 bytes) and a channel (1 byte). See <see cref="DialBackCoordinator"/>.
+    /// </summary>
     DialBack = 34,
 
     Request = 40,
     Response = 41,
 
-    /// <summary>The sender's term (8), as the first frame of a transfer.</summary>
+    /// <summary>The first frame of a snapshot transfer, which contains the sender's term (8 bytes).</summary>
     SnapshotBegin = 50,
 
-    /// <summary>One piece as the storage cut it.</summary>
-    SnapshotPiece = 51,
+    /// <summary>One snapshot chunk, as produced by the storage layer.</summary>
+    SnapshotChunk = 51,
 
-    /// <summary>Empty: that was the last piece.</summary>
+    /// <summary>An empty frame that follows the last snapshot chunk.</summary>
     SnapshotEnd = 52,
 
-    /// <summary>Empty: it has arrived, is durable and was handed to the core.</summary>
-    SnapshotTaken = 53,
+    /// <summary>
+    /// An empty frame that acknowledges a snapshot. The receiver sends it after the snapshot is durable and has been
+    /// passed to the Raft core.
+    /// </summary>
+    SnapshotAck = 53,
 }

@@ -4,9 +4,10 @@ using Store.Raft;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Raft messages to frames and back, by hand: they are most of what members do. Sender and receiver are the
-/// connection's; an entry carries neither its index (they follow each other) nor padding. Decoded entries share the
-/// frame's memory: nothing is copied again.
+/// Encodes and decodes Raft messages. The codec is handwritten because these messages are on the hot path between
+/// members. The sender and receiver are implied by the connection. Log entries are encoded without padding, and their
+/// indexes are omitted because they are consecutive. Decoded entries reference the frame's memory instead of copying
+/// it.
 /// </summary>
 static class MessageCodec
 {
@@ -78,61 +79,76 @@ static class MessageCodec
                 Begin(frames, FrameType.CorruptionReport, m, m.Member.Value);
                 frames.WriteByte((byte)m.Kind);
                 break;
-            // The receiver creates InstallSnapshot once the files have arrived. It is never on the wire.
+            // InstallSnapshot is never sent on the wire. The receiver creates it after the snapshot files have arrived.
             default:
                 throw new UnreachableException();
         }
         frames.EndFrame();
     }
 
-    /// <summary>Null for a frame that carries no Raft message. The memory stays with the message.</summary>
+    /// <summary>
+    /// Decodes a Raft message, or returns <c>null</c> if the frame does not contain one. The message keeps a reference
+    /// to <paramref name="payload"/>.
+    /// </summary>
     public static Message? Read(FrameType type, ReadOnlyMemory<byte> payload, NodeId from, NodeId to)
     {
         if (type is < FrameType.PreVote or > FrameType.RecoveryReply)
             return null;
         var reader = new PayloadReader(payload);
-        var term = new Term(reader.Long());
+        var term = new Term(reader.ReadUInt64());
         return type switch
         {
             FrameType.AppendEntries => ReadAppend(ref reader, from, to, term),
-            FrameType.AppendAccepted => new Message.AppendAccepted(from, to, term, new(reader.Long())),
+            FrameType.AppendAccepted => new Message.AppendAccepted(from, to, term, new(reader.ReadUInt64())),
             FrameType.AppendRejected => new Message.AppendRejected(
                 from,
                 to,
                 term,
-                new(reader.Long()),
-                new(reader.Long()),
-                new(reader.Long())
+                new(reader.ReadUInt64()),
+                new(reader.ReadUInt64()),
+                new(reader.ReadUInt64())
             ),
-            FrameType.Heartbeat => new Message.Heartbeat(from, to, term, new(reader.Long()), reader.Long()),
-            FrameType.HeartbeatReply => new Message.HeartbeatReply(from, to, term, reader.Long()),
-            FrameType.PreVote => new Message.PreVote(from, to, term, new(reader.Long()), new(reader.Long())),
-            FrameType.PreVoteReply => new Message.PreVoteReply(from, to, term, reader.Bool()),
+            FrameType.Heartbeat => new Message.Heartbeat(from, to, term, new(reader.ReadUInt64()), reader.ReadUInt64()),
+            FrameType.HeartbeatReply => new Message.HeartbeatReply(from, to, term, reader.ReadUInt64()),
+            FrameType.PreVote => new Message.PreVote(
+                from,
+                to,
+                term,
+                new(reader.ReadUInt64()),
+                new(reader.ReadUInt64())
+            ),
+            FrameType.PreVoteReply => new Message.PreVoteReply(from, to, term, reader.ReadBool()),
             FrameType.RequestVote => new Message.RequestVote(
                 from,
                 to,
                 term,
-                new(reader.Long()),
-                new(reader.Long()),
-                reader.Bool()
+                new(reader.ReadUInt64()),
+                new(reader.ReadUInt64()),
+                reader.ReadBool()
             ),
-            FrameType.VoteReply => new Message.VoteReply(from, to, term, reader.Bool()),
-            FrameType.RecoveryRequest => new Message.RecoveryRequest(from, to, term, reader.Long()),
+            FrameType.VoteReply => new Message.VoteReply(from, to, term, reader.ReadBool()),
+            FrameType.RecoveryRequest => new Message.RecoveryRequest(from, to, term, reader.ReadUInt64()),
             FrameType.RecoveryReply => ReadRecoveryReply(ref reader, from, to, term),
             FrameType.TimeoutNow => new Message.TimeoutNow(from, to, term),
             FrameType.Propose => ReadPropose(ref reader, from, to, term),
-            FrameType.ReadIndexRequest => new Message.ReadIndexRequest(from, to, term, reader.Long()),
-            FrameType.ReadIndexReply => new Message.ReadIndexReply(from, to, term, reader.Long(), new(reader.Long())),
-            FrameType.TransferLeader => new Message.TransferLeader(from, to, term, new(reader.Long())),
-            FrameType.HashRequest => new Message.HashRequest(from, to, term, new(reader.Long())),
-            FrameType.HashReply => new Message.HashReply(from, to, term, new(reader.Long()), reader.Long()),
-            FrameType.StateRequest => new Message.StateRequest(from, to, term, new(reader.Long())),
+            FrameType.ReadIndexRequest => new Message.ReadIndexRequest(from, to, term, reader.ReadUInt64()),
+            FrameType.ReadIndexReply => new Message.ReadIndexReply(
+                from,
+                to,
+                term,
+                reader.ReadUInt64(),
+                new(reader.ReadUInt64())
+            ),
+            FrameType.TransferLeader => new Message.TransferLeader(from, to, term, new(reader.ReadUInt64())),
+            FrameType.HashRequest => new Message.HashRequest(from, to, term, new(reader.ReadUInt64())),
+            FrameType.HashReply => new Message.HashReply(from, to, term, new(reader.ReadUInt64()), reader.ReadUInt64()),
+            FrameType.StateRequest => new Message.StateRequest(from, to, term, new(reader.ReadUInt64())),
             FrameType.CorruptionReport => new Message.CorruptionReport(
                 from,
                 to,
                 term,
-                new(reader.Long()),
-                (CorruptionKind)reader.Byte()
+                new(reader.ReadUInt64()),
+                (CorruptionKind)reader.ReadByte()
             ),
             _ => throw new InvalidDataException($"frame of unknown type {(byte)type}"),
         };
@@ -141,9 +157,9 @@ static class MessageCodec
     static void Begin(FrameBuffer frames, FrameType type, Message message, params ReadOnlySpan<ulong> fields)
     {
         frames.BeginFrame(type);
-        frames.WriteLong(message.Term.Value);
+        frames.WriteUInt64(message.Term.Value);
         foreach (var field in fields)
-            frames.WriteLong(field);
+            frames.WriteUInt64(field);
     }
 
     static void WriteAppend(FrameBuffer frames, Message.AppendEntries message)
@@ -156,11 +172,11 @@ static class MessageCodec
             message.PreviousTerm.Value,
             message.Commit.Value
         );
-        frames.WriteInt(message.Entries.Count);
+        frames.WriteInt32(message.Entries.Count);
         for (var i = 0; i < message.Entries.Count; i++)
         {
             var entry = message.Entries[i];
-            frames.WriteLong(entry.Term.Value);
+            frames.WriteUInt64(entry.Term.Value);
             frames.WriteByte((byte)entry.Kind);
             frames.WriteBytes(entry.Data.Span);
         }
@@ -168,15 +184,15 @@ static class MessageCodec
 
     static Message.AppendEntries ReadAppend(ref PayloadReader reader, NodeId from, NodeId to, Term term)
     {
-        var previous = new LogIndex(reader.Long());
-        var previousTerm = new Term(reader.Long());
-        var commit = new LogIndex(reader.Long());
-        var count = reader.Count(13);
+        var previous = new LogIndex(reader.ReadUInt64());
+        var previousTerm = new Term(reader.ReadUInt64());
+        var commit = new LogIndex(reader.ReadUInt64());
+        var count = reader.ReadCount(13);
         var entries = count == 0 ? [] : new Entry[count];
         for (var i = 0; i < count; i++)
         {
-            var entryTerm = new Term(reader.Long());
-            entries[i] = new(entryTerm, previous + (ulong)i + 1, (EntryKind)reader.Byte(), reader.Bytes());
+            var entryTerm = new Term(reader.ReadUInt64());
+            entries[i] = new(entryTerm, previous + (ulong)i + 1, (EntryKind)reader.ReadByte(), reader.ReadBytes());
         }
         return new(from, to, term, previous, previousTerm, commit, entries);
     }
@@ -184,25 +200,25 @@ static class MessageCodec
     static void WriteRecoveryReply(FrameBuffer frames, Message.RecoveryReply message)
     {
         Begin(frames, FrameType.RecoveryReply, message, message.Nonce, message.End.Term.Value, message.End.Index.Value);
-        frames.WriteInt(message.Voters.Count);
+        frames.WriteInt32(message.Voters.Count);
         foreach (var voter in message.Voters)
-            frames.WriteLong(voter.Value);
+            frames.WriteUInt64(voter.Value);
     }
 
     static Message.RecoveryReply ReadRecoveryReply(ref PayloadReader reader, NodeId from, NodeId to, Term term)
     {
-        var nonce = reader.Long();
-        var end = new LogEnd(new(reader.Long()), new(reader.Long()));
-        var voters = new NodeId[reader.Count(8)];
+        var nonce = reader.ReadUInt64();
+        var end = new LogEnd(new(reader.ReadUInt64()), new(reader.ReadUInt64()));
+        var voters = new NodeId[reader.ReadCount(8)];
         for (var i = 0; i < voters.Length; i++)
-            voters[i] = new(reader.Long());
+            voters[i] = new(reader.ReadUInt64());
         return new(from, to, term, nonce, end, [.. voters]);
     }
 
     static void WritePropose(FrameBuffer frames, Message.Propose message)
     {
         Begin(frames, FrameType.Propose, message);
-        frames.WriteInt(message.Entries.Count);
+        frames.WriteInt32(message.Entries.Count);
         for (var i = 0; i < message.Entries.Count; i++)
         {
             frames.WriteByte((byte)message.Entries[i].Kind);
@@ -212,9 +228,9 @@ static class MessageCodec
 
     static Message.Propose ReadPropose(ref PayloadReader reader, NodeId from, NodeId to, Term term)
     {
-        var entries = new ProposedEntry[reader.Count(5)];
+        var entries = new ProposedEntry[reader.ReadCount(5)];
         for (var i = 0; i < entries.Length; i++)
-            entries[i] = new((EntryKind)reader.Byte(), reader.Bytes());
+            entries[i] = new((EntryKind)reader.ReadByte(), reader.ReadBytes());
         return new(from, to, term, entries);
     }
 }

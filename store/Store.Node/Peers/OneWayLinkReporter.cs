@@ -4,12 +4,16 @@ using Store.Raft;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Logs once and sets a gauge while connections to one peer can be opened in only one direction. The cluster keeps
-/// working, so nothing else would reveal the firewall rule or wrong URL. Not thread-safe.
+/// Reports that connections between this member and a peer can be opened in only one direction, by logging one warning
+/// and setting a gauge. The cluster keeps working in that state, so a blocking firewall rule or an incorrect URL would
+/// otherwise go unnoticed. This class is not thread-safe.
 /// </summary>
 sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
 {
-    /// <summary>Longer than the dial backoff, so that a restart or a healed partition is not reported.</summary>
+    /// <summary>
+    /// The delay before a one-way link is reported. It exceeds the dial backoff, so that a restart or a healed
+    /// partition is not reported.
+    /// </summary>
     static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 
     const string Inbound = "inbound",
@@ -19,7 +23,9 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
     long since;
     bool isReported;
 
-    /// <summary>Called at every change, and once per ping interval while there is a connection.</summary>
+    /// <summary>
+    /// Updates the link state. Called on every change, and once per ping interval while a connection exists.
+    /// </summary>
     public void Observe(bool isDialed, bool isAccepted, string dialError)
     {
         var now =
@@ -29,7 +35,7 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
         if (now != blocked)
         {
             if (isReported)
-                Count(-1);
+                UpdateGauge(-1);
             if (isReported && isDialed && isAccepted)
                 PeerLog.PeerTwoWay(logger, peer.ToString());
             (blocked, since, isReported) = (now, time.GetTimestamp(), false);
@@ -37,13 +43,14 @@ sealed class OneWayLinkReporter(NodeId peer, TimeProvider time, ILogger logger)
         if (blocked is null || isReported || time.GetElapsedTime(since) < Delay)
             return;
         isReported = true;
-        Count(1);
+        UpdateGauge(1);
         var reason = isDialed
-            ? "the peer does not connect to this member; check this member's peer URLs, firewalls and the peer's log"
+            ? "the peer has not connected to this member; check this member's peer URLs, the firewall rules and the"
+                + " peer's log"
             : $"this member cannot connect to the peer: {dialError}";
         PeerLog.PeerOneWay(logger, peer.ToString(), blocked, reason);
     }
 
-    void Count(int change) =>
-        PeerMetrics.OneWay.Of(("Remote", peer.ToString()), ("blocked", blocked ?? "")).Add(change);
+    void UpdateGauge(int change) =>
+        PeerMetrics.OneWay.WithLabels(("Remote", peer.ToString()), ("blocked", blocked ?? "")).Add(change);
 }

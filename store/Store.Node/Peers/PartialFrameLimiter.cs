@@ -3,60 +3,64 @@ using System.IO.Pipelines;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Bounds the memory of partially received frames across all peer connections. At the limit it closes the connection
-/// with the oldest partial frame, so a client that never completes its frames loses only its own connections.
+/// Limits the memory used by partially received frames across all peer connections. When the limit is exceeded, the
+/// connection with the oldest partial frame is closed. A client that never completes its frames therefore loses only
+/// its own connections.
 /// </summary>
-sealed class PartialFrameLimiter(long bytesMax)
+sealed class PartialFrameLimiter(long maxBytes)
 {
-    /// <summary>Room for the two largest frames that there can be.</summary>
-    public static readonly PartialFrameLimiter All = new(2 * PeerFrames.EntriesBytesMax);
+    /// <summary>The process-wide limiter, which allows two frames of the maximum size.</summary>
+    public static readonly PartialFrameLimiter Shared = new(2 * PeerFrames.MaxEntriesFrameBytes);
 
     readonly Lock gate = new();
-    readonly HashSet<Part> parts = [];
+    readonly HashSet<Registration> parts = [];
     long bytes;
-    long begun;
+    long lastSequence;
 
-    /// <summary>Of one connection, for as long as it is read.</summary>
-    public Part Of(PipeReader input) => new(this, input);
+    /// <summary>Registers a connection. Dispose the result when the connection is no longer being read.</summary>
+    public Registration Register(PipeReader input) => new(this, input);
 
-    void Hold(Part part, long arrived, bool isNext)
+    void Update(Registration part, long partialBytes, bool isNewFrame)
     {
-        Part? oldest = null;
+        Registration? oldest = null;
         lock (gate)
         {
             if (part.IsClosed)
                 return;
-            if (isNext || part.Bytes == 0)
-                part.Begun = ++begun;
-            Count(part, arrived);
-            if (bytes > bytesMax && parts.MinBy(each => each.Begun) is { } found)
+            if (isNewFrame || part.Bytes == 0)
+                part.Sequence = ++lastSequence;
+            SetBytes(part, partialBytes);
+            if (bytes > maxBytes && parts.MinBy(each => each.Sequence) is { } found)
             {
                 oldest = found;
                 oldest.IsClosed = true;
-                Count(oldest, 0);
+                SetBytes(oldest, 0);
             }
         }
         oldest?.Wake();
     }
 
-    void Count(Part part, long arrived)
+    void SetBytes(Registration part, long partialBytes)
     {
-        bytes += arrived - part.Bytes;
-        part.Bytes = arrived;
-        if (arrived == 0)
+        bytes += partialBytes - part.Bytes;
+        part.Bytes = partialBytes;
+        if (partialBytes == 0)
             parts.Remove(part);
         else
             parts.Add(part);
     }
 
-    internal sealed class Part(PartialFrameLimiter all, PipeReader input) : IDisposable
+    internal sealed class Registration(PartialFrameLimiter limiter, PipeReader input) : IDisposable
     {
         volatile bool isClosed;
 
         public long Bytes { get; set; }
 
-        /// <summary>Rises from frame to frame, over all connections.</summary>
-        public long Begun { get; set; }
+        /// <summary>
+        /// The sequence number of this connection's partial frame. All connections share one sequence, so the lowest
+        /// number identifies the oldest frame.
+        /// </summary>
+        public long Sequence { get; set; }
 
         public bool IsClosed
         {
@@ -64,19 +68,22 @@ sealed class PartialFrameLimiter(long bytesMax)
             set => isClosed = value;
         }
 
-        /// <param name="arrived">Bytes that make no whole frame yet.</param>
-        /// <param name="isNext">They are of another frame than those of the last call.</param>
-        /// <exception cref="InvalidDataException">They were too many for too long.</exception>
-        public void Hold(long arrived, bool isNext)
+        /// <summary>Records the size of the connection's current partial frame.</summary>
+        /// <param name="partialBytes">The number of received bytes that do not yet form a complete frame.</param>
+        /// <param name="isNewFrame">Whether the bytes belong to a different frame than in the previous call.</param>
+        /// <exception cref="InvalidDataException">
+        /// The limit was exceeded, and this connection had the oldest partial frame.
+        /// </exception>
+        public void Update(long partialBytes, bool isNewFrame)
         {
-            if (arrived != 0 || Bytes != 0)
-                all.Hold(this, arrived, isNext);
+            if (partialBytes != 0 || Bytes != 0)
+                limiter.Update(this, partialBytes, isNewFrame);
             if (isClosed)
-                throw new InvalidDataException("it leaves frames unfinished, and they fill the memory");
+                throw new InvalidDataException("incomplete frames from the peer exceeded the memory limit");
         }
 
         public void Wake() => input.CancelPendingRead();
 
-        public void Dispose() => all.Hold(this, 0, isNext: false);
+        public void Dispose() => limiter.Update(this, 0, isNewFrame: false);
     }
 }

@@ -2,39 +2,44 @@ using System.Buffers.Binary;
 
 namespace Store.Node.Peers;
 
-/// <summary>Reads what <see cref="FrameBuffer"/> wrote. Running over the end throws <see cref="InvalidDataException"/>:
-/// the connection is then closed.</summary>
+/// <summary>
+/// Reads a frame payload that <see cref="FrameBuffer"/> wrote. Reading past the end throws
+/// <see cref="InvalidDataException"/>, which closes the connection.
+/// </summary>
 struct PayloadReader(ReadOnlyMemory<byte> payload)
 {
     int position;
 
     public readonly int Remaining => payload.Length - position;
 
-    public byte Byte() => Take(1).Span[0];
+    public byte ReadByte() => ReadSlice(1).Span[0];
 
-    public bool Bool() => Byte() != 0;
+    public bool ReadBool() => ReadByte() != 0;
 
-    public int Int() => BinaryPrimitives.ReadInt32LittleEndian(Take(4).Span);
+    public int ReadInt32() => BinaryPrimitives.ReadInt32LittleEndian(ReadSlice(4).Span);
 
-    public ulong Long() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8).Span);
+    public ulong ReadUInt64() => BinaryPrimitives.ReadUInt64LittleEndian(ReadSlice(8).Span);
 
-    /// <summary>A number of things that take at least so many bytes each: never more than the frame can hold.</summary>
-    public int Count(int bytesEach)
+    /// <summary>
+    /// Reads an element count and verifies that the rest of the frame is large enough for that many elements. Each
+    /// element requires at least <paramref name="bytesEach"/> bytes.
+    /// </summary>
+    public int ReadCount(int bytesEach)
     {
-        var count = Int();
+        var count = ReadInt32();
         if (count < 0 || (long)count * bytesEach > Remaining)
-            throw new InvalidDataException("frame announces more than it holds");
+            throw new InvalidDataException("element count exceeds the frame size");
         return count;
     }
 
-    public ReadOnlyMemory<byte> Bytes() => Take(Int());
+    public ReadOnlyMemory<byte> ReadBytes() => ReadSlice(ReadInt32());
 
-    public string Text() => System.Text.Encoding.UTF8.GetString(Bytes().Span);
+    public string ReadText() => System.Text.Encoding.UTF8.GetString(ReadBytes().Span);
 
-    ReadOnlyMemory<byte> Take(int count)
+    ReadOnlyMemory<byte> ReadSlice(int count)
     {
         if (count < 0 || count > Remaining)
-            throw new InvalidDataException("frame ends too early");
+            throw new InvalidDataException("frame is truncated");
         var bytes = payload.Slice(position, count);
         position += count;
         return bytes;

@@ -6,22 +6,28 @@ using Store.Telemetry.Metrics;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// One connection that carries Raft messages in both directions, whichever member dialed it. Both ends send pings, so
-/// each detects a half-open connection by itself.
+/// Carries Raft messages in both directions over one connection, regardless of which member dialed it. Both sides send
+/// pings, so each side detects a half-open connection independently.
 /// </summary>
 /// <remarks>
-/// The replica thread encodes messages and, on an idle plaintext connection that this member dialed, writes them
-/// straight to the socket: waking another thread would cost more than the copy. The writer task sends the rest.
+/// The replica thread encodes the messages. If this member dialed the connection and it is idle and unencrypted, the
+/// replica thread also writes the messages directly to the socket. This is cheaper than waking another thread. The
+/// writer task sends all other data.
 /// </remarks>
-/// <param name="socket">The socket under <paramref name="output"/> if bytes reach it unchanged, else null.</param>
+/// <param name="socket">
+/// The socket underlying <paramref name="output"/> if bytes are written to it unchanged, or <c>null</c> otherwise.
+/// </param>
 sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, Stream output, Socket? socket = null)
     : IDisposable
 {
-    /// <summary>The replica thread copies at most this much into the socket.</summary>
-    const int DirectBytesMax = 128 << 10;
+    /// <summary>The maximum number of bytes that the replica thread writes directly to the socket.</summary>
+    const int MaxDirectSendBytes = 128 << 10;
 
-    /// <summary>Per ping interval, so that a peer that pings without reading cannot fill the outbox.</summary>
-    const int PongsMax = 4;
+    /// <summary>
+    /// The maximum number of ping replies per ping interval. It prevents a peer that sends pings without reading the
+    /// replies from filling the outbox.
+    /// </summary>
+    const int MaxPongsPerInterval = 4;
 
     const int QuietIntervals = 2;
 
@@ -40,42 +46,52 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
     long lastPongTimestamp = network.Time.GetTimestamp();
     int intervalsSinceRead;
 
-    /// <summary>Nothing has arrived for a whole ping interval, so the connection is probably broken.</summary>
+    /// <summary>
+    /// Whether no data has arrived for a full ping interval, which suggests that the connection is broken.
+    /// </summary>
     public bool IsQuiet => Volatile.Read(ref intervalsSinceRead) >= QuietIntervals;
 
-    /// <summary>Queues a message until <see cref="Flush"/>.</summary>
-    /// <param name="outboxBytesMax">If more than this is already queued, the connection is closed instead.</param>
-    public void Add(Message message, long outboxBytesMax)
+    /// <summary>Queues a message until <see cref="Flush"/> is called.</summary>
+    /// <param name="maxOutboxBytes">
+    /// The size limit of the outbox. If the outbox already exceeds this limit, the connection is closed and the message
+    /// is dropped.
+    /// </param>
+    public void Add(Message message, long maxOutboxBytes)
     {
         lock (gate)
         {
             if (isClosed)
                 return;
-            if (outbox.Count > outboxBytesMax)
+            if (outbox.Count > maxOutboxBytes)
                 overflowed.TrySetResult();
             else
                 MessageCodec.Write(outbox, message);
         }
     }
 
-    /// <summary>Asks the peer to open a connection to this member (<see cref="DialBackCoordinator"/>).</summary>
+    /// <summary>
+    /// Requests that the peer open a connection to this member. See <see cref="DialBackCoordinator"/>.
+    /// </summary>
     public void RequestDialBack(PeerChannel channel, ulong nonce) => Send(FrameType.DialBack, nonce, channel);
 
-    /// <summary>Starts sending what is queued. Never blocks.</summary>
+    /// <summary>Starts sending the queued messages. This method never blocks.</summary>
     public void Flush()
     {
         lock (gate)
         {
             if (outbox.Count == 0 || writerBusy || isClosed)
                 return;
-            if (socket is not null && outbox.Count <= DirectBytesMax && TrySendDirectly(socket))
+            if (socket is not null && outbox.Count <= MaxDirectSendBytes && TrySendDirectly(socket))
                 return;
             writerBusy = true;
             writerWake.Release();
         }
     }
 
-    /// <summary>False if bytes remain. The writer task then meets any error again and ends the connection.</summary>
+    /// <summary>
+    /// Writes the outbox to the socket and returns <c>false</c> if any bytes remain. After a socket error, the writer
+    /// task encounters the same error and closes the connection.
+    /// </summary>
     bool TrySendDirectly(Socket direct)
     {
         try
@@ -93,19 +109,22 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         }
     }
 
-    /// <summary>Serves the connection until it fails, and throws the reason. Uses neither stream afterward.</summary>
-    /// <param name="pinged">Called once per ping interval.</param>
-    public async Task RunAsync(Action pinged, CancellationToken cancellationToken)
+    /// <summary>
+    /// Serves the connection until it fails, and then throws the exception that caused the failure. The input and
+    /// output streams are not used after this method completes.
+    /// </summary>
+    /// <param name="onPing">A callback that is invoked once per ping interval.</param>
+    public async Task RunAsync(Action onPing, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] parts = [ReadAsync(ended.Token), WriteAsync(ended.Token), PingAsync(pinged, ended.Token)];
+        Task[] parts = [ReadAsync(ended.Token), WriteAsync(ended.Token), PingAsync(onPing, ended.Token)];
         var first = await Task.WhenAny([.. parts, overflowed.Task]);
         lock (gate)
             isClosed = true;
         await ended.CancelAsync();
         await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
-        throw new IOException("the member does not read messages as fast as they are sent");
+        throw new IOException("the peer is not reading messages as fast as they are sent");
     }
 
     async Task WriteAsync(CancellationToken cancellationToken)
@@ -122,7 +141,10 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         }
     }
 
-    /// <summary>The next bytes to write. Null hands the connection back to the replica thread.</summary>
+    /// <summary>
+    /// Returns the next buffer to write, or <c>null</c> if the outbox is empty. In that case, the replica thread may
+    /// write directly to the socket again.
+    /// </summary>
     FrameBuffer? TakeOutbox()
     {
         lock (gate)
@@ -135,16 +157,16 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         }
     }
 
-    async Task PingAsync(Action pinged, CancellationToken cancellationToken)
+    async Task PingAsync(Action onPing, CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(PeerLink.PingInterval, network.Time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            if (network.Time.GetElapsedTime(Volatile.Read(ref lastPongTimestamp)) > PeerLink.SilenceMax)
+            if (network.Time.GetElapsedTime(Volatile.Read(ref lastPongTimestamp)) > PeerLink.LivenessTimeout)
                 throw new IOException("no response to pings");
             Volatile.Write(ref pongs, 0);
             Interlocked.Increment(ref intervalsSinceRead);
-            pinged();
+            onPing();
             Send(FrameType.Ping, (ulong)network.Time.GetTimestamp());
         }
     }
@@ -154,7 +176,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         lock (gate)
         {
             outbox.BeginFrame(type);
-            outbox.WriteLong(value);
+            outbox.WriteUInt64(value);
             if (channel is { } requested)
                 outbox.WriteByte((byte)requested);
             outbox.EndFrame();
@@ -164,27 +186,27 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
 
     async Task ReadAsync(CancellationToken cancellationToken)
     {
-        await PeerFrames.ReadAsync(input, Take, Deliver, cancellationToken);
+        await PeerFrames.ReadAsync(input, HandleFrame, Deliver, cancellationToken);
         throw new IOException("the member closed the connection");
     }
 
-    void Take(FrameType type, ReadOnlyMemory<byte> payload)
+    void HandleFrame(FrameType type, ReadOnlyMemory<byte> payload)
     {
         batchBytes += payload.Length + FrameBuffer.HeaderBytes + 1;
         var reader = new PayloadReader(payload);
         switch (type)
         {
             case FrameType.Ping:
-                if (Interlocked.Increment(ref pongs) <= PongsMax)
-                    Send(FrameType.Pong, reader.Long());
+                if (Interlocked.Increment(ref pongs) <= MaxPongsPerInterval)
+                    Send(FrameType.Pong, reader.ReadUInt64());
                 break;
             case FrameType.Pong:
                 Volatile.Write(ref lastPongTimestamp, network.Time.GetTimestamp());
-                var roundTrip = network.Time.GetElapsedTime((long)reader.Long());
-                PeerMetrics.RoundTripSeconds.Of(("To", peer.ToString())).Record(roundTrip.TotalSeconds);
+                var roundTrip = network.Time.GetElapsedTime((long)reader.ReadUInt64());
+                PeerMetrics.RoundTripSeconds.WithLabels(("To", peer.ToString())).Record(roundTrip.TotalSeconds);
                 break;
             case FrameType.DialBack:
-                network.DialBacks.Start(peer, nonce: reader.Long(), (PeerChannel)reader.Byte());
+                network.DialBacks.Start(peer, nonce: reader.ReadUInt64(), (PeerChannel)reader.ReadByte());
                 break;
             default:
                 if (network.Validator.Read(type, payload, peer, network.Self) is { } message)
@@ -193,7 +215,7 @@ sealed class PeerConnection(PeerNetwork network, NodeId peer, PipeReader input, 
         }
     }
 
-    /// <summary>Hands the messages of one read to the replica as one batch.</summary>
+    /// <summary>Passes the messages from one read to the replica as a single batch.</summary>
     void Deliver()
     {
         Volatile.Write(ref intervalsSinceRead, 0);

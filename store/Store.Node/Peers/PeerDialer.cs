@@ -10,26 +10,36 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Node.Peers;
 
-/// <param name="Stream">Null if the member rejected the connection.</param>
-sealed record DialResult(Stream? Stream, HandshakeResponse Answer)
+/// <summary>The result of dialing a member.</summary>
+/// <param name="Stream">The upgraded connection, or <c>null</c> if the member rejected the connection.</param>
+sealed record DialResult(Stream? Stream, HandshakeResponse Response)
 {
-    /// <summary>The socket under the stream, if there is neither TLS nor a forward proxy in between.</summary>
+    /// <summary>The underlying socket, or <c>null</c> if the connection uses TLS or a forward proxy.</summary>
     public Socket? Socket { get; init; }
 }
 
-/// <summary>Opens connections to other members and introduces this one. The caller retries.</summary>
+/// <summary>
+/// Opens connections to other members and performs the peer handshake. The caller is responsible for retries.
+/// </summary>
 sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownPeerUrls, HttpDialer tls)
 {
-    /// <summary>20 ms to 3 s on average. A restarted member connects to its peers, which then redial at once (see
-    /// <see cref="PeerLink.Wake"/>), so the long delays only matter after a network partition.</summary>
-    public static readonly Backoff Redials = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1.5), Jitter: 2);
+    /// <summary>
+    /// The backoff between dial attempts. The average delay grows from 20 ms to 3 s. When a member restarts, it
+    /// connects to its peers, and they redial it immediately (see <see cref="PeerLink.Wake"/>). The long delays
+    /// therefore matter only after a network partition.
+    /// </summary>
+    public static readonly Backoff RedialBackoff = new(
+        TimeSpan.FromMilliseconds(10),
+        TimeSpan.FromSeconds(1.5),
+        Jitter: 2
+    );
 
     public static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>For reading frames from a dialed connection.</summary>
+    /// <summary>The options for reading frames from a dialed connection.</summary>
     public static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: 64 << 10, leaveOpen: true);
 
-    /// <summary>The cluster as this member knows it now.</summary>
+    /// <summary>Returns this member's current view of the cluster.</summary>
     public Func<ClusterView> Cluster { get; init; } = () => ClusterView.Empty;
 
     /// <summary>Returns the upgraded connection, or the member's reason for rejecting it.</summary>
@@ -56,7 +66,8 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Callers would take a cancellation for their own, and stop.
+            // Report the timeout as an IOException. Callers would mistake an OperationCanceledException for their own
+            // cancellation and stop retrying.
             throw new IOException($"no response within {DialTimeout.TotalSeconds} s");
         }
     }
@@ -67,23 +78,26 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
         foreach (var (name, value) in hello.Headers(Convert.ToBase64String(RandomNumberGenerator.GetBytes(16))))
             request.Headers.TryAddWithoutValidation(name, value);
         var (response, socket) = await tls.SendOnceAsync(url, request, cancellationToken);
-        var answer = HandshakeResponse.Parse(name =>
+        var reply = HandshakeResponse.Parse(name =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null
         );
-        if (answer is not null && Cluster().FormerIncarnations.Contains(answer.Incarnation))
-            answer = answer with { Result = HandshakeResult.FormerCluster };
+        if (reply is not null && Cluster().FormerIncarnations.Contains(reply.Incarnation))
+            reply = reply with { Result = HandshakeResult.FormerCluster };
         // The stream owns the connection from here on.
-        if (answer is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
-            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), answer) { Socket = socket };
+        if (reply is { Result: HandshakeResult.Accepted } && response.StatusCode == HttpStatusCode.SwitchingProtocols)
+            return new(await response.Content.ReadAsStreamAsync(CancellationToken.None), reply) { Socket = socket };
         using (response)
         {
-            return answer is { Result: not HandshakeResult.Accepted }
-                ? new(null, answer)
+            return reply is { Result: not HandshakeResult.Accepted }
+                ? new(null, reply)
                 : throw new NotUpgradedException(url, response.StatusCode);
         }
     }
 
-    /// <summary>With a WebSocket scheme, the handler tunnels through a forward proxy even without TLS.</summary>
+    /// <summary>
+    /// Returns the URL of the upgrade request. It uses a WebSocket scheme, so that the HTTP handler opens a tunnel
+    /// through a forward proxy even for plaintext connections.
+    /// </summary>
     static Uri TargetOf(Uri url)
     {
         var http = UnixSockets.HttpUrlOf(url);
@@ -91,17 +105,20 @@ sealed class PeerDialer(ulong clusterId, NodeId self, IReadOnlyList<string> ownP
     }
 }
 
-/// <summary>An HTTP server responded at a peer URL, and the connection was not upgraded by a member.</summary>
+/// <summary>
+/// The exception that is thrown when an HTTP server other than a member responds at a peer URL and does not upgrade the
+/// connection.
+/// </summary>
 sealed class NotUpgradedException(Uri url, HttpStatusCode status)
-    : IOException($"an HTTP server at {url.OriginalString} responded with status {(int)status}; {AdviceOn(status)}")
+    : IOException($"an HTTP server at {url.OriginalString} responded with status {(int)status}; {AdviceFor(status)}")
 {
-    /// <summary>A proxy reports that the member behind it is down, which is normal during a restart.</summary>
+    /// <summary>Whether a proxy reported that the member behind it is down, which is normal during a restart.</summary>
     public bool IsBackendDown => IsGatewayError(status);
 
     static bool IsGatewayError(HttpStatusCode status) =>
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 
-    static string AdviceOn(HttpStatusCode status) =>
+    static string AdviceFor(HttpStatusCode status) =>
         IsGatewayError(status)
             ? "the proxy cannot reach the member behind it"
             : $"if it is a proxy, configure it to pass WebSocket upgrades for {PeerHandshake.Path} (HTTP/1.1 with the"

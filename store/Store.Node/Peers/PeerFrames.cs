@@ -7,71 +7,80 @@ using Store.State;
 
 namespace Store.Node.Peers;
 
-/// <summary>Takes frames off a connection.</summary>
+/// <summary>Reads frames from a peer connection.</summary>
 static class PeerFrames
 {
-    /// <summary>A message with entries has no more than some megabytes of them, or a single one: half a frame at most
-    /// (--max-request-bytes).</summary>
-    internal const int EntriesBytesMax = FrameBuffer.FrameBytesMax / 2 + (1 << 20);
+    /// <summary>
+    /// The maximum size of a frame with log entries. Such a frame contains either a few megabytes of small entries or
+    /// one large entry. The --max-request-bytes flag limits an entry to at most half of
+    /// <see cref="FrameBuffer.MaxFrameBytes"/>.
+    /// </summary>
+    internal const int MaxEntriesFrameBytes = FrameBuffer.MaxFrameBytes / 2 + (1 << 20);
 
-    /// <summary>What a member has to say in such a frame. More is not waited for.</summary>
-    static int BytesMax(FrameType type) =>
+    /// <summary>
+    /// Returns the maximum size of a valid frame of this type. Larger frames are rejected without waiting for their
+    /// data.
+    /// </summary>
+    static int MaxBytesOf(FrameType type) =>
         type switch
         {
-            FrameType.AppendEntries or FrameType.Propose => EntriesBytesMax,
-            // The first piece names all files of the state.
-            FrameType.SnapshotPiece => 4 << 20,
+            FrameType.AppendEntries or FrameType.Propose => MaxEntriesFrameBytes,
+            // The first chunk lists all files of the snapshot.
+            FrameType.SnapshotChunk => 4 << 20,
             FrameType.Request or FrameType.Response => 1 << 20,
             _ => 4 << 10,
         };
 
     /// <summary>
-    /// Hands every frame to <paramref name="handle"/>, in memory that then belongs to it, and calls
-    /// <paramref name="paused"/> whenever all that has arrived was handed out. Ends when the other side closes;
-    /// throws <see cref="InvalidDataException"/> on damage.
+    /// Reads frames until the remote side closes the connection. Each frame is passed to the <paramref name="handle"/>
+    /// callback, which takes ownership of the frame's memory. The <paramref name="onDrained"/> callback runs whenever
+    /// all frames received so far have been handled.
     /// </summary>
+    /// <exception cref="InvalidDataException">A frame is corrupt.</exception>
     public static async Task ReadAsync(
         PipeReader input,
         Action<FrameType, ReadOnlyMemory<byte>> handle,
-        Action? paused,
+        Action? onDrained,
         CancellationToken cancellationToken
     )
     {
-        using var unfinished = PartialFrameLimiter.All.Of(input);
+        using var partialFrame = PartialFrameLimiter.Shared.Register(input);
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
             var buffer = read.Buffer;
-            var took = false;
-            while (TryTake(ref buffer, out var body))
+            var hasFrame = false;
+            while (TryReadFrame(ref buffer, out var body))
             {
-                took = true;
+                hasFrame = true;
                 handle((FrameType)body.Span[0], body[1..]);
             }
             var left = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
-            paused?.Invoke();
-            unfinished.Hold(left, isNext: took);
+            onDrained?.Invoke();
+            partialFrame.Update(left, isNewFrame: hasFrame);
             if (read.IsCompleted || read.IsCanceled)
                 return;
         }
     }
 
-    /// <summary>The same, one frame at a time, for a receiver that has to wait in between: what it does not take yet
-    /// stays with the sender.</summary>
+    /// <summary>
+    /// Reads frames one at a time, for a receiver that needs to wait between frames. Frames that have not been consumed
+    /// apply backpressure to the sender.
+    /// </summary>
     public static async IAsyncEnumerable<(FrameType Type, ReadOnlyMemory<byte> Payload)> EnumerateAsync(
         PipeReader input,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        using var unfinished = PartialFrameLimiter.All.Of(input);
+        using var partialFrame = PartialFrameLimiter.Shared.Register(input);
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
             var buffer = read.Buffer;
-            var took = TryTake(ref buffer, out var body);
-            unfinished.Hold(buffer.Length, isNext: took);
-            if (took)
+            var hasFrame = TryReadFrame(ref buffer, out var body);
+            partialFrame.Update(buffer.Length, isNewFrame: hasFrame);
+            if (hasFrame)
             {
                 input.AdvanceTo(buffer.Start);
                 yield return ((FrameType)body.Span[0], body[1..]);
@@ -83,26 +92,27 @@ static class PeerFrames
         }
     }
 
-    static bool TryTake(ref ReadOnlySequence<byte> buffer, out ReadOnlyMemory<byte> body)
+    static bool TryReadFrame(ref ReadOnlySequence<byte> buffer, out ReadOnlyMemory<byte> body)
     {
         body = default;
-        // The type comes first of what the checksum is for.
+        // Wait for the header and the frame type, which is the first byte that the checksum covers.
         if (buffer.Length <= FrameBuffer.HeaderBytes)
             return false;
         Span<byte> header = stackalloc byte[FrameBuffer.HeaderBytes + 1];
         buffer.Slice(0, header.Length).CopyTo(header);
         var length = BinaryPrimitives.ReadInt32LittleEndian(header);
-        if (length < 1 || length > BytesMax((FrameType)header[^1]))
-            throw new InvalidDataException("frame of an impossible length");
+        if (length < 1 || length > MaxBytesOf((FrameType)header[^1]))
+            throw new InvalidDataException("invalid frame length");
         if (buffer.Length < FrameBuffer.HeaderBytes + length)
             return false;
-        // Entries stay in the log as they came, and keep their whole slab alive: other frames must not fill it.
+        // Allocate only frames with log entries from slabs. The Raft log references such entries without copying them,
+        // so any other frame in the same slab would stay in memory just as long.
         var hasEntries = (FrameType)header[^1] is FrameType.AppendEntries or FrameType.Propose;
-        var taken = hasEntries ? EntryMemory.Take(length) : GC.AllocateUninitializedArray<byte>(length);
-        buffer.Slice(FrameBuffer.HeaderBytes, length).CopyTo(taken.Span);
-        body = taken;
-        if (Crc32C.Compute(taken.Span) != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
-            throw new InvalidDataException("frame with a wrong checksum");
+        var payloadMemory = hasEntries ? EntryMemory.Allocate(length) : GC.AllocateUninitializedArray<byte>(length);
+        buffer.Slice(FrameBuffer.HeaderBytes, length).CopyTo(payloadMemory.Span);
+        body = payloadMemory;
+        if (Crc32C.Compute(payloadMemory.Span) != BinaryPrimitives.ReadUInt32LittleEndian(header[4..]))
+            throw new InvalidDataException("frame checksum mismatch");
         buffer = buffer.Slice(FrameBuffer.HeaderBytes + length);
         return true;
     }

@@ -7,7 +7,10 @@ using Store.State;
 
 namespace Store.Node.Peers;
 
-/// <summary>What a connection between members carries. Bulk data has its own, so it never delays heartbeats.</summary>
+/// <summary>
+/// The kind of traffic that a peer connection carries. Bulk data uses separate connections so that it never delays
+/// heartbeats.
+/// </summary>
 public enum PeerChannel : byte
 {
     Messages = 1,
@@ -15,36 +18,45 @@ public enum PeerChannel : byte
     Snapshot = 3,
 }
 
-/// <summary>Why a member rejected a connection, or <see cref="Accepted"/>. The names are on the wire.</summary>
+/// <summary>
+/// The reason why a member rejected a connection, or <see cref="Accepted"/>. The names of the enum values are part of
+/// the wire format.
+/// </summary>
 enum HandshakeResult : byte
 {
     Accepted = 0,
     ClusterIdMismatch = 1,
 
-    /// <summary>The member that responded is not the one that the caller wants.</summary>
+    /// <summary>The responding member is not the member that the caller intended to reach.</summary>
     UnknownMember = 2,
 
-    /// <summary>The caller was removed from the cluster and may never come back.</summary>
+    /// <summary>The caller was permanently removed from the cluster.</summary>
     RemovedMember = 3,
     UnsupportedVersion = 4,
 
-    /// <summary>One of the two still has the data of the cluster from whose snapshot the other was restored.</summary>
+    /// <summary>
+    /// One of the two members was restored from a snapshot. The other member still has the cluster's data from before
+    /// the restore.
+    /// </summary>
     FormerCluster = 5,
 }
 
 /// <summary>
-/// The HTTP/1.1 Upgrade request that opens every peer connection. After the response 101 the connection carries frames
-/// (<see cref="FrameBuffer"/>) in both directions.
+/// Represents the HTTP/1.1 Upgrade request that opens every peer connection. After the 101 response, the connection
+/// carries frames (<see cref="FrameBuffer"/>) in both directions.
 /// </summary>
 /// <remarks>
-/// The request is a WebSocket opening handshake (RFC 6455 §4), because many proxies and load balancers pass no other
-/// upgrade. The frames after it are not WebSocket frames: masking would add a pass over every byte, and proxies tunnel
-/// an upgraded connection without parsing it.
+/// The request is a WebSocket opening handshake (RFC 6455 §4), because many proxies and load balancers allow no other
+/// upgrade. The subsequent frames are not WebSocket frames, because WebSocket masking would require an extra pass over
+/// every byte. This works because proxies tunnel an upgraded connection without parsing it.
 /// </remarks>
-/// <param name="PeerUrls">The caller's. A lagging member dials them if its log does not name the caller yet.</param>
+/// <param name="PeerUrls">
+/// The caller's peer URLs. A lagging member dials these URLs if its log does not list the caller yet.
+/// </param>
 /// <param name="Incarnation">The caller's <see cref="ClusterView.Incarnation"/>, or 0.</param>
-/// <param name="DialBackNonce">From the request that the caller responds to (<see cref="DialBackCoordinator"/>), or
-/// 0.</param>
+/// <param name="DialBackNonce">
+/// The nonce of the dial-back request that the caller is responding to (see <see cref="DialBackCoordinator"/>), or 0.
+/// </param>
 public sealed record PeerHandshake(
     PeerChannel Channel,
     ulong ClusterId,
@@ -55,10 +67,12 @@ public sealed record PeerHandshake(
     ulong DialBackNonce = 0
 )
 {
-    /// <summary>Below etcd's prefix for peer traffic, which proxies may route by.</summary>
+    /// <summary>
+    /// The request path. It uses etcd's prefix for peer traffic, because proxies may route by that prefix.
+    /// </summary>
     public const string Path = "/raft/connect";
 
-    /// <summary>The WebSocket subprotocol, which is the version of the peer protocol.</summary>
+    /// <summary>The WebSocket subprotocol, which identifies the version of the peer protocol.</summary>
     public const string Protocol = "storecluster-peer.v2";
 
     const string ChannelHeader = "X-Peer-Channel",
@@ -66,7 +80,8 @@ public sealed record PeerHandshake(
         UrlsHeader = "X-PeerURLs",
         NonceHeader = "X-Peer-Dial-Back";
 
-    /// <param name="key">The value of Sec-WebSocket-Key: 16 random bytes in base64.</param>
+    /// <summary>Returns the request headers.</summary>
+    /// <param name="key">The value of Sec-WebSocket-Key, which is 16 random bytes in base64.</param>
     public (string Name, string Value)[] Headers(string key) =>
         [
             .. PeerHeaders.Upgrade,
@@ -79,8 +94,8 @@ public sealed record PeerHandshake(
             (NonceHeader, PeerHeaders.Hex(DialBackNonce)),
         ];
 
-    /// <summary>Null if a header is missing or malformed.</summary>
-    /// <param name="header">Returns the value of a request header, or null.</param>
+    /// <summary>Parses the request headers. Returns <c>null</c> if a header is missing or malformed.</summary>
+    /// <param name="header">Returns the value of a request header, or <c>null</c> if it is absent.</param>
     public static PeerHandshake? Parse(Func<string, string?> header) =>
         PeerHeaders.ParseSender(header) is var (clusterId, from, incarnation)
         && PeerHeaders.ParseName<PeerChannel>(header(ChannelHeader)) is { } channel
@@ -93,23 +108,26 @@ public sealed record PeerHandshake(
         [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Uri.UnescapeDataString)];
 }
 
-/// <summary>A member's response to a <see cref="PeerHandshake"/>, with its own cluster, ID and incarnation.</summary>
+/// <summary>
+/// A member's response to a <see cref="PeerHandshake"/>, which includes its cluster ID, member ID and incarnation.
+/// </summary>
 sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId Member, ulong Incarnation)
 {
     const string ResultHeader = "X-Peer-Result";
 
+    /// <summary>Returns the response headers.</summary>
     /// <param name="key">The request's Sec-WebSocket-Key.</param>
     public (string Name, string Value)[] Headers(string key) =>
         [
             .. Result == HandshakeResult.Accepted
-                ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", AcceptOf(key))]
+                ? [.. PeerHeaders.Upgrade, ("Sec-WebSocket-Accept", ComputeAcceptKey(key))]
                 : new[] { ("Cache-Control", "no-store") },
             .. PeerHeaders.Sender(ClusterId, Member, Incarnation),
             (ResultHeader, Result.ToString()),
         ];
 
-    /// <summary>Null if the response is not from a member.</summary>
-    /// <param name="header">Returns the value of a response header, or null.</param>
+    /// <summary>Parses the response headers. Returns <c>null</c> if the response is not from a member.</summary>
+    /// <param name="header">Returns the value of a response header, or <c>null</c> if it is absent.</param>
     public static HandshakeResponse? Parse(Func<string, string?> header) =>
         PeerHeaders.ParseSender(header) is var (clusterId, member, incarnation) && header(ResultHeader) is { } result
             ? new(
@@ -120,8 +138,12 @@ sealed record HandshakeResponse(HandshakeResult Result, ulong ClusterId, NodeId 
             )
             : null;
 
-    [SuppressMessage("Security", "CA5350", Justification = "RFC 6455 prescribes SHA-1 here. It protects nothing.")]
-    static string AcceptOf(string key) =>
+    [SuppressMessage(
+        "Security",
+        "CA5350",
+        Justification = "RFC 6455 requires SHA-1 here. The hash is not used for security."
+    )]
+    static string ComputeAcceptKey(string key) =>
         Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")));
 }
 

@@ -4,23 +4,31 @@ using Store.Raft;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// The message connections between this member and one peer. Each member dials the other and normally sends on the
-/// connection that it dialed. While that one is missing or quiet, it sends on the one that the peer dialed, so one
-/// reachable peer port per pair of members is enough.
+/// Manages the connections that carry Raft messages between this member and one peer. Each member dials the other and
+/// normally sends on its outgoing connection. While that connection is missing or unresponsive, the member sends on the
+/// incoming connection instead. Two members can therefore communicate as long as either peer port is reachable.
 /// </summary>
-/// <remarks>Without a connection messages are dropped: Raft repairs losses, and old messages only do harm.</remarks>
+/// <remarks>
+/// Messages are dropped instead of queued while there is no connection. Raft recovers from lost messages, and
+/// delivering stale messages later would have no benefit.
+/// </remarks>
 sealed class PeerLink : IAsyncDisposable
 {
-    /// <summary>For a peer that has only introduced itself, which any caller can do.</summary>
-    const int UnnamedOutboxBytesMax = 4 << 20;
+    /// <summary>
+    /// The outbox limit for a peer that is known only from its own handshake. The limit is low because any caller can
+    /// send a handshake.
+    /// </summary>
+    const int MaxUnknownPeerOutboxBytes = 4 << 20;
 
     internal static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A connection that answers no ping for this long is closed, whatever its TCP state.</summary>
-    internal static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The time after which a connection that does not respond to pings is closed, regardless of its TCP state.
+    /// </summary>
+    internal static readonly TimeSpan LivenessTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>A connection that fails sooner does not reset the backoff.</summary>
-    static readonly TimeSpan Settled = TimeSpan.FromSeconds(3);
+    /// <summary>The minimum time that a connection must last to reset the dial backoff.</summary>
+    static readonly TimeSpan BackoffResetThreshold = TimeSpan.FromSeconds(3);
 
     readonly PeerNetwork network;
     readonly CancellationTokenSource stopping = new();
@@ -31,7 +39,10 @@ sealed class PeerLink : IAsyncDisposable
     PeerConnection? dialed;
     volatile PeerConnection? route;
 
-    /// <summary>Without a route: a connection whose peer is not verified. It carries only Raft responses.</summary>
+    /// <summary>
+    /// The connection to a peer whose identity could not be verified. It is used only when no verified connection
+    /// exists, and it carries only Raft responses.
+    /// </summary>
     volatile PeerConnection? responseRoute;
     volatile string? connectedUrl;
     volatile bool prefersDialBack;
@@ -42,39 +53,50 @@ sealed class PeerLink : IAsyncDisposable
     {
         (this.network, Id, Urls, Stopping) = (network, id, urls, stopping.Token);
         oneWay = new(id, network.Time, network.Logger);
-        dialing = Task.Run(KeepDialedAsync);
+        dialing = Task.Run(DialLoopAsync);
     }
 
     public NodeId Id { get; }
 
     public IReadOnlyList<string> Urls { get; set; }
 
-    /// <summary>The log names the member, or the flags of a first start do. Otherwise it has only introduced
-    /// itself.</summary>
-    public bool IsNamed { get; set; }
+    /// <summary>
+    /// Whether the peer is listed in the Raft log or, on the first start, in the flags. If <c>false</c>, the peer is
+    /// known only from its own handshake.
+    /// </summary>
+    public bool IsKnownMember { get; set; }
 
     public bool IsConnected => route is not null;
 
     /// <summary>The URL of the dialed connection, or null if there is none.</summary>
     public string? ConnectedUrl => connectedUrl;
 
-    /// <summary>Canceled when the member has been removed or this one stops. All its connections end then.</summary>
+    /// <summary>
+    /// A token that is canceled when the peer is removed or this member stops, which closes all connections to the
+    /// peer.
+    /// </summary>
     public CancellationToken Stopping { get; }
 
-    /// <summary>Ends the backoff, because the member has just connected and is therefore running.</summary>
+    /// <summary>
+    /// Interrupts the dial backoff. Called when the peer has just connected, which proves that it is running.
+    /// </summary>
     public void Wake() => Volatile.Read(ref woken).TrySetResult();
 
-    /// <summary>Queues a message until <see cref="Flush"/>.</summary>
+    /// <summary>Queues a message until <see cref="Flush"/> is called.</summary>
     public void Add(Message message) =>
         (route ?? (IsResponse(message) ? responseRoute : null))?.Add(
             message,
-            IsNamed ? network.OutboxBytesMax : UnnamedOutboxBytesMax
+            IsKnownMember ? network.MaxOutboxBytes : MaxUnknownPeerOutboxBytes
         );
 
     public void Flush() => (route ?? responseRoute)?.Flush();
 
-    /// <summary>These carry no data. A lagging member may know only an old address of the leader, which the leader's
-    /// certificate does not name. It learns the new one from the log, and gets the log only if it responds.</summary>
+    /// <summary>
+    /// Returns whether the message is a Raft response. Responses contain no user data, so they may be sent to an
+    /// unverified peer. This matters when a lagging member knows only an old address of the leader, which the leader's
+    /// certificate does not list. The member learns the new address from the log, but the leader replicates the log
+    /// only to members that respond.
+    /// </summary>
     static bool IsResponse(Message message) =>
         message
             is Message.AppendAccepted
@@ -95,7 +117,8 @@ sealed class PeerLink : IAsyncDisposable
             }
             catch (IOException)
             {
-                // A stateful firewall can keep established connections and block new ones.
+                // Fall back to a dial-back. A stateful firewall can allow established connections while it blocks new
+                // ones.
             }
         }
         prefersDialBack = false;
@@ -105,15 +128,19 @@ sealed class PeerLink : IAsyncDisposable
         return dialedBack;
     }
 
-    /// <summary>Serves a connection that the peer dialed until it fails, and throws the reason.</summary>
-    /// <param name="proves">Whether the peer has authenticated as strongly as dialing this URL would require.</param>
+    /// <summary>
+    /// Serves an incoming connection until it fails, and then throws the exception that caused the failure.
+    /// </summary>
+    /// <param name="authenticates">
+    /// Returns whether the peer's credentials would also be accepted on an outgoing connection to the given URL.
+    /// </param>
     public async Task ServeAcceptedAsync(
         PeerConnection connection,
-        Func<string, bool> proves,
+        Func<string, bool> authenticates,
         CancellationToken cancellationToken
     )
     {
-        var entry = new Accepted(connection, proves);
+        var entry = new Accepted(connection, authenticates);
         var reason = "the member closed the connection";
         Update(() => accepted.Add(entry));
         try
@@ -131,26 +158,28 @@ sealed class PeerLink : IAsyncDisposable
         }
     }
 
-    async Task KeepDialedAsync()
+    async Task DialLoopAsync()
     {
         var retries = 0;
         for (var attempt = 0; !Stopping.IsCancellationRequested; attempt++)
         {
             var urls = Urls;
-            if (await DialAndServeAsync(urls[attempt % urls.Count]) > Settled)
+            if (await DialAndServeAsync(urls[attempt % urls.Count]) > BackoffResetThreshold)
                 retries = 0;
-            var heard = Volatile.Read(ref woken).Task;
-            await heard
-                .WaitAsync(PeerDialer.Redials.Delay(retries++), network.Time, Stopping)
+            var wakeup = Volatile.Read(ref woken).Task;
+            await wakeup
+                .WaitAsync(PeerDialer.RedialBackoff.Delay(retries++), network.Time, Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            // A starting member dials shortly before it listens, so the next attempts must follow quickly.
-            if (heard.IsCompleted)
+            // Reset the backoff. A starting member dials its peers shortly before it starts listening, so the first
+            // redial may fail and must be retried quickly.
+            if (wakeup.IsCompleted)
                 retries = 0;
             Volatile.Write(ref woken, NewWake());
         }
     }
 
-    /// <returns>How long the connection lasted.</returns>
+    /// <summary>Dials the peer and serves the connection until it fails.</summary>
+    /// <returns>The time for which the connection was open.</returns>
     async Task<TimeSpan> DialAndServeAsync(string url)
     {
         try
@@ -158,12 +187,12 @@ sealed class PeerLink : IAsyncDisposable
             var result = await network.Dialer.DialAsync(url, Id, PeerChannel.Messages, Stopping);
             if (result.Stream is not null)
                 return await ServeDialedAsync(result, url);
-            dialError = $"the member rejected the connection ({result.Answer.Result})";
-            network.Refused(Id, result.Answer);
+            dialError = $"the member rejected the connection ({result.Response.Result})";
+            network.OnRejected(Id, result.Response);
         }
         catch (Exception e)
         {
-            // The link must survive any failure: the log may contain a URL that cannot be dialed.
+            // The link must survive any failure, because the log may contain a URL that cannot be dialed.
             dialError = e.Message;
             if (!Stopping.IsCancellationRequested)
                 network.DialFailed(Id, e);
@@ -194,7 +223,10 @@ sealed class PeerLink : IAsyncDisposable
         return network.Time.GetElapsedTime(since);
     }
 
-    /// <summary>Applies a change of the connections, selects the route, and reports what that changes.</summary>
+    /// <summary>
+    /// Applies a change to the set of connections, selects the connection to send on, and reports any change in
+    /// connectivity.
+    /// </summary>
     void Update(Action? change = null, string reason = "")
     {
         lock (gate)
@@ -209,7 +241,7 @@ sealed class PeerLink : IAsyncDisposable
                 network.Disconnected(Id, Stopping.IsCancellationRequested ? null : reason);
             else if (before != after && (before!.IsQuiet || !IsOpen(before)))
                 network.Rerouted(Id);
-            if (IsNamed)
+            if (IsKnownMember)
                 oneWay.Observe(isDialed: dialed is not null, isAccepted: accepted.Count > 0, dialError);
         }
     }
@@ -218,7 +250,7 @@ sealed class PeerLink : IAsyncDisposable
     {
         if (dialed is { IsQuiet: false })
             return dialed;
-        var reverse = accepted.FindLast(each => Urls.Any(each.Proves))?.Connection;
+        var reverse = accepted.FindLast(each => Urls.Any(each.Authenticates))?.Connection;
         return reverse is { IsQuiet: false } ? reverse : dialed ?? reverse;
     }
 
@@ -234,5 +266,5 @@ sealed class PeerLink : IAsyncDisposable
         stopping.Dispose();
     }
 
-    sealed record Accepted(PeerConnection Connection, Func<string, bool> Proves);
+    sealed record Accepted(PeerConnection Connection, Func<string, bool> Authenticates);
 }

@@ -8,23 +8,23 @@ static partial class PeerLog
     public static partial void PeerConnected(ILogger logger, string peerId);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "could not connect to peer")]
-    public static partial void PeerNotReached(ILogger logger, string peerId, string reason);
+    public static partial void DialFailed(ILogger logger, string peerId, string reason);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "a connection from a peer has ended")]
-    public static partial void PeerHungUp(ILogger logger, string peerId, string reason);
+    [LoggerMessage(Level = LogLevel.Debug, Message = "incoming peer connection closed")]
+    public static partial void PeerConnectionClosed(ILogger logger, string peerId, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "a peer says what no member would say, and is not heard: it may be taken over, or somebody else"
-            + " speaks in its name; look at that member, and at who reaches the peer port"
+        Message = "rejected an invalid peer message; the peer may be compromised or impersonated, so investigate that"
+            + " member and review access to the peer port"
     )]
     public static partial void PeerMessageRejected(ILogger logger, string peer, string reason, int suppressed);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "peer refused the connection")]
-    public static partial void PeerRefused(ILogger logger, string peer, string reason);
+    [LoggerMessage(Level = LogLevel.Error, Message = "peer rejected the connection")]
+    public static partial void RejectedByPeer(ILogger logger, string peer, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "refused a peer's connection")]
-    public static partial void PeerTurnedAway(ILogger logger, string peer, string reason, int suppressed);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "rejected a connection from a peer")]
+    public static partial void PeerConnectionRejected(ILogger logger, string peer, string reason, int suppressed);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "established TCP streaming connection with remote peer")]
     public static partial void StreamEstablished(

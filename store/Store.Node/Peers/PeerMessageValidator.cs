@@ -6,66 +6,75 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Decodes peer messages and rejects those that no correct member sends. The Raft core and the state trust their input,
-/// so without this check a compromised member, or any client of an open peer port, could crash all members.
+/// Decodes peer messages and rejects those that a correct member never sends. The Raft core and the state machine trust
+/// their input. Without this check, a compromised member or any client of an unauthenticated peer port could crash all
+/// members.
 /// </summary>
 sealed class PeerMessageValidator(TimeProvider time, ILogger logger)
 {
-    readonly TokenBucket lines = TokenBucket.ForLogLines(time);
+    readonly TokenBucket logLimiter = TokenBucket.ForLogLines(time);
 
-    /// <summary>--max-txn-ops: what other members forward is held to the same rules as what clients ask for.</summary>
-    public int TxnOperationsMax { get; init; } = 128;
+    /// <summary>
+    /// The value of --max-txn-ops. Proposals forwarded by other members are subject to the same limit as client
+    /// requests.
+    /// </summary>
+    public int MaxTxnOperations { get; init; } = 128;
 
-    /// <summary>Counted, and logged as often as strangers may cause a line.</summary>
+    /// <summary>
+    /// Counts a rejected message and logs it. Logging is rate-limited because untrusted callers can trigger it.
+    /// </summary>
     public void Reject(NodeId from, string reason)
     {
         PeerMetrics.MessagesRejected.Add();
-        if (lines.TryAcquire(out var suppressed))
+        if (logLimiter.TryAcquire(out var suppressed))
             PeerLog.PeerMessageRejected(logger, from.ToString(), reason, suppressed);
     }
 
-    /// <summary>Null for a frame that carries no Raft message.</summary>
-    /// <exception cref="InvalidDataException">No member would say this: the connection is to be closed.</exception>
+    /// <summary>Decodes and validates a Raft message. Returns <c>null</c> if the frame is not a Raft message.</summary>
+    /// <exception cref="InvalidDataException">The message is invalid, and the connection must be closed.</exception>
     public Message? Read(FrameType type, ReadOnlyMemory<byte> payload, NodeId from, NodeId self)
     {
         var message = MessageCodec.Read(type, payload, from, self);
-        if (message is not null && MessageCheck.FlawOf(message) is { } flaw)
-            throw new InvalidDataException($"{type}: {flaw}");
+        if (message is not null && MessageValidator.Validate(message) is { } error)
+            throw new InvalidDataException($"{type}: {error}");
         if (message is Message.AppendEntries append)
-            RequireKnown(append);
-        return message is Message.Propose propose ? WithoutFlawed(propose) : message;
+            RequireKnownCommands(append);
+        return message is Message.Propose propose ? RemoveInvalidEntries(propose) : message;
     }
 
-    static void RequireKnown(Message.AppendEntries append)
+    static void RequireKnownCommands(Message.AppendEntries append)
     {
         for (var i = 0; i < append.Entries.Count; i++)
         {
             var entry = append.Entries[i];
-            if (entry.Kind == EntryKind.Normal && LoggedCommand.IsOfLaterVersion(entry.Data))
+            if (entry.Kind == EntryKind.Normal && LoggedCommand.IsFromLaterVersion(entry.Data))
                 throw new InvalidDataException(
-                    $"{FrameType.AppendEntries}: entry {entry.Index} is a command of a later version; if there is one,"
-                        + " start it here"
+                    $"{FrameType.AppendEntries}: entry {entry.Index} contains a command from a newer version; if other"
+                        + $" members run a newer version, upgrade this member"
                 );
         }
     }
 
-    /// <summary>The connection stays: other proposals on it are of other clients.</summary>
-    Message.Propose WithoutFlawed(Message.Propose propose)
+    /// <summary>
+    /// Removes invalid entries from a proposal. The connection stays open because it also carries the proposals of
+    /// other clients.
+    /// </summary>
+    Message.Propose RemoveInvalidEntries(Message.Propose propose)
     {
-        List<ProposedEntry>? sound = null;
+        List<ProposedEntry>? valid = null;
         for (var i = 0; i < propose.Entries.Count; i++)
         {
             var entry = propose.Entries[i];
-            if (ProposalCheck.FlawOf(entry, TxnOperationsMax) is { } flaw)
+            if (ProposalCheck.Validate(entry, MaxTxnOperations) is { } error)
             {
-                sound ??= [.. propose.Entries.Take(i)];
-                Reject(propose.From, $"{FrameType.Propose}: {flaw}");
+                valid ??= [.. propose.Entries.Take(i)];
+                Reject(propose.From, $"{FrameType.Propose}: {error}");
             }
             else
             {
-                sound?.Add(entry);
+                valid?.Add(entry);
             }
         }
-        return sound is null ? propose : propose with { Entries = sound };
+        return valid is null ? propose : propose with { Entries = valid };
     }
 }

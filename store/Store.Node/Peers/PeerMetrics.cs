@@ -2,7 +2,9 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node.Peers;
 
-/// <summary>Metrics of peer connections. The labels To, From, Local and Remote hold member IDs.</summary>
+/// <summary>
+/// Defines the metrics of peer connections. The labels To, From, Local and Remote contain member IDs.
+/// </summary>
 public static class PeerMetrics
 {
     public static readonly Labeled<Counter> Active = MetricRegistry.LabeledGauge(
@@ -17,12 +19,13 @@ public static class PeerMetrics
 
     public static readonly Labeled<Counter> OneWay = MetricRegistry.LabeledGauge(
         "storecluster_peer_one_way",
-        "1 while connections to a peer can be opened in only one direction (blocked: inbound or outbound)."
+        "Whether connections to a peer can be opened in only one direction. 1 if so, 0 otherwise. The 'blocked' label"
+            + " is inbound or outbound."
     );
 
     public static readonly Counter MessagesRejected = MetricRegistry.Counter(
-        "storecluster_peer_messages_refused_total",
-        "What peers have said that no member would say."
+        "storecluster_peer_messages_rejected_total",
+        "Total number of invalid peer messages rejected."
     );
 
     public static readonly Labeled<Counter> ReceivedBytes = MetricRegistry.LabeledCounter(
@@ -33,7 +36,7 @@ public static class PeerMetrics
     public static readonly Labeled<Histogram> RoundTripSeconds = MetricRegistry.LabeledHistogram(
         "etcd_network_peer_round_trip_time_seconds",
         "Round-Trip-Time histogram between peers",
-        Histogram.Doubling(0.0001, 16)
+        Histogram.ExponentialBuckets(0.0001, 16)
     );
 
     public static readonly Labeled<Counter> SentBytes = MetricRegistry.LabeledCounter(

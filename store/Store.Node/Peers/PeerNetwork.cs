@@ -10,19 +10,21 @@ using Store.Telemetry.Metrics;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// This member's way to the others: one link a member for messages, one connection each for requests and for snapshots.
-/// Follows the members that the state tells of.
+/// Manages this member's connections to its peers. Each peer has one link for Raft messages, one connection for
+/// requests and one for snapshots. The set of peers follows the membership in the applied state.
 /// </summary>
 sealed class PeerNetwork : IAsyncDisposable
 {
-    /// <summary>Members that only their own introduction tells of. Strangers can make up as many as they
-    /// like.</summary>
-    const int UnknownMax = 16;
+    /// <summary>
+    /// The maximum number of peers that are known only from their own handshake. An untrusted caller can invent any
+    /// number of member IDs.
+    /// </summary>
+    const int MaxUnknownPeers = 16;
 
     readonly PeerStatusLogger statusLog;
     readonly Lock gate = new();
-    readonly HashSet<(NodeId, HandshakeResult)> refusalsLogged = [];
-    readonly List<Task> retiring = [];
+    readonly HashSet<(NodeId, HandshakeResult)> rejectionsLogged = [];
+    readonly List<Task> closingLinks = [];
     ImmutableDictionary<NodeId, PeerLink> links = ImmutableDictionary<NodeId, PeerLink>.Empty;
     ImmutableDictionary<NodeId, PeerRpcClient> requests = ImmutableDictionary<NodeId, PeerRpcClient>.Empty;
     ClusterView cluster = ClusterView.Empty;
@@ -51,11 +53,13 @@ sealed class PeerNetwork : IAsyncDisposable
     public TimeProvider Time { get; }
 
     /// <inheritdoc cref="PeerUrlRewriter"/>
-    /// <remarks>Empty where the log is right.</remarks>
+    /// <remarks>Empty if the peer URLs in the log need no rewriting.</remarks>
     public string Namespace { get; init; } = "";
 
-    /// <summary>What may be queued for one peer. Beyond it the connection is closed.</summary>
-    public long OutboxBytesMax { get; init; } = MemoryBudget.Default.PeerOutbox;
+    /// <summary>
+    /// The maximum number of bytes queued for one peer. The connection is closed if the limit is exceeded.
+    /// </summary>
+    public long MaxOutboxBytes { get; init; } = MemoryBudget.Default.PeerOutbox;
 
     internal PeerDialer Dialer { get; }
 
@@ -67,31 +71,47 @@ sealed class PeerNetwork : IAsyncDisposable
 
     internal PeerMessageValidator Validator { get; init; }
 
-    /// <summary>Set once, before the first member is added, like <see cref="Unreachable"/>.</summary>
-    public Action<NodeId> Reached { get; set; } = _ => { };
+    /// <summary>
+    /// The callback for when a peer becomes reachable. Like <see cref="Unreachable"/>, it must be set once, before the
+    /// first peer is added.
+    /// </summary>
+    public Action<NodeId> Reachable { get; set; } = _ => { };
 
     public Action<NodeId> Unreachable { get; set; } = _ => { };
 
-    /// <summary>Takes a batch of messages from one peer. Set once, before the first member is added.</summary>
+    /// <summary>
+    /// The callback that receives a batch of messages from one peer. It must be set once, before the first peer is
+    /// added.
+    /// </summary>
     public Action<IReadOnlyList<Message>> Received { get; set; } = _ => { };
 
-    /// <summary>Another member, which the log or the flags name, says that this one was removed. Called at every
-    /// attempt to reach it.</summary>
+    /// <summary>
+    /// The callback that is invoked when a known member reports that this member was removed from the cluster. A known
+    /// member is one that is listed in the Raft log or the flags. The callback is invoked on every attempt to connect
+    /// to that member.
+    /// </summary>
     public Action RemovalReported { get; set; } = () => { };
 
-    /// <summary>Serves a request or snapshot connection, whichever member dialed it. Set once.</summary>
+    /// <summary>
+    /// The handler for RPC and snapshot connections, regardless of which member dialed them. It must be set once.
+    /// </summary>
     public Func<NodeId, PeerChannel, PipeReader, PipeWriter, CancellationToken, Task> ServeChannel { get; set; } =
         (_, _, _, _, _) => Task.CompletedTask;
 
     public ClusterView Cluster => Volatile.Read(ref cluster);
 
-    /// <summary>The log names this member and nobody else. Then there is nobody whom it could not know yet: others are
-    /// added by itself.</summary>
-    public bool IsAlone => Cluster.Members is { Count: 1 } members && members.ContainsKey(Self);
+    /// <summary>
+    /// Whether this member is the only member in the Raft log. In that case, an unknown peer cannot be legitimate,
+    /// because only this member could have added it to the cluster.
+    /// </summary>
+    public bool IsOnlyMember => Cluster.Members is { Count: 1 } members && members.ContainsKey(Self);
 
     public bool IsConnected(NodeId id) => links.TryGetValue(id, out var link) && link.IsConnected;
 
-    /// <summary>Where to ask the member: the URL that works, or one after the other. Null for strangers.</summary>
+    /// <summary>
+    /// Returns the URL at which to query a member, or <c>null</c> if the member is unknown. If the member is connected,
+    /// this is the URL of that connection. Otherwise, successive attempts cycle through the member's URLs.
+    /// </summary>
     public string? UrlOf(NodeId id, int attempt)
     {
         if (!links.TryGetValue(id, out var link))
@@ -100,9 +120,11 @@ sealed class PeerNetwork : IAsyncDisposable
         return link.ConnectedUrl ?? urls[attempt % urls.Count];
     }
 
-    /// <summary>Members came, went or moved. Links to removed members end a little later, so that they hear of their
-    /// removal.</summary>
-    public void Follow(ClusterView view)
+    /// <summary>
+    /// Updates the links after members were added, removed or updated. Links to removed members are closed after a
+    /// short delay, so that those members learn of their removal.
+    /// </summary>
+    public void UpdateMembership(ClusterView view)
     {
         if (ReferenceEquals(view, Cluster))
             return;
@@ -115,42 +137,47 @@ sealed class PeerNetwork : IAsyncDisposable
         foreach (var id in links.Keys)
         {
             if (view.Removed.Contains(id))
-                Retire(id);
+                RemoveLink(id);
         }
     }
 
     internal PeerLink? LinkTo(NodeId id) => links.GetValueOrDefault(id);
 
     /// <summary>
-    /// A peer has connected, so it can be dialed now. The URLs that it claims are used only if the member is unknown.
+    /// Handles an incoming connection, which indicates that the peer can now be dialed. The URLs in the peer's
+    /// handshake are used only if the peer is not yet known.
     /// </summary>
-    /// <returns>Null for an unknown member that names no URL, or if there are too many unknown members.</returns>
+    /// <returns>
+    /// The link to the peer. For an unknown peer, the result is <c>null</c> if the peer provides no URL or the limit on
+    /// unknown peers has been reached.
+    /// </returns>
     internal PeerLink? OnPeerDialed(NodeId id, IReadOnlyList<string> claimed)
     {
         lock (gate)
         {
             if (links.TryGetValue(id, out var link))
                 link.Wake();
-            else if (links.Keys.Count(known => !Cluster.Members.ContainsKey(known)) < UnknownMax)
-                AddPeer(id, claimed, isNamed: false);
+            else if (links.Keys.Count(known => !Cluster.Members.ContainsKey(known)) < MaxUnknownPeers)
+                AddPeer(id, claimed, isKnownMember: false);
             return LinkTo(id);
         }
     }
 
-    /// <summary>Makes sure that there is a link to the member at the addresses that the log, or the flags of a first
-    /// start, give it.</summary>
-    public void AddPeer(NodeId id, IReadOnlyList<string> urls, bool isNamed = true)
+    /// <summary>
+    /// Creates or updates the link to a member with its URLs from the log or, on the first start, from the flags.
+    /// </summary>
+    public void AddPeer(NodeId id, IReadOnlyList<string> urls, bool isKnownMember = true)
     {
         if (Namespace.Length > 0)
-            urls = [.. urls.Select(url => PeerUrlRewriter.Move(url, Namespace))];
+            urls = [.. urls.Select(url => PeerUrlRewriter.Rewrite(url, Namespace))];
         lock (gate)
         {
             if (stopped || urls.Count == 0 || Cluster.Removed.Contains(id))
                 return;
             if (links.TryGetValue(id, out var link))
-                (link.Urls, link.IsNamed) = (urls, isNamed);
+                (link.Urls, link.IsKnownMember) = (urls, isKnownMember);
             else
-                links = links.Add(id, new(this, id, urls) { IsNamed = isNamed });
+                links = links.Add(id, new(this, id, urls) { IsKnownMember = isKnownMember });
         }
     }
 
@@ -165,7 +192,9 @@ sealed class PeerNetwork : IAsyncDisposable
             link.Flush();
     }
 
-    /// <summary>Returns null if the member cannot be reached or does not respond in time.</summary>
+    /// <summary>
+    /// Sends a request to a member. Returns <c>null</c> if the member is unreachable or does not respond in time.
+    /// </summary>
     public Task<PeerRpcResponse?> CallAsync(
         NodeId id,
         PeerRpcRequest request,
@@ -185,8 +214,9 @@ sealed class PeerNetwork : IAsyncDisposable
     }
 
     /// <summary>
-    /// Opens a connection of the given kind to a member, by dialing it or by having it dial back. Fails at once while
-    /// there is no message connection: only the link retries an unreachable member, with backoff.
+    /// Opens a connection of the given kind to a member, either by dialing the member or by requesting a dial-back.
+    /// Fails immediately if there is no Raft message connection to the member. This leaves all retries to
+    /// <see cref="PeerLink"/>, which applies backoff.
     /// </summary>
     /// <exception cref="IOException">The connection cannot be opened in either direction.</exception>
     internal Task<Stream> DialAsync(NodeId id, PeerChannel channel, CancellationToken cancellationToken) =>
@@ -197,19 +227,19 @@ sealed class PeerNetwork : IAsyncDisposable
     {
         lock (gate)
         {
-            refusalsLogged.RemoveWhere(logged => logged.Item1 == id);
+            rejectionsLogged.RemoveWhere(logged => logged.Item1 == id);
         }
-        PeerMetrics.Active.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
+        PeerMetrics.Active.WithLabels(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
         statusLog.Connected(id);
-        Reached(id);
+        Reachable(id);
     }
 
-    /// <summary>The last message connection to the member has ended.</summary>
-    /// <param name="reason">Null if this member ended it on purpose.</param>
+    /// <summary>Handles the loss of the last message connection to a member.</summary>
+    /// <param name="reason">The cause, or <c>null</c> if this member closed the connection deliberately.</param>
     internal void Disconnected(NodeId id, string? reason)
     {
-        PeerMetrics.Active.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add(-1);
-        PeerMetrics.Disconnected.Of(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
+        PeerMetrics.Active.WithLabels(("Local", Self.ToString()), ("Remote", id.ToString())).Add(-1);
+        PeerMetrics.Disconnected.WithLabels(("Local", Self.ToString()), ("Remote", id.ToString())).Add();
         Unreachable(id);
         if (reason is null)
             return;
@@ -217,17 +247,20 @@ sealed class PeerNetwork : IAsyncDisposable
         statusLog.Lost(id, reason);
     }
 
-    /// <summary>Messages now take another connection. Those on the previous one may have been lost.</summary>
+    /// <summary>
+    /// Called when the Raft messages for a member switch to a different connection. Messages sent on the previous
+    /// connection may have been lost.
+    /// </summary>
     internal void Rerouted(NodeId id)
     {
         CountSendFailure(id);
         Unreachable(id);
-        Reached(id);
+        Reachable(id);
     }
 
     internal void DialFailed(NodeId id, Exception reason)
     {
-        PeerLog.PeerNotReached(Logger, id.ToString(), reason.Message);
+        PeerLog.DialFailed(Logger, id.ToString(), reason.Message);
         if (reason is NotUpgradedException { IsBackendDown: false })
             statusLog.NotUpgraded(id, reason.Message);
         if (IsConnected(id))
@@ -236,75 +269,78 @@ sealed class PeerNetwork : IAsyncDisposable
         statusLog.Unreachable(id, reason.Message);
     }
 
-    /// <summary>A connection that this member served has ended.</summary>
-    internal void ConnectionEnded(NodeId id, Exception reason)
+    /// <summary>Handles the closing of a connection that this member was serving.</summary>
+    internal void ConnectionClosed(NodeId id, Exception reason)
     {
-        PeerLog.PeerHungUp(Logger, id.ToString(), reason.Message);
+        PeerLog.PeerConnectionClosed(Logger, id.ToString(), reason.Message);
         if (reason is InvalidDataException)
             Validator.Reject(id, reason.Message);
     }
 
-    static void CountSendFailure(NodeId to) => PeerMetrics.SendFailures.Of(("To", to.ToString())).Add();
+    static void CountSendFailure(NodeId to) => PeerMetrics.SendFailures.WithLabels(("To", to.ToString())).Add();
 
-    internal void Refused(NodeId id, HandshakeResponse answer)
+    internal void OnRejected(NodeId id, HandshakeResponse response)
     {
-        var isRemoval = answer.Result == HandshakeResult.RemovedMember;
-        // Anybody can introduce himself and is dialled then. His word must not end this member, unless it has no log
-        // yet and knows nobody else.
-        if (isRemoval && LinkTo(id) is not { IsNamed: true } && links.Values.Any(other => other.IsNamed))
+        var isRemoval = response.Result == HandshakeResult.RemovedMember;
+        // This member dials any caller that sends a handshake, so an unknown peer must not be able to stop it by
+        // reporting a removal. Such a report is trusted only if this member has no log yet and knows no other peer.
+        if (isRemoval && LinkTo(id) is not { IsKnownMember: true } && links.Values.Any(other => other.IsKnownMember))
             return;
-        LogRejection(id, answer);
-        // Also when it is no news: it may not have been believed before.
+        LogRejection(id, response);
+        // Report the removal every time, because an earlier report may have been ignored.
         if (isRemoval)
             RemovalReported();
     }
 
-    /// <summary>Says why once, not at every attempt.</summary>
-    void LogRejection(NodeId id, HandshakeResponse answer)
+    /// <summary>Logs each rejection reason once instead of on every attempt.</summary>
+    void LogRejection(NodeId id, HandshakeResponse response)
     {
         lock (gate)
         {
-            if (!refusalsLogged.Add((id, answer.Result)))
+            if (!rejectionsLogged.Add((id, response.Result)))
                 return;
         }
-        var reason = answer.Result switch
+        var reason = response.Result switch
         {
             HandshakeResult.ClusterIdMismatch =>
-                $"cluster ID mismatch: it belongs to cluster {answer.ClusterId:x}, this member to"
+                $"cluster ID mismatch: the peer belongs to cluster {response.ClusterId:x}, but this member belongs to"
                     + $" {ClusterId:x}; check --initial-cluster-token and the data directory",
             HandshakeResult.UnknownMember =>
-                $"unknown member: at that address answers member {answer.Member}; check the peer URLs",
+                $"unknown member: member {response.Member} responded at the peer's address; check the peer URLs",
             HandshakeResult.RemovedMember => "removed member: this member was removed from the cluster",
-            HandshakeResult.FormerCluster => Cluster.FormerIncarnations.Contains(answer.Incarnation)
-                ? $"it {FormerData}"
-                : $"this member {FormerData}",
-            _ => "it speaks another version of the peer protocol",
+            HandshakeResult.FormerCluster => Cluster.FormerIncarnations.Contains(response.Incarnation)
+                ? $"the peer {PreRestoreDataMessage}"
+                : $"this member {PreRestoreDataMessage}",
+            _ => "the peer uses a different version of the peer protocol",
         };
-        PeerLog.PeerRefused(Logger, id.ToString(), reason);
+        PeerLog.RejectedByPeer(Logger, id.ToString(), reason);
     }
 
-    internal const string FormerData =
-        "has the data of the cluster from before the restore; stop it, empty its data directory, and restore"
-        + " it like the others";
+    internal const string PreRestoreDataMessage =
+        "still has data from before the cluster was restored; stop it, clear its data directory, and restore it like"
+        + " the other members";
 
-    /// <summary>Kept by whoever has a connection: to find it takes longer than to send a message.</summary>
-    internal static Counter BytesSentTo(NodeId to) => PeerMetrics.SentBytes.Of(("To", to.ToString()));
+    /// <summary>
+    /// Returns the byte counter of a peer. Connections cache it because the lookup costs more than sending a message.
+    /// </summary>
+    internal static Counter BytesSentTo(NodeId to) => PeerMetrics.SentBytes.WithLabels(("To", to.ToString()));
 
     /// <inheritdoc cref="BytesSentTo"/>
-    internal static Counter BytesReceivedFrom(NodeId from) => PeerMetrics.ReceivedBytes.Of(("From", from.ToString()));
+    internal static Counter BytesReceivedFrom(NodeId from) =>
+        PeerMetrics.ReceivedBytes.WithLabels(("From", from.ToString()));
 
-    void Retire(NodeId id)
+    void RemoveLink(NodeId id)
     {
         lock (gate)
         {
             if (!links.TryGetValue(id, out var link))
                 return;
             links = links.Remove(id);
-            retiring.Add(RetireAsync(link));
+            closingLinks.Add(CloseLinkAsync(link));
         }
     }
 
-    async Task RetireAsync(PeerLink link)
+    async Task CloseLinkAsync(PeerLink link)
     {
         await Task.Delay(TimeSpan.FromSeconds(1), Time);
         await link.DisposeAsync();
@@ -320,7 +356,7 @@ sealed class PeerNetwork : IAsyncDisposable
             await link.DisposeAsync();
         foreach (var channel in requests.Values)
             await channel.DisposeAsync();
-        await Task.WhenAll(retiring);
+        await Task.WhenAll(closingLinks);
         await DialBacks.DisposeAsync();
     }
 }

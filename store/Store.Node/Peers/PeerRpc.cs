@@ -3,26 +3,38 @@ using Store.State;
 
 namespace Store.Node.Peers;
 
-/// <summary>The requests that members send to each other outside of Raft. The values are on the wire.</summary>
+/// <summary>
+/// The requests that members send to each other outside of Raft. The values are part of the wire format.
+/// </summary>
 enum PeerRpcMethod : byte
 {
-    /// <summary>Argument: the lease ID. Result: the TTL.</summary>
+    /// <summary>Renews a lease. The argument is the lease ID, and the result is the TTL.</summary>
     RenewLease = 1,
 
-    /// <summary>Argument: the lease ID. Results: the granted and the remaining seconds.</summary>
+    /// <summary>
+    /// Queries a lease. The argument is the lease ID, and the results are the granted and remaining TTL in seconds.
+    /// </summary>
     LeaseTimeToLive = 2,
 
-    /// <summary>Argument: the kind of change. Body: the encoded MemberChange.</summary>
+    /// <summary>
+    /// Changes the membership. The argument is the kind of change, and the body is the encoded MemberChange.
+    /// </summary>
     ChangeMembership = 3,
 
-    /// <summary>Argument: the revision. Results: the hash and the compacted revision.</summary>
+    /// <summary>
+    /// Hashes the key-value store. The argument is the revision, and the results are the hash and the compacted
+    /// revision.
+    /// </summary>
     HashKv = 4,
 
-    /// <summary>Has the leader compare the content of all members.</summary>
+    /// <summary>Requests that the leader compare the data of all members.</summary>
     CompareContent = 5,
 }
 
-/// <summary>On the wire: the call's number (8 bytes), the method (1), the argument (8) and the body.</summary>
+/// <summary>
+/// A peer request. It is encoded as the call number (8 bytes), the method (1 byte), the argument (8 bytes) and the
+/// body.
+/// </summary>
 readonly record struct PeerRpcRequest(PeerRpcMethod Method, long Argument = 0, ReadOnlyMemory<byte> Body = default)
 {
     const int HeaderBytes = 17;
@@ -40,30 +52,39 @@ readonly record struct PeerRpcRequest(PeerRpcMethod Method, long Argument = 0, R
     public static (ulong Number, PeerRpcRequest Request) Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PayloadReader(payload);
-        return (reader.Long(), new((PeerRpcMethod)reader.Byte(), (long)reader.Long(), payload[HeaderBytes..]));
+        return (
+            reader.ReadUInt64(),
+            new((PeerRpcMethod)reader.ReadByte(), (long)reader.ReadUInt64(), payload[HeaderBytes..])
+        );
     }
 }
 
-/// <summary>On the wire: the call's number and the results (8 bytes each), then the error's name. The numbers of
-/// errors may differ between versions.</summary>
+/// <summary>
+/// A peer response. It is encoded as the call number and the results (8 bytes each), followed by the error name. The
+/// name is used because numeric error values may differ between versions.
+/// </summary>
 readonly record struct PeerRpcResponse(StoreError Error, long First = 0, long Second = 0)
 {
     public void Write(FrameBuffer frame, ulong number)
     {
-        frame.WriteLong(number);
-        frame.WriteLong((ulong)First);
-        frame.WriteLong((ulong)Second);
+        frame.WriteUInt64(number);
+        frame.WriteUInt64((ulong)First);
+        frame.WriteUInt64((ulong)Second);
         frame.WriteText(Error.ToString());
     }
 
-    /// <returns>No response if this version does not know the error.</returns>
+    /// <summary>Decodes a response.</summary>
+    /// <returns>
+    /// The call number and the response. The response is <c>null</c> if it contains an error that this version does not
+    /// recognize.
+    /// </returns>
     public static (ulong Number, PeerRpcResponse? Response) Decode(ReadOnlyMemory<byte> payload)
     {
         var reader = new PayloadReader(payload);
-        var (number, first, second) = (reader.Long(), (long)reader.Long(), (long)reader.Long());
+        var (number, first, second) = (reader.ReadUInt64(), (long)reader.ReadUInt64(), (long)reader.ReadUInt64());
         return (
             number,
-            PeerHeaders.ParseName<StoreError>(reader.Text()) is { } error ? new(error, first, second) : null
+            PeerHeaders.ParseName<StoreError>(reader.ReadText()) is { } error ? new(error, first, second) : null
         );
     }
 }

@@ -5,8 +5,9 @@ using Store.Raft;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Sends requests to one member over one connection, which the first request opens. Responses arrive in any order. If
-/// the connection fails, its pending requests complete without a response, and the next request opens a new one.
+/// Sends requests to one member over a single connection, which is opened on the first request. Responses can arrive in
+/// any order. If the connection fails, its pending requests complete without a response, and the next request opens a
+/// new connection.
 /// </summary>
 sealed class PeerRpcClient(PeerNetwork network, NodeId id) : IAsyncDisposable
 {
@@ -29,7 +30,7 @@ sealed class PeerRpcClient(PeerNetwork network, NodeId id) : IAsyncDisposable
             await SendAsync().WaitAsync(timeout, network.Time, cancellationToken);
             return await response.Task.WaitAsync(timeout, network.Time, cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || PeerServer.EndsConnection(e))
+        catch (Exception e) when (e is TimeoutException || PeerServer.IsConnectionClosure(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
             return null;
@@ -73,15 +74,15 @@ sealed class PeerRpcClient(PeerNetwork network, NodeId id) : IAsyncDisposable
                     pending.TrySetResult(response);
             }
         }
-        catch (Exception e) when (PeerServer.EndsConnection(e))
+        catch (Exception e) when (PeerServer.IsConnectionClosure(e))
         {
-            // The callers see that there is no response.
+            // The failure is reported to callers as a null response.
         }
         finally
         {
             lock (gate)
                 connection = null;
-            // A request that is added after this fails when it is sent: the channel is closed.
+            // Any request that is added after this point fails when it is sent, because the channel is closed.
             current.Opened.TrySetCanceled(CancellationToken.None);
             foreach (var pending in current.Pending.Values)
                 pending.TrySetResult(null);

@@ -9,8 +9,8 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Peers;
 
 /// <summary>
-/// The accepting side of the peer protocol: checks the <see cref="PeerHandshake"/>, upgrades the connection, and serves
-/// its frames directly on Kestrel's pipes.
+/// Implements the server side of the peer protocol. It validates the <see cref="PeerHandshake"/>, upgrades the
+/// connection, and serves its frames directly on Kestrel's pipes.
 /// </summary>
 sealed class PeerServer(PeerNetwork network, ILogger logger)
 {
@@ -18,11 +18,11 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
         "this path is for cluster members; a proxy must pass WebSocket upgrades and all request headers\n"u8.ToArray();
 
     readonly Lock gate = new();
-    readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> refusalsLogged = [];
-    readonly TokenBucket refusals = TokenBucket.ForLogLines(TimeProvider.System);
+    readonly HashSet<(NodeId From, PeerChannel Channel, string Reason)> rejectionsLogged = [];
+    readonly TokenBucket rejections = TokenBucket.ForLogLines(TimeProvider.System);
 
-    /// <summary>Whether the exception is a normal way for a peer connection to end.</summary>
-    public static bool EndsConnection(Exception exception) =>
+    /// <summary>Returns whether the exception is an expected way for a peer connection to close.</summary>
+    public static bool IsConnectionClosure(Exception exception) =>
         exception
             is IOException
                 or SocketException
@@ -30,7 +30,7 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
                 or OperationCanceledException
                 or ObjectDisposedException;
 
-    /// <summary>Handles a request for <see cref="PeerHandshake.Path"/>. Completes when the connection ends.</summary>
+    /// <summary>Handles a request for <see cref="PeerHandshake.Path"/>. Completes when the connection closes.</summary>
     public async Task ServeAsync(HttpContext http)
     {
         var headers = http.Request.Headers;
@@ -45,15 +45,15 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             await http.Response.Body.WriteAsync(NotAnUpgrade, http.RequestAborted);
             return;
         }
-        var refusal =
+        var rejection =
             headers[PeerHeaders.Protocol] == PeerHandshake.Protocol ? Check(hello) : HandshakeResult.UnsupportedVersion;
-        var answer = new HandshakeResponse(refusal, network.ClusterId, network.Self, network.Cluster.Incarnation);
-        foreach (var (name, value) in answer.Headers(headers[PeerHeaders.Key].ToString()))
+        var response = new HandshakeResponse(rejection, network.ClusterId, network.Self, network.Cluster.Incarnation);
+        foreach (var (name, value) in response.Headers(headers[PeerHeaders.Key].ToString()))
             http.Response.Headers[name] = value;
-        if (refusal != HandshakeResult.Accepted)
+        if (rejection != HandshakeResult.Accepted)
         {
             http.Response.StatusCode = StatusCodes.Status412PreconditionFailed;
-            LogRejection(hello, refusal);
+            LogRejection(hello, rejection);
             return;
         }
         try
@@ -61,16 +61,16 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             await upgrade.UpgradeAsync();
             await ServeUpgradedAsync(http, hello);
         }
-        catch (Exception e) when (EndsConnection(e))
+        catch (Exception e) when (IsConnectionClosure(e))
         {
-            network.ConnectionEnded(hello.From, e);
+            network.ConnectionClosed(hello.From, e);
             http.Abort();
         }
     }
 
     async Task ServeUpgradedAsync(HttpContext http, PeerHandshake hello)
     {
-        // The stream that the upgrade returns would add a copy of every message.
+        // Use the transport directly, because the stream returned by the upgrade would copy every message once more.
         var transport = http.Features.GetRequiredFeature<IConnectionTransportFeature>().Transport;
         await using var stream = new AcceptedStream(transport);
         if (hello.DialBackNonce != 0)
@@ -109,36 +109,42 @@ sealed class PeerServer(PeerNetwork network, ILogger logger)
             return HandshakeResult.RemovedMember;
         if (network.Cluster.FormerIncarnations.Contains(hello.Incarnation))
             return HandshakeResult.FormerCluster;
-        return network.IsAlone ? HandshakeResult.UnknownMember : HandshakeResult.Accepted;
+        return network.IsOnlyMember ? HandshakeResult.UnknownMember : HandshakeResult.Accepted;
     }
 
-    void LogRejection(PeerHandshake hello, HandshakeResult refusal)
+    void LogRejection(PeerHandshake hello, HandshakeResult rejection)
     {
-        var reason = refusal switch
+        var reason = rejection switch
         {
             HandshakeResult.ClusterIdMismatch =>
-                $"cluster ID mismatch: it belongs to cluster {hello.ClusterId:x}, this member to {network.ClusterId:x}",
-            HandshakeResult.UnknownMember => $"unknown member: it looks for {hello.To}, this is {network.Self}",
+                $"cluster ID mismatch: the peer belongs to cluster {hello.ClusterId:x}, but this member belongs to"
+                    + $" {network.ClusterId:x}",
+            HandshakeResult.UnknownMember when hello.To == network.Self =>
+                "unknown member: this member is the only member of its cluster",
+            HandshakeResult.UnknownMember =>
+                $"unknown member: the peer expected member {hello.To}, but this member is {network.Self}",
             HandshakeResult.RemovedMember => "removed member",
-            HandshakeResult.FormerCluster => $"it {PeerNetwork.FormerData}",
-            _ => "it speaks another version of the peer protocol",
+            HandshakeResult.FormerCluster => $"the peer {PeerNetwork.PreRestoreDataMessage}",
+            _ => "the peer uses a different version of the peer protocol",
         };
         int suppressed;
         lock (gate)
         {
-            // Strangers can make up ids: the memory of whom was told what is bounded, and so are the lines.
-            if (refusalsLogged.Count > 1_000)
-                refusalsLogged.Clear();
-            var refused = (hello.From, hello.Channel, reason);
-            if (!refusalsLogged.Add(refused))
+            // Untrusted callers can invent member IDs, so both the set of logged rejections and the log rate are
+            // bounded.
+            if (rejectionsLogged.Count > 1_000)
+                rejectionsLogged.Clear();
+            var rejected = (hello.From, hello.Channel, reason);
+            if (!rejectionsLogged.Add(rejected))
                 return;
-            if (!refusals.TryAcquire(out suppressed))
+            if (!rejections.TryAcquire(out suppressed))
             {
-                // A member of ours comes again, and is told of then.
-                refusalsLogged.Remove(refused);
+                // Logging is rate-limited, so do not record this rejection as logged. A legitimate member retries, and
+                // its rejection is logged on a later attempt.
+                rejectionsLogged.Remove(rejected);
                 return;
             }
         }
-        PeerLog.PeerTurnedAway(logger, hello.From.ToString(), reason, suppressed);
+        PeerLog.PeerConnectionRejected(logger, hello.From.ToString(), reason, suppressed);
     }
 }

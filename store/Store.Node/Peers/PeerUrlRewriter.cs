@@ -1,23 +1,26 @@
 namespace Store.Node.Peers;
 
 /// <summary>
-/// Implements --peer-namespace: rewrites the peer URLs of a cluster whose volumes were copied from another Kubernetes
-/// namespace.
+/// Implements --peer-namespace, which rewrites the peer URLs of a cluster whose volumes were copied from another
+/// Kubernetes namespace.
 /// </summary>
 /// <remarks>
-/// 1. orders-1 to -3 serve in namespace shop, and each log says http://orders-2-0.orders-peers.shop.svc:2380;
-/// 2. Velero brings copies of their volumes into namespace trial;
-/// 3. by that log the copies would look for one another in shop. There is nobody, or there are the members that they
-///    are copies of, with the same ids.
+/// For example, the members orders-1 to orders-3 run in the "shop" namespace, and their Raft logs contain URLs such as
+/// http://orders-2-0.orders-peers.shop.svc:2380. Velero then restores copies of their volumes into the "trial"
+/// namespace. Without rewriting, the restored members would look for each other in "shop". They would find either no
+/// members or the original members, which have the same IDs.
 /// </remarks>
 public static class PeerUrlRewriter
 {
     public const string Flag = "peer-namespace";
 
-    /// <summary>Names of pods behind a headless Service alone have a namespace. All else stays.</summary>
-    public static string Move(string url, string @namespace)
+    /// <summary>
+    /// Replaces the namespace in the DNS name of a pod behind a headless Service. All other URLs are returned
+    /// unchanged.
+    /// </summary>
+    public static string Rewrite(string url, string @namespace)
     {
-        // What the log says, and a caller of itself, need not be an address.
+        // A URL from the log or from a caller's handshake is not necessarily valid.
         if (!Uri.TryCreate(url, UriKind.Absolute, out var address))
             return url;
         var host = address.Host;

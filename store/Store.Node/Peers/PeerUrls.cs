@@ -4,16 +4,20 @@ using Store.Net;
 
 namespace Store.Node.Peers;
 
-/// <summary>Peer URLs by where they lead: one may name a host, and another its address.</summary>
+/// <summary>
+/// Compares peer URLs by the endpoints that they resolve to, so that a host name can match its IP address.
+/// </summary>
 public static class PeerUrls
 {
-    /// <summary>As in etcd, names are looked up only where the texts differ.</summary>
-    public static bool AreSame(IReadOnlyCollection<string> some, IReadOnlyCollection<string> others) =>
-        some.ToHashSet(StringComparer.Ordinal).SetEquals(others)
+    /// <summary>
+    /// Returns whether two sets of URLs are equivalent. As in etcd, names are resolved only if the URLs differ as text.
+    /// </summary>
+    public static bool AreSame(IReadOnlyCollection<string> first, IReadOnlyCollection<string> second) =>
+        first.ToHashSet(StringComparer.Ordinal).SetEquals(second)
         || (
-            some.Count == others.Count
-            && some.All(url => others.Any(other => AreSame(url, other)))
-            && others.All(other => some.Any(url => AreSame(url, other)))
+            first.Count == second.Count
+            && first.All(url => second.Any(other => AreSame(url, other)))
+            && second.All(other => first.Any(url => AreSame(url, other)))
         );
 
     static bool AreSame(string url, string other) =>
@@ -25,7 +29,7 @@ public static class PeerUrls
             && AddressesOf(url).Intersect(AddressesOf(other)).Any()
         );
 
-    /// <summary>None for a name that does not resolve yet.</summary>
+    /// <summary>Resolves a URL to its endpoints. The result is empty if the name does not resolve yet.</summary>
     public static IEnumerable<IPEndPoint> AddressesOf(string url)
     {
         var uri = new Uri(url);

@@ -5,10 +5,10 @@ using Store.Storage;
 namespace Store.Node.Persistence;
 
 /// <summary>
-/// Makes the engine durable from time to time, on a thread of its own: what is not flushed must be replayed from the
-/// log after a crash, so entries, bytes and time without a flush are bounded (20,000 entries replay in well under a
-/// second), and only what is flushed may be cut from the log. Then it saves the index of keys if a start without it
-/// would take much longer (<see cref="IndexAge"/>).
+/// Flushes the storage engine periodically on a dedicated thread. Unflushed entries must be replayed from the Raft log
+/// after a crash. The flusher therefore limits the number and size of unflushed entries and the time between flushes.
+/// Replaying 20,000 entries takes well under a second. Only flushed entries may be truncated from the log. After a
+/// flush, the key index is saved if that would significantly shorten the next startup (see <see cref="IndexAge"/>).
 /// </summary>
 /// <param name="opened">The state at startup, all of which is durable.</param>
 sealed class EngineFlusher(
@@ -16,32 +16,37 @@ sealed class EngineFlusher(
     StateView opened,
     TimeProvider time,
     Action<LogIndex> flushed,
-    Action<StorageException> unsaved,
+    Action<StorageException> indexSaveFailed,
     Action<Exception> failed
 ) : IDisposable
 {
-    const ulong EntriesMax = 20_000;
-    static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
+    const ulong MaxUnflushedEntries = 20_000;
+    static readonly TimeSpan MaxFlushInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>After saving the index it rests so many times as long before it saves one for a compaction: clients may
-    /// compact without pause.</summary>
-    const int RestFactor = 4;
+    /// <summary>
+    /// The minimum delay before a compaction can trigger saving the key index again, expressed as a multiple of the
+    /// time that the last save took. The delay is needed because clients may compact continuously.
+    /// </summary>
+    const int CooldownFactor = 4;
 
     readonly object gate = new();
     Thread? thread;
     RocksEngine engine = engine;
     LogIndex durable = opened.Applied;
     long sinceTimestamp = time.GetTimestamp();
-    long restsUntil;
+    long cooldownUntil;
 
-    /// <summary>Null while the state of a new engine is being opened.</summary>
+    /// <summary>The latest view, or <c>null</c> while the state of a new engine is being opened.</summary>
     StateView? newest = opened;
     IndexAge index;
-    bool isWanted;
+    bool isFlushScheduled;
     bool mustSave;
     bool wasCorrupt;
 
-    /// <summary>The replica waits for a flush that begins after its request.</summary>
+    /// <summary>
+    /// Whether the replica has requested a flush and is waiting for it. A flush that was already running does not
+    /// satisfy the request.
+    /// </summary>
     bool isRequested;
     bool stopping;
 
@@ -51,23 +56,26 @@ sealed class EngineFlusher(
         thread.Start();
     }
 
-    /// <summary>Called after each apply; nearly always just compares.</summary>
-    public void Applied(StateView view)
+    /// <summary>
+    /// Schedules a flush if one is due. Called after each apply, and in most cases performs only a few comparisons.
+    /// </summary>
+    public void OnApplied(StateView view)
     {
         lock (gate)
         {
             newest = view;
-            // With a current index the next start does not have to read the corrupt rows.
+            // Save the key index when corruption is detected, so that the next startup does not have to read the
+            // corrupt rows.
             if (wasCorrupt != engine.IsCorrupt && (wasCorrupt = !wasCorrupt))
                 SaveIndex();
-            if (view.Applied == durable || isWanted)
+            if (view.Applied == durable || isFlushScheduled)
                 return;
-            if (view.Applied > durable + EntriesMax || time.GetElapsedTime(sinceTimestamp) > TimeMax)
-                Want();
+            if (view.Applied > durable + MaxUnflushedEntries || time.GetElapsedTime(sinceTimestamp) > MaxFlushInterval)
+                ScheduleFlush();
         }
     }
 
-    /// <summary>See <see cref="Effects.FlushEngine"/>.</summary>
+    /// <summary>Requests a flush. See <see cref="Effects.FlushEngine"/>.</summary>
     public void Request()
     {
         lock (gate)
@@ -78,54 +86,58 @@ sealed class EngineFlusher(
     }
 
     /// <summary>
-    /// Up to which revision compaction may delete rows; null: all. The saved index needs those behind it, and a newer
-    /// one is saved when compaction is going to pass it. So a crash and a snapshot find a usable index, unless the
-    /// disk had no room for it.
+    /// Returns the revision up to which compaction may delete rows, or <c>null</c> if there is no limit. The saved key
+    /// index is usable only while the rows written after it still exist, so a newer index is saved before compaction
+    /// deletes those rows. Crash recovery and snapshots therefore always have a usable index, unless the disk had no
+    /// space for it.
     /// </summary>
     public Revision? DeletableUpTo()
     {
         lock (gate)
         {
-            if (newest is null || !index.IsOvertaken(newest))
+            if (newest is null || !index.MustSaveBeforeCompaction(newest))
                 return null;
-            if (time.GetTimestamp() >= restsUntil)
-                Want();
+            if (time.GetTimestamp() >= cooldownUntil)
+                ScheduleFlush();
             return index.RevisionFor(newest);
         }
     }
 
-    /// <summary>Another engine took the place, durable up to the index.</summary>
+    /// <summary>Switches to a replacement engine that is durable up to <paramref name="durableUpTo"/>.</summary>
     public void Replace(RocksEngine replacement, LogIndex durableUpTo)
     {
         lock (gate)
-            (engine, durable, newest, index, isWanted) = (replacement, durableUpTo, null, default, false);
+            (engine, durable, newest, index, isFlushScheduled) = (replacement, durableUpTo, null, default, false);
     }
 
-    /// <summary>Saves the index soon, whatever its age.</summary>
+    /// <summary>Schedules saving the key index, regardless of its age.</summary>
     public void SaveIndex()
     {
         lock (gate)
         {
             mustSave = true;
             if (newest is not null)
-                Want();
+                ScheduleFlush();
         }
     }
 
-    /// <summary>For a member that stops in order, after <see cref="Dispose"/>: its next start reads few rows.</summary>
+    /// <summary>
+    /// Saves the key index during a graceful shutdown, so that the next startup has to read only a few rows. Call this
+    /// method after <see cref="Dispose"/>.
+    /// </summary>
     public void SaveForNextStart()
     {
-        // A snapshot may still be on its way into use.
+        // A snapshot installation may still be in progress.
         lock (gate)
         {
-            if (newest is { } view && index.IsWorthSavingAtEnd(view))
+            if (newest is { } view && index.IsWorthSavingAtShutdown(view))
                 Save(engine, view, flush: true);
         }
     }
 
-    void Want()
+    void ScheduleFlush()
     {
-        isWanted = true;
+        isFlushScheduled = true;
         Monitor.Pulse(gate);
     }
 
@@ -146,15 +158,17 @@ sealed class EngineFlusher(
     {
         lock (gate)
         {
-            while (!isWanted && !(isRequested && newest is not null) && !stopping)
+            while (!isFlushScheduled && !(isRequested && newest is not null) && !stopping)
                 Monitor.Wait(gate);
-            (isWanted, isRequested) = (true, false);
+            (isFlushScheduled, isRequested) = (true, false);
             return stopping ? null : (engine, newest!);
         }
     }
 
-    /// <summary>Everything of the view is in the flush; what is applied meanwhile may or may not be, and does not
-    /// count.</summary>
+    /// <summary>
+    /// Flushes the engine. The flush covers everything in <paramref name="view"/>. Entries applied concurrently may
+    /// also be included, but they are not counted as durable.
+    /// </summary>
     void Flush(RocksEngine target, StateView view)
     {
         try
@@ -163,56 +177,59 @@ sealed class EngineFlusher(
         }
         catch (ObjectDisposedException)
         {
-            // Replaced by a snapshot in the meantime.
+            // A snapshot has replaced the engine.
             return;
         }
         catch (StorageException e) when (e.IsCorruption)
         {
-            // The engine has recorded it. Nothing became durable, so the log is kept.
+            // The engine has recorded the corruption. No data became durable, so the log is retained.
             lock (gate)
-                isWanted &= engine != target;
+                isFlushScheduled &= engine != target;
             return;
         }
-        bool isOld;
+        bool shouldSave;
         lock (gate)
         {
             if (engine != target)
                 return;
             (durable, sinceTimestamp) = (view.Applied, time.GetTimestamp());
-            (isOld, mustSave) = (mustSave || index.IsWorthSaving(view), false);
+            (shouldSave, mustSave) = (mustSave || index.IsWorthSaving(view), false);
         }
         flushed(view.Applied);
-        var began = time.GetTimestamp();
-        if (isOld)
+        var started = time.GetTimestamp();
+        if (shouldSave)
             Save(target, view, flush: false);
         lock (gate)
         {
             if (engine != target)
                 return;
-            isWanted = mustSave;
-            // Also after a failure: whoever has no space does not want the next try at once, and needs compaction.
-            if (isOld && time.GetTimestamp() is var now)
-                (index, restsUntil) = (IndexAge.SavedAt(view), now + RestFactor * (now - began));
+            isFlushScheduled = mustSave;
+            // Record the index as saved even if saving failed. A member that is out of disk space must not retry
+            // immediately, and compaction must be able to proceed.
+            if (shouldSave && time.GetTimestamp() is var now)
+                (index, cooldownUntil) = (IndexAge.SavedAt(view), now + CooldownFactor * (now - started));
         }
     }
 
-    /// <summary>Everything of the view is flushed before: a start never finds an index that is ahead of its
-    /// rows.</summary>
+    /// <summary>
+    /// Saves the key index. The view must be flushed first, so that the saved index never references rows that are not
+    /// on disk.
+    /// </summary>
     void Save(RocksEngine target, StateView view, bool flush)
     {
         try
         {
             if (flush)
                 target.Flush();
-            target.Save(view.Index());
+            target.Save(view.SerializeIndex());
         }
         catch (StorageException e)
         {
-            unsaved(e);
+            indexSaveFailed(e);
         }
         catch (ObjectDisposedException)
         {
-            // Replaced by a snapshot in the meantime.
+            // A snapshot has replaced the engine.
         }
     }
 

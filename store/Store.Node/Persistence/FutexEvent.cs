@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Store.Node.Persistence;
 
 /// <summary>
-/// An auto-reset event for one waiting thread, on futex(2). With .NET's monitors and events, the waiter wakes while the
-/// signaling thread still holds a lock, and blocks again. A write passes through five such wake-ups.
+/// An auto-reset event for a single waiting thread, implemented with futex(2). It replaces .NET monitors and events,
+/// which wake the waiter while the signaling thread still holds a lock, so that the waiter immediately blocks again.
+/// This overhead matters because each write to the store wakes a thread five times.
 /// </summary>
 sealed unsafe partial class FutexEvent
 {
@@ -15,36 +16,47 @@ sealed unsafe partial class FutexEvent
     {
         Architecture.X64 => 202,
         Architecture.Arm64 => 98,
-        var other => throw new PlatformNotSupportedException($"the store does not run on {other}"),
+        var other => throw new PlatformNotSupportedException($"the {other} architecture is not supported"),
     };
 
-    /// <summary>1 when it has rung since the last wait. The kernel knows it by its address, so it never
-    /// moves.</summary>
-    readonly int[] rung = GC.AllocateArray<int>(1, pinned: true);
+    /// <summary>
+    /// The futex word, which is 1 if the event has been set since the last wait. It is pinned because the kernel
+    /// identifies a futex by its address.
+    /// </summary>
+    readonly int[] state = GC.AllocateArray<int>(1, pinned: true);
 
-    /// <summary>Ends the wait, or the next one. To be called outside of locks that the sleeper takes.</summary>
+    /// <summary>
+    /// Wakes the waiting thread. If no thread is waiting, the next wait returns immediately. Do not call this method
+    /// while holding a lock that the waiting thread needs.
+    /// </summary>
     public void Set()
     {
-        if (Interlocked.Exchange(ref rung[0], 1) == 0)
+        if (Interlocked.Exchange(ref state[0], 1) == 0)
             Futex(WakePrivate, value: 1, timeout: null);
     }
 
-    /// <summary>May end early: the caller looks whether there is work.</summary>
-    public void Wait(TimeSpan most)
+    /// <summary>
+    /// Waits until the event is set or the timeout elapses. Spurious wake-ups are possible, so the caller must check
+    /// for work.
+    /// </summary>
+    public void Wait(TimeSpan maxWait)
     {
         var timeout = stackalloc long[]
         {
-            most.Ticks / TimeSpan.TicksPerSecond,
-            most.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick,
+            maxWait.Ticks / TimeSpan.TicksPerSecond,
+            maxWait.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick,
         };
         Futex(WaitPrivate, value: 0, timeout);
-        Interlocked.Exchange(ref rung[0], 0);
+        Interlocked.Exchange(ref state[0], 0);
     }
 
-    /// <summary>Every error of a wait means that it is over: rung before, timed out, or a signal.</summary>
+    /// <summary>
+    /// Calls futex(2) and ignores the result. Every error from a wait means that the event was already set, the wait
+    /// timed out, or a signal interrupted it.
+    /// </summary>
     void Futex(int operation, int value, long* timeout)
     {
-        fixed (int* word = rung)
+        fixed (int* word = state)
             _ = SystemCall(FutexCall, word, operation, value, timeout);
     }
 

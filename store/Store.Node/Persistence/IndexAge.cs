@@ -2,30 +2,44 @@ using Store.State;
 
 namespace Store.Node.Persistence;
 
-/// <summary>How far the saved index of keys is behind, and when to save another. The default is the one that the start
-/// has found, if any.</summary>
-/// <param name="Rows">What <see cref="StateView.RowsIndexed"/> was when it was saved.</param>
+/// <summary>
+/// Tracks how far the saved key index lags behind the state, and decides when to save a new one. The default value
+/// represents the index found at startup, if any.
+/// </summary>
+/// <param name="Rows">The value of <see cref="StateView.RowsIndexed"/> when the index was saved.</param>
 readonly record struct IndexAge(Revision Revision, long Rows)
 {
-    /// <summary>A start may read so many rows, and one for so many keys: the index of a large store is large, too, and
-    /// not saved for each.</summary>
-    internal const long RowsToReadMax = 50_000;
-    const long KeysForOneRow = 16;
+    /// <summary>
+    /// The base limit on the number of rows that must be read at startup before a new index is saved. The limit
+    /// increases by one row for every <see cref="KeysPerExtraRow"/> keys, because a large index is expensive to save.
+    /// </summary>
+    internal const long MaxRowsToRead = 50_000;
+    const long KeysPerExtraRow = 16;
 
     public static IndexAge SavedAt(StateView view) => new(view.Revision, view.RowsIndexed);
 
-    public bool IsWorthSaving(StateView view) => RowsToRead(view) > RowsToReadMax + view.KeyCount / KeysForOneRow;
+    public bool IsWorthSaving(StateView view) => RowsToRead(view) > MaxRowsToRead + view.KeyCount / KeysPerExtraRow;
 
-    /// <summary>To save the index takes as long as to read a row for every hundredth key.</summary>
-    public bool IsWorthSavingAtEnd(StateView view) => RowsToRead(view) > RowsToReadMax + view.KeyCount / 100;
+    /// <summary>
+    /// Returns whether saving the index at shutdown is worth the time. Saving 100 keys of the index takes about as long
+    /// as reading one row at startup.
+    /// </summary>
+    public bool IsWorthSavingAtShutdown(StateView view) => RowsToRead(view) > MaxRowsToRead + view.KeyCount / 100;
 
-    /// <summary>Compaction is going to make it useless, and the store is too large to start without one.</summary>
-    public bool IsOvertaken(StateView view) => IsPassed(view) && IsWorthSaving(view);
+    /// <summary>
+    /// Returns whether the index must be saved before compaction continues. This is the case if compaction would
+    /// invalidate the saved index and the store is too large to start quickly without an index.
+    /// </summary>
+    public bool MustSaveBeforeCompaction(StateView view) => IsBehindCompaction(view) && IsWorthSaving(view);
 
-    public Revision RevisionFor(StateView view) => Revision > view.IndexFoundAt ? Revision : view.IndexFoundAt;
+    public Revision RevisionFor(StateView view) =>
+        Revision > view.SavedIndexRevision ? Revision : view.SavedIndexRevision;
 
-    bool IsPassed(StateView view) => RevisionFor(view) < view.Compacted;
+    bool IsBehindCompaction(StateView view) => RevisionFor(view) < view.Compacted;
 
-    /// <summary>By a start: those after the saved index, or one for each key when compaction has passed it.</summary>
-    long RowsToRead(StateView view) => Math.Max(view.RowsIndexed - Rows, IsPassed(view) ? view.KeyCount : 0);
+    /// <summary>
+    /// Returns the number of rows that would have to be read at startup. These are normally the rows written after the
+    /// index was saved. If compaction has invalidated the saved index, one row must be read for every key.
+    /// </summary>
+    long RowsToRead(StateView view) => Math.Max(view.RowsIndexed - Rows, IsBehindCompaction(view) ? view.KeyCount : 0);
 }

@@ -4,9 +4,10 @@ using Store.Storage;
 namespace Store.Node.Persistence;
 
 /// <summary>
-/// The thread that owns the Raft log on disk. It takes whatever queued while the last sync ran, writes it with one
-/// sync, and reports the newest sequence: so the loop never waits for the disk, and the disk is never idle while there
-/// is something to write.
+/// Owns the on-disk Raft log and writes to it on a dedicated thread, using group commit. All requests that were queued
+/// during the previous fsync are written together and share one fsync. The writer then reports the sequence number of
+/// the last request as durable. The replica loop therefore never waits for the disk, and the disk is never idle while
+/// writes are pending.
 /// </summary>
 sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Exception> failed) : IDisposable
 {
@@ -15,7 +16,7 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
     Thread? thread;
     List<PersistRequest> queued = [];
     List<PersistRequest> writing = [];
-    LogIndex? cutTo;
+    LogIndex? compactTo;
     Action? maintenance;
     bool stopping;
 
@@ -32,15 +33,17 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
         wakeup.Set();
     }
 
-    public void Cut(LogIndex upTo)
+    public void Compact(LogIndex upTo)
     {
         lock (gate)
-            cutTo = upTo;
+            compactTo = upTo;
         wakeup.Set();
     }
 
-    /// <summary>Runs the operation on the writer's thread, between two writes. One caller at a time. The task does not
-    /// complete if the writer has stopped.</summary>
+    /// <summary>
+    /// Runs an operation on the writer thread between two writes. Only one operation may be pending at a time. The task
+    /// never completes if the writer has stopped.
+    /// </summary>
     public Task<T> RunAsync<T>(Func<WriteAheadLog, T> operation)
     {
         var task = new Task<T>(() => operation(log), TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,12 +56,12 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
     {
         try
         {
-            while (Take() is var (requests, cut) && (requests.Count > 0 || cut is not null))
+            while (WaitForWork() is var (requests, compactIndex) && (requests.Count > 0 || compactIndex is not null))
             {
                 if (requests.Count > 0)
                     Write(requests);
-                if (cut is { } upTo)
-                    log.Cut(upTo);
+                if (compactIndex is { } upTo)
+                    log.Compact(upTo);
             }
         }
         catch (Exception e)
@@ -67,8 +70,10 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
         }
     }
 
-    /// <summary>Waits for work; nothing at all means stop, which comes after everything queued was written.</summary>
-    (List<PersistRequest> Requests, LogIndex? Cut) Take()
+    /// <summary>
+    /// Waits for work. An empty result means that the writer is stopping and all queued requests have been written.
+    /// </summary>
+    (List<PersistRequest> Requests, LogIndex? Compact) WaitForWork()
     {
         while (true)
         {
@@ -76,12 +81,12 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
                 Interlocked.Exchange(ref maintenance, null)!();
             lock (gate)
             {
-                if (queued.Count > 0 || cutTo is not null || stopping)
+                if (queued.Count > 0 || compactTo is not null || stopping)
                 {
                     (queued, writing) = (writing, queued);
-                    var cut = cutTo;
-                    cutTo = null;
-                    return (writing, cut);
+                    var compactIndex = compactTo;
+                    compactTo = null;
+                    return (writing, compactIndex);
                 }
             }
             wakeup.Wait(TimeSpan.FromDays(1));
@@ -96,7 +101,9 @@ sealed class LogWriter(WriteAheadLog log, Action<ulong> persisted, Action<Except
         persisted(last);
     }
 
-    /// <summary>Writes what is queued, then ends. The log stays open: it is the caller's.</summary>
+    /// <summary>
+    /// Writes the queued requests and stops the thread. The log remains open because the caller owns it.
+    /// </summary>
     public void Dispose()
     {
         lock (gate)

@@ -2,31 +2,34 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node.Persistence;
 
-/// <summary>Metrics of the write-ahead log and the storage engine.</summary>
+/// <summary>Defines the metrics of the write-ahead log and the storage engine.</summary>
 public static class StorageMetrics
 {
     public static readonly Histogram BackendCommitSeconds = MetricRegistry.Histogram(
         "etcd_disk_backend_commit_duration_seconds",
         "The latency distributions of commit called by backend.",
-        Histogram.Doubling(0.001, 14)
+        Histogram.ExponentialBuckets(0.001, 14)
     );
 
     public static readonly Counter CorruptionsDetected = MetricRegistry.Counter(
         "storecluster_corruptions_detected_total",
-        "Total number of corrupt states and of repaired files that this member has detected."
+        "Total number of data corruption errors detected by this member, including those that it repaired."
     );
 
-    /// <summary>etcd makes its state durable by a snapshot, the store by a flush of its engine.</summary>
+    /// <summary>
+    /// The duration of storage engine flushes. It uses etcd's snapshot metric, because a flush persists the state as a
+    /// snapshot does in etcd.
+    /// </summary>
     public static readonly Histogram SnapshotFsyncSeconds = MetricRegistry.Histogram(
         "etcd_snap_fsync_duration_seconds",
         "The latency distributions of fsync called by snap.",
-        Histogram.Doubling(0.001, 14)
+        Histogram.ExponentialBuckets(0.001, 14)
     );
 
     public static readonly Histogram WalFsyncSeconds = MetricRegistry.Histogram(
         "etcd_disk_wal_fsync_duration_seconds",
         "The latency distributions of fsync called by WAL.",
-        Histogram.Doubling(0.001, 14)
+        Histogram.ExponentialBuckets(0.001, 14)
     );
 
     public static readonly Counter WalWriteBytes = MetricRegistry.Gauge(
@@ -37,6 +40,6 @@ public static class StorageMetrics
     public static readonly Histogram WalWriteSeconds = MetricRegistry.Histogram(
         "etcd_disk_wal_write_duration_seconds",
         "The latency distributions of write called by WAL.",
-        Histogram.Doubling(0.001, 14)
+        Histogram.ExponentialBuckets(0.001, 14)
     );
 }

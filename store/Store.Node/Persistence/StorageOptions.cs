@@ -5,14 +5,18 @@ using Store.Telemetry.Logging;
 
 namespace Store.Node.Persistence;
 
-/// <summary>The options of the write-ahead log and the engine, connected to the node's metrics and log.</summary>
+/// <summary>
+/// Creates the options for the write-ahead log and the engine, and connects them to the node's metrics and logger.
+/// </summary>
 static class StorageOptions
 {
-    /// <summary>As etcd has it.</summary>
-    static readonly TimeSpan SlowSync = TimeSpan.FromSeconds(1);
+    /// <summary>The duration above which a sync is logged as slow. It is the same as in etcd.</summary>
+    static readonly TimeSpan SlowSyncThreshold = TimeSpan.FromSeconds(1);
 
-    /// <summary>etcd's "backend commit" is what an apply waits for: here the engine's write. A flush runs beside it and
-    /// holds nobody up.</summary>
+    /// <summary>
+    /// Creates the storage engine options. Engine writes are reported as etcd's "backend commit", because they are the
+    /// operation that blocks applying log entries. Flushes run in the background and do not delay log entries.
+    /// </summary>
     public static RocksOptions Rocks(NodeOptions options, ILogger logger) =>
         new()
         {
@@ -35,8 +39,8 @@ static class StorageOptions
             Synced = duration =>
             {
                 StorageMetrics.WalFsyncSeconds.Record(duration.TotalSeconds);
-                if (duration > SlowSync)
-                    PersistenceLog.SyncSlow(logger, GoDuration.Format(duration), GoDuration.Format(SlowSync));
+                if (duration > SlowSyncThreshold)
+                    PersistenceLog.SyncSlow(logger, GoDuration.Format(duration), GoDuration.Format(SlowSyncThreshold));
             },
             Written = (bytes, duration) =>
             {

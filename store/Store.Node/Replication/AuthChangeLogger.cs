@@ -4,7 +4,7 @@ using Store.State;
 
 namespace Store.Node.Replication;
 
-/// <summary>Logs changes of users, roles and permissions with etcd's messages. Used on the replica thread.</summary>
+/// <summary>Logs changes to users, roles and permissions with etcd's messages. It runs on the replica thread.</summary>
 /// <param name="previous">The state at startup, which is not logged.</param>
 sealed class AuthChangeLogger(AuthView previous, ILogger logger)
 {
@@ -34,8 +34,8 @@ sealed class AuthChangeLogger(AuthView previous, ILogger logger)
                 ReplicationLog.PasswordChanged(logger, user.Name, user.Roles);
             LogRolesOf(user, known?.Roles ?? [], auth);
         }
-        foreach (var gone in before.Users.Values.Where(user => !auth.Users.ContainsKey(user.Name)))
-            ReplicationLog.UserDeleted(logger, gone.Name, gone.Roles);
+        foreach (var deleted in before.Users.Values.Where(user => !auth.Users.ContainsKey(user.Name)))
+            ReplicationLog.UserDeleted(logger, deleted.Name, deleted.Roles);
     }
 
     void LogRolesOf(AuthUser user, ImmutableArray<string> before, AuthView auth)
@@ -44,7 +44,7 @@ sealed class AuthChangeLogger(AuthView previous, ILogger logger)
             return;
         foreach (var role in user.Roles.Except(before, StringComparer.Ordinal))
             ReplicationLog.RoleGranted(logger, user.Name, user.Roles, role);
-        // A role that is deleted leaves its users without a word.
+        // Deleting a role also removes the role from all users. Do not log these removals as revocations.
         foreach (var role in before.Except(user.Roles, StringComparer.Ordinal))
             if (role == AuthView.Root || auth.Roles.ContainsKey(role))
                 ReplicationLog.RoleRevoked(logger, user.Name, before, user.Roles, role);
@@ -69,8 +69,8 @@ sealed class AuthChangeLogger(AuthView previous, ILogger logger)
                     revoked.RangeEnd.ToStringUtf8()
                 );
         }
-        foreach (var gone in before.Keys.Where(name => !roles.ContainsKey(name)))
-            ReplicationLog.RoleDeleted(logger, gone);
+        foreach (var deleted in before.Keys.Where(name => !roles.ContainsKey(name)))
+            ReplicationLog.RoleDeleted(logger, deleted);
     }
 
     static bool IsSameRange(RangePermission a, RangePermission b) => a.Key == b.Key && a.RangeEnd == b.RangeEnd;

@@ -6,7 +6,7 @@ using Store.State;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Logs changes of members, alarms and the cluster version with etcd's messages, on the replica thread.
+/// Logs changes to members, alarms and the cluster version with etcd's messages. It runs on the replica thread.
 /// </summary>
 sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
 {
@@ -28,8 +28,8 @@ sealed class ClusterChangeLogger(ulong clusterId, NodeId self, ILogger logger)
             else if (!known.PeerUrls.SequenceEqual(member.PeerUrls, StringComparer.Ordinal))
                 ReplicationLog.MemberUpdated(logger, id, self.ToString(), member.Id.ToString(), member.PeerUrls);
         }
-        foreach (var gone in before.Members.Values.Where(member => !cluster.Members.ContainsKey(member.Id)))
-            ReplicationLog.MemberRemoved(logger, id, gone.Id.ToString(), gone.PeerUrls);
+        foreach (var removed in before.Members.Values.Where(member => !cluster.Members.ContainsKey(member.Id)))
+            ReplicationLog.MemberRemoved(logger, id, removed.Id.ToString(), removed.PeerUrls);
         foreach (var alarm in cluster.Alarms.Except(before.Alarms))
             ReplicationLog.AlarmRaised(logger, NameOf(alarm), new NodeId(alarm.MemberID).ToString());
         foreach (var alarm in before.Alarms.Except(cluster.Alarms))

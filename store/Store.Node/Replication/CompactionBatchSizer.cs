@@ -1,26 +1,29 @@
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Chooses how many rows one compaction step visits, from the duration of recent steps. A busy member takes shorter
-/// steps, but still one per turn, or compaction would never finish.
+/// Chooses the number of rows per compaction step based on the duration of recent steps. A busy member uses shorter
+/// steps, but it still runs one step per loop iteration so that compaction eventually finishes.
 /// </summary>
 sealed class CompactionBatchSizer
 {
-    const int RowsMin = 16;
-    const int RowsMax = 5_000;
-    static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(3);
-    static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(0.5);
+    const int MinRows = 16;
+    const int MaxRows = 5_000;
+    static readonly TimeSpan IdleStepDuration = TimeSpan.FromMilliseconds(3);
+    static readonly TimeSpan BusyStepDuration = TimeSpan.FromMilliseconds(0.5);
 
-    /// <summary>At first a guess on the slow side.</summary>
-    TimeSpan row = TimeSpan.FromMicroseconds(20);
+    /// <summary>The estimated time per row, which starts with a conservative value.</summary>
+    TimeSpan timePerRow = TimeSpan.FromMicroseconds(20);
 
-    public int Rows(bool busy) => (int)Math.Clamp((busy ? Busy : Idle) / row, RowsMin, RowsMax);
+    public int NextBatchSize(bool busy) =>
+        (int)Math.Clamp((busy ? BusyStepDuration : IdleStepDuration) / timePerRow, MinRows, MaxRows);
 
-    /// <summary>Follows a slower row at once, and a faster one by and by.</summary>
-    public void Took(int rows, TimeSpan step)
+    /// <summary>
+    /// Updates the estimate after a step. The estimate increases immediately and decreases gradually.
+    /// </summary>
+    public void Record(int rows, TimeSpan step)
     {
         var latest = step / rows;
-        row = latest > row ? latest : row + (latest - row) / 8;
-        row = TimeSpan.FromTicks(Math.Max(row.Ticks, 1));
+        timePerRow = latest > timePerRow ? latest : timePerRow + (latest - timePerRow) / 8;
+        timePerRow = TimeSpan.FromTicks(Math.Max(timePerRow.Ticks, 1));
     }
 }

@@ -3,14 +3,15 @@ using Store.Raft;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Sends heartbeats for the replica thread while one operation keeps it busy for longer than a heartbeat interval.
-/// Deleting a million keys is one entry and takes seconds. Members that finish it sooner would otherwise elect a new
-/// leader, which has to apply the same entry.
+/// Sends heartbeats on behalf of the replica thread while a single operation keeps that thread busy for longer than a
+/// heartbeat interval. For example, a single log entry that deletes a million keys takes seconds to apply. Without
+/// these heartbeats, members that apply the entry faster would elect a new leader. That would not help, because every
+/// leader has to apply the same entry.
 /// </summary>
 sealed class HeartbeatProxy : IDisposable
 {
-    /// <summary>Whoever is busy for longer is rather taken for broken.</summary>
-    static readonly TimeSpan BusyMax = TimeSpan.FromSeconds(10);
+    /// <summary>The time after which a busy replica thread is considered stuck and heartbeats stop.</summary>
+    static readonly TimeSpan MaxBusyTime = TimeSpan.FromSeconds(10);
 
     readonly TimeProvider time;
     readonly TimeSpan interval;
@@ -19,8 +20,9 @@ sealed class HeartbeatProxy : IDisposable
     readonly ITimer timer;
     long busySince;
 
-    /// <param name="status">As of the replica's last turn.</param>
-    /// <param name="send">Called on a thread of the pool.</param>
+    /// <summary>Starts the heartbeat timer.</summary>
+    /// <param name="status">Returns the Raft status as of the last iteration of the replica loop.</param>
+    /// <param name="send">Sends messages. It is called on a thread pool thread.</param>
     public HeartbeatProxy(
         TimeProvider time,
         TimeSpan interval,
@@ -29,20 +31,20 @@ sealed class HeartbeatProxy : IDisposable
     )
     {
         (this.time, this.interval, this.status, this.send) = (time, interval, status, send);
-        timer = time.CreateTimer(_ => Look(), null, interval, interval);
+        timer = time.CreateTimer(_ => OnTimer(), null, interval, interval);
     }
 
     public void Begin() => Volatile.Write(ref busySince, Math.Max(1, time.GetTimestamp()));
 
     public void End() => Volatile.Write(ref busySince, 0);
 
-    void Look()
+    void OnTimer()
     {
         var since = Volatile.Read(ref busySince);
         if (since == 0)
             return;
         var busy = time.GetElapsedTime(since);
-        if (busy >= interval && busy < BusyMax)
+        if (busy >= interval && busy < MaxBusyTime)
             send(status().KeepAlives());
     }
 

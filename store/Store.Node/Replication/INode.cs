@@ -6,12 +6,13 @@ using Store.State;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// The running member, as the layers that serve clients use it. All members are thread-safe, and expected failures are
-/// returned as <see cref="StoreError"/>. Events are raised on the replica thread, so handlers must not block.
+/// Exposes the running member to the layers that serve clients. All methods and properties are thread-safe, and
+/// expected failures are returned as <see cref="StoreError"/>. Events are raised on the replica thread, so handlers
+/// must not block.
 /// </summary>
 public interface INode
 {
-    /// <summary>The newest published state. Reading it is linearizable after <see cref="ReadIndexAsync"/>.</summary>
+    /// <summary>The latest published state. Reading it after <see cref="ReadIndexAsync"/> is linearizable.</summary>
     StateView View { get; }
 
     /// <summary>The consensus status as of the loop's last iteration.</summary>
@@ -19,68 +20,98 @@ public interface INode
 
     StateCondition Condition { get; }
 
-    /// <summary>True if there is a leader, or its successor has been in election for less than an election timeout.
-    /// Requests that require a leader wait then, so that a planned transfer does not fail them.</summary>
+    /// <summary>
+    /// Whether a leader exists or is expected shortly. A leader is expected for up to one election timeout after an
+    /// election to replace the previous leader starts. Requests that require a leader wait during such an election, so
+    /// that they do not fail during a planned leadership transfer.
+    /// </summary>
     bool ExpectsLeader { get; }
 
-    /// <summary>The error for a request that has hit corrupt data; retryable if a rebuild is possible.</summary>
+    /// <summary>
+    /// The error to return for a request that encountered corrupt data. It is retryable if a rebuild is possible.
+    /// </summary>
     StoreError CorruptReadError { get; }
 
-    /// <summary>Canceled when this member stops applying because of its state, so that its streams end. The token is
-    /// replaced afterwards: get it for each stream.</summary>
-    CancellationToken Distrusted { get; }
+    /// <summary>
+    /// A token that is canceled when this member stops applying entries because its state is corrupt. Client streams
+    /// use the token to close. A new token is created after each cancellation, so read this property again for each
+    /// stream.
+    /// </summary>
+    CancellationToken StateInvalidated { get; }
 
-    /// <summary>The current time, as this member would record it for a revision.</summary>
+    /// <summary>The current time, read from the clock that this member uses to timestamp revisions.</summary>
     ClockReading Clock { get; }
 
-    /// <summary>How long the replica thread has been blocked. At most one tick while it is idle or working.</summary>
+    /// <summary>
+    /// The time for which the replica thread has been blocked. It is at most one tick while the thread is idle or
+    /// making progress.
+    /// </summary>
     TimeSpan Stalled { get; }
 
-    /// <summary>The replica thread has been blocked for so long that every request has timed out.</summary>
+    /// <summary>Whether the replica thread has been blocked for so long that every request has timed out.</summary>
     bool IsStuck { get; }
 
     LogTimings Timings { get; }
 
-    /// <summary>The last interval in which this process had no CPU.</summary>
+    /// <summary>The most recent interval in which this process received no CPU time.</summary>
     TimeInterval LastPause { get; }
 
     event Action<StateView>? Published;
 
-    /// <summary>Raised before the view that contains the token's entry is published.</summary>
+    /// <summary>
+    /// Raised when a log entry that grants a simple authentication token is applied, before the resulting view is
+    /// published.
+    /// </summary>
     event Action<GrantedToken>? TokenGranted;
 
-    /// <summary>Proposes the command and completes when this member has applied it. A proposal cannot be withdrawn, so
-    /// there is no cancellation token; the request timeout bounds the wait.</summary>
-    /// <param name="timings">Written until the returned task completes.</param>
+    /// <summary>
+    /// Proposes a command and completes when this member has applied it. There is no cancellation token because a
+    /// proposal cannot be withdrawn. The request timeout bounds the wait.
+    /// </summary>
+    /// <param name="timings">Receives the stage timestamps until the returned task completes.</param>
     Task<Reply> ProposeAsync(Command command, IProposalTimings? timings = null);
 
-    /// <summary>Completes with None when <see cref="View"/> contains every write acknowledged before the call.
-    /// Concurrent reads share a round.</summary>
+    /// <summary>
+    /// Completes with <see cref="StoreError.None"/> when <see cref="View"/> contains every write that was acknowledged
+    /// before the call. Concurrent reads share one ReadIndex round.
+    /// </summary>
     ValueTask<StoreError> ReadIndexAsync(CancellationToken cancellationToken);
 
-    /// <summary>Has the leader check and propose the change, and completes when <see cref="View"/> shows it.</summary>
+    /// <summary>
+    /// Sends a membership change to the leader, which validates and proposes it. Completes when <see cref="View"/>
+    /// reflects the change.
+    /// </summary>
     Task<Reply> ChangeMembershipAsync(ConfigChangeKind kind, MemberChange change, CancellationToken cancellationToken);
 
-    /// <summary>Returns NotLeader on any member but the leader, as etcd does.</summary>
+    /// <summary>
+    /// Transfers leadership to <paramref name="target"/>. As in etcd, returns <see cref="StoreError.NotLeader"/> if
+    /// this member is not the leader.
+    /// </summary>
     Task<StoreError> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken);
 
-    /// <summary>Extends the lease at the leader. Retried if the leader changes.</summary>
+    /// <summary>Renews a lease on the leader. The request is retried if the leader changes.</summary>
     Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken);
 
-    /// <summary>Queries the leader for the remaining time. Retried if the leader changes.</summary>
+    /// <summary>
+    /// Queries the leader for the remaining TTL of a lease. The request is retried if the leader changes.
+    /// </summary>
     Task<LeaseRemaining> LeaseTimeToLiveAsync(LeaseId id, CancellationToken cancellationToken);
 
-    /// <summary>Runs the query on the replica thread, which owns the lease table. It must be short.</summary>
+    /// <summary>
+    /// Runs a query on the replica thread, which owns the lease table. The query must return quickly.
+    /// </summary>
     Task<T> ReadLeasesAsync<T>(Func<LeaseReader, T> query);
 
-    /// <summary>Whether the rows of compacted revisions are still being deleted.</summary>
+    /// <summary>Returns whether the rows of compacted revisions are still being deleted.</summary>
     Task<bool> IsCompactingAsync();
 }
 
-/// <summary>The local lease table. Valid only within <see cref="INode.ReadLeasesAsync"/>.</summary>
+/// <summary>
+/// Provides read access to the local lease table. It is valid only within <see cref="INode.ReadLeasesAsync"/>.
+/// </summary>
 public readonly struct LeaseReader(Replica replica)
 {
-    /// <summary>The view of the same applied index as the leases.</summary>
+    /// <summary>The view at the same applied index as the lease table.</summary>
     public StateView View => replica.State.View;
 
     public LeaseInfo? Find(LeaseId id) => replica.State.FindLease(id);

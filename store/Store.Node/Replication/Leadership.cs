@@ -3,14 +3,14 @@ using Store.Raft;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// A period in which this member sees the same term and the same leader, or no leader. Everything that depends on
-/// either one observes <see cref="Ended"/>: forwarded requests, content comparisons and snapshot transfers. So nothing
-/// waits for a leader that has been replaced.
+/// Represents a period during which the term and the leader known to this member do not change. A period may also have
+/// no leader. Forwarded requests, corruption checks and snapshot transfers observe the <see cref="Ended"/> token, so no
+/// operation keeps waiting for a leader that has been replaced.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design",
     "CA1001",
-    Justification = "The source has no timer, and its token is used after the period has ended."
+    Justification = "The token source has no timer, and its token is still used after the period has ended."
 )]
 sealed class Leadership(Term term, NodeId leader)
 {
@@ -18,17 +18,24 @@ sealed class Leadership(Term term, NodeId leader)
 
     public Term Term => term;
 
-    /// <summary>None while there is no leader.</summary>
+    /// <summary>The leader, or <see cref="NodeId.None"/> if there is no leader.</summary>
     public NodeId Leader => leader;
 
-    /// <summary>Canceled when the term or the leader changes. Callbacks run on the thread pool.</summary>
+    /// <summary>
+    /// A token that is canceled when the term or the leader changes. Callbacks run on the thread pool.
+    /// </summary>
     public CancellationToken Ended => ended.Token;
 
-    /// <summary>The timestamp at which an election replaced a known leader, as in a planned transfer. Null for any
-    /// other period.</summary>
+    /// <summary>
+    /// The timestamp at which the election started, if this period is an election to replace a known leader, as in a
+    /// planned leadership transfer. Otherwise, the value is <c>null</c>.
+    /// </summary>
     public long? ElectionSince { get; private init; }
 
-    /// <summary>The next period. Publish it before calling <see cref="End"/>, so that retries find it.</summary>
+    /// <summary>
+    /// Creates the next leadership period. Publish the new period before calling <see cref="End"/> on the current
+    /// period, so that retries use the new period.
+    /// </summary>
     public Leadership Next(RaftStatus status, long timestamp) =>
         new(status.Term, status.Leader)
         {
@@ -41,8 +48,8 @@ sealed class Leadership(Term term, NodeId leader)
     /// <exception cref="OperationCanceledException">The caller's token was canceled.</exception>
     public async Task WaitForEndAsync(TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
-        await Task.Delay(timeout, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
+        await Task.Delay(timeout, time, linked.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

@@ -4,78 +4,90 @@ using Store.Raft;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Records when entries were written to the local log and became durable, and when there was no leader. The cost is a
-/// few timestamps per iteration of the loop. The loop's thread writes, and any thread reads.
+/// Records when entries were written to the local log, when they became durable, and when there was no leader. The
+/// overhead is a few clock reads per loop iteration. Only the replica thread updates the timings, but any thread can
+/// read them.
 /// </summary>
 public sealed class LogTimings(TimeProvider time)
 {
-    readonly Queue<LogWrite> underWay = new();
+    readonly Queue<LogWrite> pendingWrites = new();
     long oldest;
     ulong committed;
-    volatile TimeInterval leaderless = new(0, TimeInterval.Lasts);
+    volatile TimeInterval leaderless = new(0, TimeInterval.Ongoing);
 
-    /// <summary>How long the oldest write has been on its way to the disk; zero when there is none.</summary>
+    /// <summary>
+    /// The time for which the oldest pending write has been waiting for the disk, or zero if no write is pending.
+    /// </summary>
     public TimeSpan DiskWait =>
         Volatile.Read(ref oldest) is not 0 and var since ? time.GetElapsedTime(since) : TimeSpan.Zero;
 
-    /// <summary>The last time without a leader.</summary>
+    /// <summary>The most recent interval without a leader.</summary>
     public TimeInterval Leaderless => leaderless;
 
-    /// <summary>A majority has it: it is being applied, or has been.</summary>
+    /// <summary>
+    /// Returns whether a quorum has persisted the write, which means that it is being applied or has been applied.
+    /// </summary>
     public bool IsCommitted(LogWrite write) => write.Last.Value <= Volatile.Read(ref committed);
 
-    /// <summary>The entries are on their way to the disk. Null for a write without any.</summary>
-    public LogWrite? Logged(PersistRequest request)
+    /// <summary>Records the start of a log write. Returns <c>null</c> if the request contains no entries.</summary>
+    public LogWrite? RecordWrite(PersistRequest request)
     {
         if (request.Entries is not [.., var last])
             return null;
         var write = new LogWrite(last.Index, request.Sequence, time.GetTimestamp());
-        underWay.Enqueue(write);
-        Volatile.Write(ref oldest, underWay.Peek().Logged);
+        pendingWrites.Enqueue(write);
+        Volatile.Write(ref oldest, pendingWrites.Peek().Logged);
         return write;
     }
 
-    /// <param name="syncs">Those that have ended since the last call.</param>
+    /// <summary>Records the commit index and the completed syncs.</summary>
+    /// <param name="syncs">The syncs that have completed since the last call.</param>
     public void Advance(LogIndex commit, IReadOnlyList<LogSync> syncs)
     {
-        // Before the writes: what a member that is alone has written never looks as if it waited for others.
+        // Update the commit index first, so that a write in a single-member cluster never appears to be waiting for
+        // other members.
         Volatile.Write(ref committed, commit.Value);
         if (syncs.Count == 0)
             return;
         var now = time.GetTimestamp();
         for (var i = 0; i < syncs.Count; i++)
         {
-            while (underWay.TryPeek(out var write) && write.Sequence <= syncs[i].Sequence)
+            while (pendingWrites.TryPeek(out var write) && write.Sequence <= syncs[i].Sequence)
             {
-                underWay.Dequeue();
-                (write.Heard, write.Persisted) = (now, syncs[i].Ended);
+                pendingWrites.Dequeue();
+                (write.Observed, write.Persisted) = (now, syncs[i].Ended);
             }
         }
-        Volatile.Write(ref oldest, underWay.TryPeek(out var next) ? next.Logged : 0);
+        Volatile.Write(ref oldest, pendingWrites.TryPeek(out var next) ? next.Logged : 0);
     }
 
     public void LeaderChanged(bool hasLeader)
     {
         var now = time.GetTimestamp();
         if (!hasLeader)
-            leaderless = new(now, TimeInterval.Lasts);
-        else if (leaderless.IsNow)
-            leaderless = leaderless with { Ended = now };
+            leaderless = new(now, TimeInterval.Ongoing);
+        else if (leaderless.IsOngoing)
+            leaderless = leaderless with { End = now };
     }
 }
 
-/// <summary>A sync of the own log.</summary>
-/// <param name="Sequence">Up to this write all are durable.</param>
-/// <param name="Ended">A timestamp.</param>
+/// <summary>A completed sync of the local log.</summary>
+/// <param name="Sequence">The sequence number up to which all writes are durable.</param>
+/// <param name="Ended">The timestamp at which the sync completed.</param>
 public readonly record struct LogSync(ulong Sequence, long Ended);
 
-/// <summary>Entries that went to the own log together, in timestamps.</summary>
-/// <param name="Logged">Handed to the log; on a follower the leader has taken them then.</param>
+/// <summary>The timestamps of a batch of entries that were written to the local log together.</summary>
+/// <param name="Logged">
+/// The timestamp at which the entries were passed to the log. On a follower, the leader has accepted them by then.
+/// </param>
 public sealed record LogWrite(LogIndex Last, ulong Sequence, long Logged)
 {
-    /// <summary>Durable; zero until then.</summary>
+    /// <summary>The timestamp at which the write became durable, or zero while it is pending.</summary>
     public long Persisted { get; set; }
 
-    /// <summary>When the replica's thread was told. It may have been busy with a large request until then.</summary>
-    public long Heard { get; set; }
+    /// <summary>
+    /// The timestamp at which the replica thread observed the completed sync. A large request may have kept the thread
+    /// busy until then.
+    /// </summary>
+    public long Observed { get; set; }
 }

@@ -6,38 +6,41 @@ using Store.State;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// What waits for the loop's next turn. Many threads put in, the loop takes everything at once: one lock each way, one
-/// wake-up for whatever arrives while the loop works. Requests of clients are bounded; what the replica itself needs to
-/// go on (messages, acknowledgements of the disk) always fits, because Raft bounds it.
+/// Queues work for the next iteration of the replica loop. Many threads enqueue work, and the loop dequeues all of it
+/// at once. Each operation acquires the lock once, and a whole batch needs only one wake-up. The number of queued
+/// client requests is limited. Peer messages and disk acknowledgments are always accepted, because the replica needs
+/// them to make progress and Raft already limits their volume.
 /// </summary>
-/// <param name="requestBytesMax">Of all proposals together. The last one may go beyond it.</param>
-sealed class LoopInbox(int requestsMax, long requestBytesMax)
+/// <param name="maxRequestBytes">
+/// The limit on the total size of queued proposals. The last accepted proposal may exceed the limit.
+/// </param>
+sealed class LoopInbox(int maxRequests, long maxRequestBytes)
 {
     readonly Lock gate = new();
     readonly FutexEvent wakeup = new();
     Batch filling = new();
     Batch spare = new();
 
-    /// <summary>1 while the loop sleeps, or is about to.</summary>
+    /// <summary>Set to 1 while the loop is sleeping or about to sleep.</summary>
     int waiting;
-    bool readsHeld;
+    bool readsDeferred;
     bool stopped;
 
-    /// <summary>False: too many requests wait already, or the loop has ended.</summary>
-    public bool TryPropose(ulong requestId, ReadOnlyMemory<byte> command, Proposal answer)
+    /// <summary>Queues a proposal. Returns <c>false</c> if the queue is full or the loop has stopped.</summary>
+    public bool TryPropose(ulong requestId, ReadOnlyMemory<byte> command, Proposal completion)
     {
         lock (gate)
         {
-            if (stopped || filling.Proposals.Count >= requestsMax || filling.ProposalBytes >= requestBytesMax)
+            if (stopped || filling.Proposals.Count >= maxRequests || filling.ProposalBytes >= maxRequestBytes)
                 return false;
-            filling.Proposals.Add((requestId, command, answer));
+            filling.Proposals.Add((requestId, command, completion));
             filling.ProposalBytes += command.Length;
         }
         Wake();
         return true;
     }
 
-    /// <summary>Joins the reads that the next turn asks for together.</summary>
+    /// <summary>Adds a read to the batch that shares the ReadIndex request of the next iteration.</summary>
     public Task<StoreError> Read()
     {
         Task<StoreError> read;
@@ -48,7 +51,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
             if (filling.Read is not null)
                 return filling.Read.Task;
             read = (filling.Read = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            if (readsHeld)
+            if (readsDeferred)
                 return read;
         }
         Wake();
@@ -60,7 +63,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         lock (gate)
         {
             if (stopped)
-                renewal.Answer.SetResult(new(StoreError.Stopped));
+                renewal.Completion.SetResult(new(StoreError.Stopped));
             else
                 filling.Renewals.Add(renewal);
         }
@@ -81,8 +84,10 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         Wake();
     }
 
-    /// <summary>Runs on the loop's thread. Whatever must not get lost when the loop has ended checks the
-    /// answer.</summary>
+    /// <summary>
+    /// Queues an action to run on the replica thread. Returns <c>false</c> if the loop has stopped, in which case the
+    /// action never runs.
+    /// </summary>
     public bool Post(Action<Replica> action)
     {
         lock (gate)
@@ -95,17 +100,21 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         return true;
     }
 
-    /// <summary>Everything that has arrived, waiting for something up to the time given. The batch is good until the
-    /// next call.</summary>
-    /// <param name="wait">How long at most.</param>
-    /// <param name="holdsReads">A read alone is no reason to end the wait: it comes along with whatever does.</param>
-    public Batch Take(TimeSpan wait, bool holdsReads)
+    /// <summary>
+    /// Dequeues all pending work, or waits if no work is pending. The returned batch is valid until the next call.
+    /// </summary>
+    /// <param name="wait">The maximum time to wait.</param>
+    /// <param name="deferReads">
+    /// Whether to keep waiting if the only pending work is read requests. Those requests are then returned with the
+    /// next batch.
+    /// </param>
+    public Batch Take(TimeSpan wait, bool deferReads)
     {
         spare.Clear();
         lock (gate)
         {
-            readsHeld = holdsReads;
-            if (!(holdsReads ? filling.IsEmptyButForReads : filling.IsEmpty) || wait <= TimeSpan.Zero)
+            readsDeferred = deferReads;
+            if (!(deferReads ? filling.IsEmptyExceptReads : filling.IsEmpty) || wait <= TimeSpan.Zero)
                 return Swap();
             waiting = 1;
         }
@@ -117,7 +126,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
         }
     }
 
-    /// <summary>From here on nothing is taken in; what was is handed out once more.</summary>
+    /// <summary>Stops accepting work and returns the work that is still queued.</summary>
     public Batch Stop()
     {
         lock (gate)
@@ -141,7 +150,7 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
 
     internal sealed class Batch
     {
-        public List<(ulong RequestId, ReadOnlyMemory<byte> Command, Proposal Answer)> Proposals { get; } = [];
+        public List<(ulong RequestId, ReadOnlyMemory<byte> Command, Proposal Completion)> Proposals { get; } = [];
         public long ProposalBytes { get; set; }
         public List<PendingRenewal> Renewals { get; } = [];
         public List<Message> Messages { get; } = [];
@@ -150,9 +159,9 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
 
         public List<LogSync> Syncs { get; } = [];
 
-        public bool IsEmpty => IsEmptyButForReads && Read is null;
+        public bool IsEmpty => IsEmptyExceptReads && Read is null;
 
-        public bool IsEmptyButForReads =>
+        public bool IsEmptyExceptReads =>
             Proposals.Count == 0
             && Messages.Count == 0
             && Syncs.Count == 0
@@ -172,4 +181,4 @@ sealed class LoopInbox(int requestsMax, long requestBytesMax)
     }
 }
 
-readonly record struct PendingRenewal(LeaseId Id, TaskCompletionSource<PeerRpcResponse> Answer);
+readonly record struct PendingRenewal(LeaseId Id, TaskCompletionSource<PeerRpcResponse> Completion);

@@ -1,30 +1,38 @@
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Measures how long the replica loop has made no progress. Progress is a finished turn, or CPU time used within a
-/// turn: a long apply keeps using CPU, and a thread that is blocked on a disk or a lock does not. Time is counted in
-/// timer callbacks, so a pause of the whole process does not count.
+/// Measures how long the replica loop has made no progress. The loop makes progress when it completes an iteration or
+/// uses CPU time. CPU time distinguishes a thread that is applying a large entry from a thread that is blocked on a
+/// disk or a lock. Time is measured by counting timer callbacks, so a pause of the whole process does not count as a
+/// stall.
 /// </summary>
 sealed class LoopWatchdog : IDisposable
 {
-    /// <summary>A blocked thread that is woken only to wait again uses less.</summary>
-    static readonly TimeSpan CpuProgressMin = TimeSpan.FromMilliseconds(1);
+    /// <summary>
+    /// The minimum CPU time that counts as progress. A blocked thread that wakes up briefly and blocks again stays
+    /// below this threshold.
+    /// </summary>
+    static readonly TimeSpan MinCpuProgress = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>A turn that takes longer is an endless loop, and its CPU time is no longer progress.</summary>
-    internal static readonly TimeSpan TurnMax = TimeSpan.FromMinutes(5);
+    /// <summary>
+    /// The duration after which an iteration is treated as an infinite loop, and its CPU time no longer counts as
+    /// progress.
+    /// </summary>
+    internal static readonly TimeSpan MaxIterationTime = TimeSpan.FromMinutes(5);
 
     readonly TimeSpan interval;
     readonly Func<TimeSpan> cpuTime;
     readonly ITimer timer;
     readonly Lock gate = new();
-    long turns;
-    long turnsSeen;
-    TimeSpan inTurn;
-    TimeSpan cpuSeen;
+    long iterations;
+    long lastIterations;
+    TimeSpan inIteration;
+    TimeSpan lastCpuTime;
     TimeSpan stalled;
 
-    /// <param name="interval">The longest that an idle loop waits between two turns.</param>
-    /// <param name="cpuTime">The CPU time of the loop's thread.</param>
+    /// <summary>Starts the watchdog timer.</summary>
+    /// <param name="interval">The maximum time that an idle loop waits between two iterations.</param>
+    /// <param name="cpuTime">Returns the CPU time of the replica thread.</param>
     public LoopWatchdog(TimeProvider time, TimeSpan interval, Func<TimeSpan> cpuTime)
     {
         (this.interval, this.cpuTime) = (interval, cpuTime);
@@ -40,17 +48,20 @@ sealed class LoopWatchdog : IDisposable
         }
     }
 
-    /// <summary>Called only by the loop's thread.</summary>
-    public void TurnEnded() => Volatile.Write(ref turns, turns + 1);
+    /// <summary>Records a completed iteration. Must be called only on the replica thread.</summary>
+    public void IterationCompleted() => Volatile.Write(ref iterations, iterations + 1);
 
     void Check()
     {
         lock (gate)
         {
-            var (turnsNow, cpuNow) = (Volatile.Read(ref turns), cpuTime());
-            inTurn = turnsNow == turnsSeen ? inTurn + interval : TimeSpan.Zero;
-            if (turnsNow != turnsSeen || (cpuNow - cpuSeen >= CpuProgressMin && inTurn < TurnMax))
-                (turnsSeen, cpuSeen, stalled) = (turnsNow, cpuNow, TimeSpan.Zero);
+            var (iterationsNow, cpuNow) = (Volatile.Read(ref iterations), cpuTime());
+            inIteration = iterationsNow == lastIterations ? inIteration + interval : TimeSpan.Zero;
+            if (
+                iterationsNow != lastIterations
+                || (cpuNow - lastCpuTime >= MinCpuProgress && inIteration < MaxIterationTime)
+            )
+                (lastIterations, lastCpuTime, stalled) = (iterationsNow, cpuNow, TimeSpan.Zero);
             else
                 stalled += interval;
         }

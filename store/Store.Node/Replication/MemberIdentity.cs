@@ -14,7 +14,10 @@ public sealed record MemberIdentity(ulong ClusterId, NodeId MemberId, string Nam
         return header;
     }
 
-    /// <summary>Completes the header of an answer that came out of the log, which knows its revision alone.</summary>
+    /// <summary>
+    /// Adds the cluster ID, member ID, term and leader to a response header. Applying a log entry sets only the
+    /// revision in the header.
+    /// </summary>
     public void Stamp(ResponseHeader header, RaftStatus raft)
     {
         header.ClusterId = ClusterId;

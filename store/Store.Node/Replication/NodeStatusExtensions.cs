@@ -5,7 +5,7 @@ using Store.State;
 
 namespace Store.Node.Replication;
 
-/// <summary>Properties derived from a node's status and view.</summary>
+/// <summary>Provides properties derived from a node's status and view.</summary>
 public static class NodeStatusExtensions
 {
     extension(INode node)
@@ -16,10 +16,13 @@ public static class NodeStatusExtensions
 
         public bool IsLearner => node.Status is var status && status.Config.Learners.Contains(status.Id);
 
-        /// <summary>The member serves no client requests until its state is replaced.</summary>
+        /// <summary>Whether the member is rejecting client requests until its state has been replaced.</summary>
         public bool IsRebuilding => node.Condition == StateCondition.Rebuilding;
 
-        /// <summary>The active alarms. A member that does not apply entries never sees its own in the log.</summary>
+        /// <summary>
+        /// The active alarms. This member's own CORRUPT alarm is added locally, because a member that has stopped
+        /// applying entries never applies the entry that raises the alarm.
+        /// </summary>
         public ImmutableArray<AlarmMember> Alarms
         {
             get
@@ -31,7 +34,9 @@ public static class NodeStatusExtensions
             }
         }
 
-        /// <summary>This member's state is not healthy, or a CORRUPT alarm stops the whole cluster.</summary>
+        /// <summary>
+        /// Whether this member's state is unhealthy, or a CORRUPT alarm has stopped the whole cluster.
+        /// </summary>
         public bool IsCorrupt => node.Condition != StateCondition.Healthy || node.View.Cluster.IsCorrupt;
     }
 }
@@ -40,7 +45,10 @@ public static class RaftStatusExtensions
 {
     extension(RaftStatus status)
     {
-        /// <summary>For logs, health checks and the status response; null unless the member is recovering.</summary>
+        /// <summary>
+        /// A description of the progress of Raft log recovery, or <c>null</c> if the member is not recovering. The text
+        /// appears in log messages, health checks and the status response.
+        /// </summary>
         public string? RecoveryText =>
             status.Recovery switch
             {

@@ -10,43 +10,48 @@ namespace Store.Node.Replication;
 /// </summary>
 sealed class PeerRpcHandler(ReplicaLoop loop)
 {
-    /// <summary>What the questions of one connection and their answers may take. Who reads no answers is not read
-    /// either.</summary>
-    const int BytesMax = 8 << 20;
+    /// <summary>
+    /// The memory limit for the requests and responses of one connection. If the peer stops reading responses, the
+    /// handler stops reading requests when this limit is reached.
+    /// </summary>
+    const int MaxBytes = 8 << 20;
 
-    /// <summary>A <see cref="FrameBuffer"/> takes so much for the shortest answer.</summary>
-    const int AnswerBytes = 16 << 10;
+    /// <summary>The memory that a <see cref="FrameBuffer"/> uses for even the shortest response.</summary>
+    const int MinResponseBytes = 16 << 10;
 
     public async Task ServeAsync(PipeReader input, PipeWriter output, CancellationToken cancellationToken)
     {
-        // The loop below is the only caller that waits.
-        using var memory = new ConcurrencyLimiter(new() { PermitLimit = BytesMax, QueueLimit = BytesMax });
+        // Only the loop below waits for permits, so the queue needs room for only one request.
+        using var memory = new ConcurrencyLimiter(new() { PermitLimit = MaxBytes, QueueLimit = MaxBytes });
         using var writing = new SemaphoreSlim(1, 1);
         await foreach (var (type, payload) in PeerFrames.EnumerateAsync(input, cancellationToken))
         {
-            var place = await memory.AcquireAsync(Math.Min(BytesMax, AnswerBytes + payload.Length), cancellationToken);
-            var answer = type switch
+            var lease = await memory.AcquireAsync(
+                Math.Min(MaxBytes, MinResponseBytes + payload.Length),
+                cancellationToken
+            );
+            var pendingResponse = type switch
             {
                 FrameType.Request => RespondAsync(payload, cancellationToken),
                 FrameType.Ping => Task.FromResult(Pong()),
                 _ => throw new InvalidDataException($"unexpected frame {type}"),
             };
-            _ = SendAsync(answer, place, output, writing, cancellationToken);
+            _ = SendAsync(pendingResponse, lease, output, writing, cancellationToken);
         }
     }
 
     async Task SendAsync(
-        Task<FrameBuffer> answer,
-        RateLimitLease place,
+        Task<FrameBuffer> pendingResponse,
+        RateLimitLease lease,
         PipeWriter output,
         SemaphoreSlim writing,
         CancellationToken cancellationToken
     )
     {
-        using var held = place;
+        using var held = lease;
         try
         {
-            var frame = await answer;
+            var frame = await pendingResponse;
             await writing.WaitAsync(cancellationToken);
             try
             {
@@ -58,13 +63,14 @@ sealed class PeerRpcHandler(ReplicaLoop loop)
                 writing.Release();
             }
         }
-        catch (Exception e) when (e is InvalidOperationException || PeerServer.EndsConnection(e))
+        catch (Exception e) when (e is InvalidOperationException || PeerServer.IsConnectionClosure(e))
         {
-            // The connection is gone: the asker finds that out by itself.
+            // The connection is closed, which the caller detects on its side.
         }
         catch (Exception e)
         {
-            // Nobody foresaw it, and whoever asked would wait in vain.
+            // Stop the member, because the exception is unexpected and the caller would otherwise never receive a
+            // response.
             loop.Failed(e);
         }
     }

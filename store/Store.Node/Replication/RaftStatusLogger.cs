@@ -4,7 +4,8 @@ using Store.Raft;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Logs elections and configuration changes with the messages of etcd's Raft, on the replica thread.
+/// Logs elections and configuration changes with the same messages as etcd's Raft library. It runs on the replica
+/// thread.
 /// </summary>
 sealed class RaftStatusLogger(ILogger logger)
 {
@@ -12,9 +13,14 @@ sealed class RaftStatusLogger(ILogger logger)
 
     RaftStatus? previous;
 
-    /// <param name="status">After a turn: what came and went within it is not told.</param>
-    /// <param name="diskHangs">Why a leader steps down that has its followers.</param>
-    public void LogChanges(RaftStatus status, bool diskHangs)
+    /// <summary>Logs the changes since the previous call.</summary>
+    /// <param name="status">
+    /// The status at the end of a loop iteration. Transient changes within the iteration are not logged.
+    /// </param>
+    /// <param name="isDiskStalled">
+    /// Whether the disk is stalled. This is used to explain why a leader stepped down even though it had a quorum.
+    /// </param>
+    public void LogChanges(RaftStatus status, bool isDiskStalled)
     {
         var before = previous;
         previous = status;
@@ -26,7 +32,7 @@ sealed class RaftStatusLogger(ILogger logger)
                 Write(
                     "SteppedDown",
                     $"{status.Id} stepped down to follower since"
-                        + $" {(diskHangs ? "its disk hangs" : "quorum is not active")}",
+                        + $" {(isDiskStalled ? "its disk is stalled" : "quorum is not active")}",
                     LogLevel.Warning
                 );
             Write("RoleChanged", $"{status.Id} became {NameOf(status.Role)} at term {status.Term}");

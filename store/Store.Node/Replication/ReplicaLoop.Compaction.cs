@@ -2,45 +2,58 @@ using Store.State;
 
 namespace Store.Node.Replication;
 
-/// <content>Deletes what compaction has given up, in small steps between turns.</content>
+/// <content>Deletes the rows of compacted revisions in small steps between loop iterations.</content>
 public sealed partial class ReplicaLoop
 {
     readonly CompactionBatchSizer compactionBatches = new();
-    bool compactionLeft = true;
+    bool hasCompactionWork = true;
     long? compactionSince;
 
-    /// <summary>What a compaction has given up is deleted. Called on the loop's thread; must return at once.</summary>
+    /// <summary>
+    /// The callback for when all rows of a compaction have been deleted. It runs on the replica thread and must not
+    /// block.
+    /// </summary>
     internal Action<Revision, TimeSpan> Compacted { get; set; } = (_, _) => { };
 
-    /// <summary>Null: all. What is behind it waits: the loop asks again after the next apply or tick.</summary>
+    /// <summary>
+    /// Returns the revision up to which rows may be deleted, or <c>null</c> if there is no limit. Deleting rows with
+    /// later revisions is postponed. The loop checks the limit again after it applies entries or processes a tick.
+    /// </summary>
     internal Func<Revision?> DeletableUpTo { get; set; } = () => null;
 
-    /// <summary>One step, and more until it has looked at twice as many rows as the turn has written. Else it would
-    /// fall behind for good under a load of large transactions.</summary>
+    /// <summary>
+    /// Runs at least one compaction step. Further steps run until compaction has visited twice as many rows as the
+    /// current loop iteration wrote. Otherwise, a steady load of large transactions would write rows faster than
+    /// compaction can delete them.
+    /// </summary>
     void Compact(bool busy, long written)
     {
-        var (began, enough) = (time.GetTimestamp(), replica.State.CompactionVisits + 2 * written);
+        var (started, targetVisits) = (time.GetTimestamp(), replica.State.CompactionVisits + 2 * written);
         do
         {
-            compactionLeft = CompactSome(compactionBatches.Rows(busy));
-        } while (compactionLeft && replica.State.CompactionVisits < enough && time.GetElapsedTime(began) < TurnMax);
+            hasCompactionWork = CompactStep(compactionBatches.NextBatchSize(busy));
+        } while (
+            hasCompactionWork
+            && replica.State.CompactionVisits < targetVisits
+            && time.GetElapsedTime(started) < TimeSlice
+        );
     }
 
-    bool CompactSome(int rows)
+    bool CompactStep(int rows)
     {
         if (!replica.State.IsCompacting)
-            return replica.CompactSome(rows);
-        var began = time.GetTimestamp();
-        compactionSince ??= began;
-        var isLeft = replica.CompactSome(rows, DeletableUpTo());
-        var step = time.GetElapsedTime(began);
-        // The last step ends before it has looked at so many rows.
-        if (isLeft)
-            compactionBatches.Took(rows, step);
+            return replica.CompactBatch(rows);
+        var started = time.GetTimestamp();
+        compactionSince ??= started;
+        var hasMore = replica.CompactBatch(rows, DeletableUpTo());
+        var step = time.GetElapsedTime(started);
+        // Exclude the last step from the estimate, because it visits fewer rows than requested.
+        if (hasMore)
+            compactionBatches.Record(rows, step);
         ReplicationMetrics.CompactionPauseMilliseconds.Record(step.TotalMilliseconds);
         ReplicationMetrics.CompactedKeys.Set(replica.State.CompactedRows);
         if (replica.State.IsCompacting)
-            return isLeft;
+            return hasMore;
         var took = time.GetElapsedTime(compactionSince.Value);
         ReplicationMetrics.CompactionMilliseconds.Record(took.TotalMilliseconds);
         ReplicationMetrics.LastCompaction.Set(time.GetUtcNow().ToUnixTimeSeconds());
@@ -49,5 +62,5 @@ public sealed partial class ReplicaLoop
         return false;
     }
 
-    public Task<bool> IsCompactingAsync() => AskAsync(static replica => replica.State.IsCompacting);
+    public Task<bool> IsCompactingAsync() => QueryAsync(static replica => replica.State.IsCompacting);
 }

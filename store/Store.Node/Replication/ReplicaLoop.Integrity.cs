@@ -6,36 +6,40 @@ using Store.Storage;
 
 namespace Store.Node.Replication;
 
-/// <content>Publishes the condition of this member's state, and compares the content of all members.</content>
+/// <content>Publishes the condition of this member's state and compares the data of all members.</content>
 public sealed partial class ReplicaLoop
 {
-    /// <summary>Reading everything takes its time.</summary>
+    /// <summary>The timeout of a corruption check, which is long because the check reads all data.</summary>
     static readonly TimeSpan ContentTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>Whoever needs a snapshot asks ten times a second.</summary>
-    static readonly TimeSpan WithheldPause = TimeSpan.FromMinutes(1);
+    /// <summary>
+    /// The minimum interval between log messages that report a withheld snapshot. The limit is needed because a member
+    /// that needs a snapshot requests it ten times per second.
+    /// </summary>
+    static readonly TimeSpan WithheldLogInterval = TimeSpan.FromMinutes(1);
 
     ImmutableSortedSet<NodeId> diverged = [];
     ImmutableSortedSet<NodeId> corrupted = [];
     volatile StateCondition condition;
     volatile bool unrepairable;
-    CancellationTokenSource distrusted = new();
+    CancellationTokenSource stateInvalidated = new();
 
     public StateCondition Condition => condition;
 
     public StoreError CorruptReadError =>
         unrepairable || view.Cluster.Members.Count == 1 ? StoreError.StateCorrupt : StoreError.MemberRebuilding;
 
-    public CancellationToken Distrusted => Volatile.Read(ref distrusted).Token;
+    public CancellationToken StateInvalidated => Volatile.Read(ref stateInvalidated).Token;
 
     /// <summary>
-    /// At the leader: reads everything that members hold at the present revision and compares it (HashKV). The running
-    /// hash tells whether members have applied the same; this finds what changed on a disk afterwards, behind the back
-    /// of every checksum. A member that cannot read its state is left out: it reports that itself.
+    /// Compares the HashKV results of all members at the current revision. This method runs on the leader. The
+    /// continuous hash comparison verifies only that members applied the same entries. This check also finds data that
+    /// changed on disk afterward without causing a checksum error. A member that cannot read its state is skipped,
+    /// because it reports the corruption itself.
     /// </summary>
-    /// <returns>False if this member is not the leader, or loses its leadership meanwhile.</returns>
+    /// <returns><c>false</c> if this member is not the leader or loses leadership during the check.</returns>
     internal Task<bool> CompareContentAsync(CancellationToken cancellationToken) =>
-        DuringAsync(leadership, CompareContentAsLeaderAsync, cancellationToken);
+        RunDuringLeadershipAsync(leadership, CompareContentAsLeaderAsync, cancellationToken);
 
     async Task<bool> CompareContentAsLeaderAsync(CancellationToken cancellationToken)
     {
@@ -46,38 +50,38 @@ public sealed partial class ReplicaLoop
         var own = await HashAsync(published, published.Revision, cancellationToken);
         if (own.Error != StoreError.None)
             return false;
-        comparison.Tell(now.Id, own.Hash);
+        comparison.Record(now.Id, own.Hash);
         var others = now.Config.Voters.Concat(now.Config.Learners).Where(member => member != now.Id).ToList();
         var request = new PeerRpcRequest(PeerRpcMethod.HashKv, published.Revision.Value);
-        var answers = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             others.Select(member => CallAsync(member, request, ContentTimeout, cancellationToken))
         );
         for (var i = 0; i < others.Count; i++)
         {
-            // Compacted in between: what is gone cannot be compared.
-            if (answers[i] is (StoreError.None, var hash, var compacted) && compacted == own.Compacted.Value)
-                comparison.Tell(others[i], (uint)hash);
+            // Skip members whose compacted revision differs, because their hashes are not comparable.
+            if (responses[i] is (StoreError.None, var hash, var compacted) && compacted == own.Compacted.Value)
+                comparison.Record(others[i], (uint)hash);
         }
 
-        var verdict = comparison.Judge(now.Config);
+        var verdict = comparison.Evaluate(now.Config);
         ReplicationLog.ContentCompared(logger, published.Revision.Value, comparison.Count, verdict.Diverged.Count);
         Post(replica => replica.ReportDiverged(verdict.Undecidable ? [NodeId.None] : verdict.Diverged));
         return true;
     }
 
-    /// <summary>Has the leader compare the content of all members.</summary>
-    /// <returns>False if there is no leader, or it did not complete the comparison.</returns>
+    /// <summary>Requests that the leader compare the data of all members.</summary>
+    /// <returns><c>false</c> if there is no leader or the leader did not complete the comparison.</returns>
     public async Task<bool> CompareContentAtLeaderAsync(CancellationToken cancellationToken)
     {
         var current = leadership;
-        return !current.Leader.IsNone && await DuringAsync(current, CompareAsync, cancellationToken);
+        return !current.Leader.IsNone && await RunDuringLeadershipAsync(current, CompareAsync, cancellationToken);
 
         async Task<bool> CompareAsync(CancellationToken ended) =>
             await CallAsync(current.Leader, new(PeerRpcMethod.CompareContent), ContentTimeout, ended)
                 is { Error: StoreError.None };
     }
 
-    async Task<PeerRpcResponse> HashKvHereAsync(Revision revision, CancellationToken cancellationToken)
+    async Task<PeerRpcResponse> HashKvLocalAsync(Revision revision, CancellationToken cancellationToken)
     {
         if (await ReadIndexAsync(cancellationToken) is not StoreError.None and var error)
             return new(error);
@@ -85,7 +89,9 @@ public sealed partial class ReplicaLoop
         return new(result.Error, result.Hash, result.Compacted.Value);
     }
 
-    /// <summary>Returns StateCorrupt if the state cannot be read.</summary>
+    /// <summary>
+    /// Computes the HashKV of a view. Returns <see cref="StoreError.StateCorrupt"/> if the state cannot be read.
+    /// </summary>
     static async Task<HashResult> HashAsync(StateView view, Revision revision, CancellationToken cancellationToken)
     {
         try
@@ -103,20 +109,20 @@ public sealed partial class ReplicaLoop
         }
     }
 
-    /// <summary>To a member that needs it, unless it may be the wrong one.</summary>
+    /// <summary>Sends a snapshot to a member that needs one, unless this member's state may be corrupt.</summary>
     void SendState(NodeId to)
     {
-        if (!replica.IsStateInDoubt)
+        if (!replica.IsStateSuspect)
         {
             SendSnapshot(to);
             return;
         }
         replica.ReportSnapshot(to, LogIndex.Zero, delivered: false);
-        if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheld.TryAcquire())
+        if (replica.Condition == StateCondition.Healthy && !replica.State.IsCorrupt && withheldLogLimiter.TryAcquire())
             ReplicationLog.SnapshotWithheld(logger, to.ToString());
     }
 
-    void FollowVerdicts(StateView published)
+    void LogCorruptionChanges(StateView published)
     {
         var cluster = published.Cluster;
         if (ReferenceEquals(cluster.Diverged, diverged) && ReferenceEquals(cluster.Corrupted, corrupted))
@@ -135,8 +141,11 @@ public sealed partial class ReplicaLoop
         (diverged, corrupted) = (cluster.Diverged, cluster.Corrupted);
     }
 
-    /// <summary>After a new view is published, so that the view of a replaced state is never served.</summary>
-    void FollowCondition()
+    /// <summary>
+    /// Publishes changes to the health of the state machine. Call this method only after the new view is published.
+    /// Otherwise, the member could resume serving requests from the state that was just replaced.
+    /// </summary>
+    void PublishCondition()
     {
         var (before, wasUnrepairable) = (condition, unrepairable);
         if (replica.Condition == before && replica.IsUnrepairable == wasUnrepairable)
@@ -156,8 +165,9 @@ public sealed partial class ReplicaLoop
             ReplicationLog.StateRebuilding(logger);
         else if (condition == StateCondition.Degraded && before == StateCondition.Rebuilding)
             ReplicationLog.RebuildPostponed(logger);
-        // The callbacks run on the thread pool. The source is not disposed: streams may still hold its token.
+        // The callbacks run on the thread pool. The token source is not disposed because streams may still use its
+        // token.
         if (condition is StateCondition.Rebuilding or StateCondition.Halted)
-            _ = Interlocked.Exchange(ref distrusted, new()).CancelAsync();
+            _ = Interlocked.Exchange(ref stateInvalidated, new()).CancelAsync();
     }
 }

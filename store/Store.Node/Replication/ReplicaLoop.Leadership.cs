@@ -2,10 +2,10 @@ using Store.Raft;
 
 namespace Store.Node.Replication;
 
-/// <content>Requests that only the leader can serve, and what a leader change does to them.</content>
+/// <content>Tracks leader changes and cancels the requests that depend on the previous leader.</content>
 public sealed partial class ReplicaLoop
 {
-    static readonly TimeSpan LeaderRetryPause = TimeSpan.FromMilliseconds(50);
+    static readonly TimeSpan LeaderRetryDelay = TimeSpan.FromMilliseconds(50);
 
     volatile Leadership leadership;
 
@@ -21,7 +21,7 @@ public sealed partial class ReplicaLoop
         }
     }
 
-    void FollowLeadership(RaftStatus now)
+    void UpdateLeadership(RaftStatus now)
     {
         var previous = leadership;
         if (now.Term == previous.Term && now.Leader == previous.Leader)
@@ -30,18 +30,18 @@ public sealed partial class ReplicaLoop
         previous.End();
     }
 
-    /// <summary>Runs work that is pointless once the leadership has ended.</summary>
-    /// <returns>False if the leadership ended first.</returns>
-    static async Task<bool> DuringAsync(
+    /// <summary>Runs an operation and cancels it when the leadership period ends.</summary>
+    /// <returns>The result of the operation, or <c>false</c> if the leadership period ended first.</returns>
+    static async Task<bool> RunDuringLeadershipAsync(
         Leadership current,
         Func<CancellationToken, Task<bool>> work,
         CancellationToken cancellationToken
     )
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(current.Ended, cancellationToken);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(current.Ended, cancellationToken);
         try
         {
-            return await work(either.Token);
+            return await work(linked.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

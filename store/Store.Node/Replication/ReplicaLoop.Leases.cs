@@ -6,16 +6,19 @@ using Store.State;
 namespace Store.Node.Replication;
 
 /// <content>
-/// Leases live at the leader. A renewal there first joins a read round: only a leader that others still follow may
-/// renew, or a stalled one would renew what its successor has let run out. Elsewhere the question goes
-/// to the leader.
+/// Handles lease requests. Only the leader serves these requests, and other members forward them to the leader. A
+/// renewal first waits for a ReadIndex round to confirm leadership. Otherwise, a stalled former leader could renew a
+/// lease that the new leader has already expired.
 /// </content>
 public sealed partial class ReplicaLoop
 {
-    /// <summary>Renewals by the read round that they wait for.</summary>
+    /// <summary>The pending renewals, keyed by the ReadIndex round that they are waiting for.</summary>
     readonly Dictionary<ulong, List<PendingRenewal>> renewing = [];
 
-    /// <summary>See <see cref="LeaseRenewal.IsPending"/>.</summary>
+    /// <summary>
+    /// The lease renewals that must be retried after more entries have been applied. See
+    /// <see cref="LeaseRenewal.IsPending"/>.
+    /// </summary>
     List<PendingRenewal> pendingRenewals = [];
 
     public async Task<LeaseRenewal> RenewLeaseAsync(LeaseId id, CancellationToken cancellationToken)
@@ -30,27 +33,30 @@ public sealed partial class ReplicaLoop
         return new(response.Error, response.First, response.Second);
     }
 
-    Task<PeerRpcResponse> RenewHereAsync(LeaseId id)
+    Task<PeerRpcResponse> RenewLocalAsync(LeaseId id)
     {
-        var answer = NewAnswer<PeerRpcResponse>();
-        inbox.Renew(new(id, answer));
-        return answer.Task;
+        var completion = NewCompletionSource<PeerRpcResponse>();
+        inbox.Renew(new(id, completion));
+        return completion.Task;
     }
 
-    async Task<PeerRpcResponse> TimeToLiveHereAsync(LeaseId id)
+    async Task<PeerRpcResponse> TimeToLiveLocalAsync(LeaseId id)
     {
         if (await inbox.Read() is not StoreError.None and var error)
             return new(error);
-        var lease = await AskAsync(replica => replica.TimeToLive(id));
+        var lease = await QueryAsync(replica => replica.TimeToLive(id));
         return new(lease.Error, lease.GrantedSeconds, lease.RemainingSeconds);
     }
 
-    /// <summary>On every member, and those that have run out, too, as in etcd.</summary>
-    static void CountLeases(IReadOnlyList<IMessage> answers)
+    /// <summary>
+    /// Updates the lease metrics. As in etcd, every member counts grants and revocations, and expired leases count as
+    /// revoked.
+    /// </summary>
+    static void CountLeases(IReadOnlyList<IMessage> responses)
     {
-        for (var i = 0; i < answers.Count; i++)
+        for (var i = 0; i < responses.Count; i++)
         {
-            if (answers[i] is not LeaseGrantResponse granted)
+            if (responses[i] is not LeaseGrantResponse granted)
             {
                 ReplicationMetrics.LeasesRevoked.Add();
                 continue;
@@ -60,7 +66,7 @@ public sealed partial class ReplicaLoop
         }
     }
 
-    void AskToRenew(List<PendingRenewal> renewals)
+    void StartRenewals(List<PendingRenewal> renewals)
     {
         if (!replica.IsLeader)
         {
@@ -71,7 +77,7 @@ public sealed partial class ReplicaLoop
         replica.Read(lastReadId);
     }
 
-    void AnswerRenewals(ReadReply read)
+    void CompleteRenewals(ReadReply read)
     {
         if (!renewing.Remove(read.ReadId, out var renewals))
             return;
@@ -81,37 +87,40 @@ public sealed partial class ReplicaLoop
             Fail(renewals, read.Error);
     }
 
-    /// <summary>After each new view: what these wait for may be applied by now.</summary>
+    /// <summary>
+    /// Retries the pending renewals. Called after each new view, because the entries that they are waiting for may have
+    /// been applied.
+    /// </summary>
     void RetryRenewals()
     {
         if (pendingRenewals.Count == 0)
             return;
-        var again = pendingRenewals;
+        var retries = pendingRenewals;
         pendingRenewals = [];
-        Renew(again);
+        Renew(retries);
     }
 
     void Renew(List<PendingRenewal> renewals)
     {
-        foreach (var (id, answer) in renewals)
+        foreach (var (id, completion) in renewals)
         {
             var renewal = replica.RenewLease(id);
             if (renewal.IsPending)
             {
-                pendingRenewals.Add(new(id, answer));
+                pendingRenewals.Add(new(id, completion));
                 continue;
             }
             if (renewal.Error == StoreError.None)
                 ReplicationMetrics.LeasesRenewed.Add();
-            answer.TrySetResult(new(renewal.Error, renewal.TtlSeconds));
+            completion.TrySetResult(new(renewal.Error, renewal.TtlSeconds));
         }
     }
 
-    public Task<T> ReadLeasesAsync<T>(Func<LeaseReader, T> query) => AskAsync(replica => query(new(replica)));
+    public Task<T> ReadLeasesAsync<T>(Func<LeaseReader, T> query) => QueryAsync(replica => query(new(replica)));
 
     static void Fail(IEnumerable<PendingRenewal> renewals, StoreError error)
     {
         foreach (var renewal in renewals)
-            renewal.Answer.TrySetResult(new(error));
+            renewal.Completion.TrySetResult(new(error));
     }
 }

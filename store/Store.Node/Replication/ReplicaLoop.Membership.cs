@@ -7,8 +7,10 @@ using Store.State;
 
 namespace Store.Node.Replication;
 
-/// <content>Changes of membership are judged where it is known who is alive and how far each learner is: at the
-/// leader.</content>
+/// <content>
+/// Handles membership changes. The leader validates them, because only the leader knows which members are active and
+/// how far each learner has caught up.
+/// </content>
 public sealed partial class ReplicaLoop
 {
     public async Task<Reply> ChangeMembershipAsync(
@@ -22,15 +24,16 @@ public sealed partial class ReplicaLoop
         while (true)
         {
             var current = leadership;
-            var answer = await ChangeHereAsync(kind, change, cancellationToken);
-            if (answer.Error == StoreError.NotLeader && !current.Leader.IsNone && current.Leader != Status.Id)
-                answer = await ChangeAtLeaderAsync(current, kind, change, cancellationToken);
-            // Both errors guarantee that the change was not made, and never will be.
+            var response = await ChangeMembershipLocalAsync(kind, change, cancellationToken);
+            if (response.Error == StoreError.NotLeader && !current.Leader.IsNone && current.Leader != Status.Id)
+                response = await ForwardMembershipChangeAsync(current, kind, change, cancellationToken);
+            // Retrying is safe after NotLeader and NoLeader, because both errors guarantee that the change was not
+            // applied and never will be.
             var mayRetry =
-                answer.Error == StoreError.NotLeader || (answer.Error == StoreError.NoLeader && ExpectsLeader);
+                response.Error == StoreError.NotLeader || (response.Error == StoreError.NoLeader && ExpectsLeader);
             if (!mayRetry || time.GetElapsedTime(started) > options.RequestTimeout)
-                return answer;
-            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
+                return response;
+            await current.WaitForEndAsync(LeaderRetryDelay, time, cancellationToken);
         }
     }
 
@@ -40,32 +43,36 @@ public sealed partial class ReplicaLoop
         return (await RequestAsync(id, replica => replica.TransferLeadership(id, target), cancellationToken)).Error;
     }
 
-    /// <summary>Starts an operation on the loop's thread, and waits for the reply with the request ID.</summary>
+    /// <summary>Starts an operation on the replica thread and waits for the reply with the given request ID.</summary>
     async Task<Reply> RequestAsync(ulong id, Action<Replica> start, CancellationToken cancellationToken)
     {
-        var answer = new Proposal(null);
+        var response = new Proposal(null);
         var posted = inbox.Post(replica =>
         {
-            // The ID is in use if a peer repeats its request.
-            if (answers.TryAdd(id, answer))
+            // The ID is already in use if a peer repeats its request.
+            if (pendingProposals.TryAdd(id, response))
                 start(replica);
             else
-                answer.TrySetResult(new(id, StoreError.TooManyRequests, null));
+                response.TrySetResult(new(id, StoreError.TooManyRequests, null));
         });
-        return posted ? await answer.Task.WaitAsync(cancellationToken) : new(id, StoreError.Stopped, null);
+        return posted ? await response.Task.WaitAsync(cancellationToken) : new(id, StoreError.Stopped, null);
     }
 
-    /// <summary>On the leader; elsewhere NotLeader.</summary>
-    internal async Task<Reply> ChangeHereAsync(
+    /// <summary>
+    /// Validates and proposes a membership change. Returns <see cref="StoreError.NotLeader"/> if this member is not the
+    /// leader.
+    /// </summary>
+    internal async Task<Reply> ChangeMembershipLocalAsync(
         ConfigChangeKind kind,
         MemberChange change,
         CancellationToken cancellationToken
     )
     {
         var id = change.RequestId;
-        // Another member may ask for anything, and what is proposed stands in the log of all.
-        if (ProposalCheck.Check(kind, change) is not StoreError.None and var flaw)
-            return new(id, flaw, null);
+        // Validate the change before proposing it, because a peer can send arbitrary input and a proposal is replicated
+        // to every member.
+        if (ProposalCheck.Check(kind, change) is not StoreError.None and var invalid)
+            return new(id, invalid, null);
         if (
             kind is not (ConfigChangeKind.Remove or ConfigChangeKind.Promote)
             && !MemberUrls.AreValid(change.Member.PeerURLs)
@@ -74,9 +81,11 @@ public sealed partial class ReplicaLoop
         return await RequestAsync(id, replica => replica.ChangeMembership(kind, change), cancellationToken);
     }
 
-    /// <summary>The leader's answer, given here only once the change is applied here too: the caller reads the members
-    /// from <see cref="View"/>.</summary>
-    async Task<Reply> ChangeAtLeaderAsync(
+    /// <summary>
+    /// Forwards a membership change to the leader. The reply is returned only after this member has also applied the
+    /// change, because the caller reads the member list from <see cref="View"/>.
+    /// </summary>
+    async Task<Reply> ForwardMembershipChangeAsync(
         Leadership current,
         ConfigChangeKind kind,
         MemberChange change,
@@ -84,8 +93,8 @@ public sealed partial class ReplicaLoop
     )
     {
         var request = new PeerRpcRequest(PeerRpcMethod.ChangeMembership, (long)kind, change.ToByteArray());
-        var asking = CallAsync(current.Leader, request, options.RequestTimeout, cancellationToken);
-        if (await UntilLeaderIsGoneAsync(asking, current) is not { Error: var error })
+        var call = CallAsync(current.Leader, request, options.RequestTimeout, cancellationToken);
+        if (await WaitForLeaderResponseAsync(call, current) is not { Error: var error })
         {
             var hasChanged = current.Ended.IsCancellationRequested;
             return new(change.RequestId, hasChanged ? StoreError.TimeoutDueToLeaderFail : StoreError.Timeout, null);
@@ -96,15 +105,18 @@ public sealed partial class ReplicaLoop
         return new(change.RequestId, error, null);
     }
 
-    /// <summary>A membership change is not idempotent, and only the old leader knows its outcome. After a planned
-    /// transfer that member still responds, so it is given one election timeout.</summary>
-    /// <returns>Null without a response.</returns>
-    async Task<PeerRpcResponse?> UntilLeaderIsGoneAsync(Task<PeerRpcResponse?> asking, Leadership current)
+    /// <summary>
+    /// Waits for the response to a forwarded membership change. If the leader changes, the wait continues for up to one
+    /// election timeout. A membership change is not idempotent, and only the old leader knows its outcome. After a
+    /// planned leadership transfer, the old leader can still respond.
+    /// </summary>
+    /// <returns>The response, or <c>null</c> if no response arrived.</returns>
+    async Task<PeerRpcResponse?> WaitForLeaderResponseAsync(Task<PeerRpcResponse?> call, Leadership current)
     {
-        await ((Task)asking.WaitAsync(current.Ended)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)call.WaitAsync(current.Ended)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            return await asking.WaitAsync(options.ElectionTimeout, time);
+            return await call.WaitAsync(options.ElectionTimeout, time);
         }
         catch (TimeoutException)
         {

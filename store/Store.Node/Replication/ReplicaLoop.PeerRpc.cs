@@ -5,31 +5,32 @@ using Store.State;
 
 namespace Store.Node.Replication;
 
-/// <content>Requests that a particular member must serve, which may be this one.</content>
+/// <content>Routes requests that a specific member must serve, which may be the local member.</content>
 public sealed partial class ReplicaLoop
 {
     internal async Task<PeerRpcResponse> HandleAsync(PeerRpcRequest request, CancellationToken cancellationToken) =>
         request.Method switch
         {
-            PeerRpcMethod.RenewLease => await RenewHereAsync(new(request.Argument)),
-            PeerRpcMethod.LeaseTimeToLive => await TimeToLiveHereAsync(new(request.Argument)),
+            PeerRpcMethod.RenewLease => await RenewLocalAsync(new(request.Argument)),
+            PeerRpcMethod.LeaseTimeToLive => await TimeToLiveLocalAsync(new(request.Argument)),
             PeerRpcMethod.ChangeMembership => new(
                 (
-                    await ChangeHereAsync(
+                    await ChangeMembershipLocalAsync(
                         (ConfigChangeKind)(byte)request.Argument,
                         MemberChange.Parser.ParseFrom(request.Body.Span),
                         cancellationToken
                     )
                 ).Error
             ),
-            PeerRpcMethod.HashKv => await HashKvHereAsync(new(request.Argument), cancellationToken),
+            PeerRpcMethod.HashKv => await HashKvLocalAsync(new(request.Argument), cancellationToken),
             PeerRpcMethod.CompareContent => new(
                 await CompareContentAsync(cancellationToken) ? StoreError.None : StoreError.NotLeader
             ),
             _ => throw new InvalidDataException("unknown request method"),
         };
 
-    /// <returns>Null if another member does not respond within the timeout.</returns>
+    /// <summary>Sends a request to a member, or handles it locally if the target is this member.</summary>
+    /// <returns>The response, or <c>null</c> if a remote member does not respond within the timeout.</returns>
     async Task<PeerRpcResponse?> CallAsync(
         NodeId member,
         PeerRpcRequest request,
@@ -40,8 +41,10 @@ public sealed partial class ReplicaLoop
             ? await HandleAsync(request, cancellationToken).WaitAsync(cancellationToken)
             : await network.CallAsync(member, request, timeout, cancellationToken);
 
-    /// <summary>Sends an idempotent request to the leader, and again to each new leader, until there is a final result
-    /// or the request timeout elapses.</summary>
+    /// <summary>
+    /// Sends an idempotent request to the leader, and retries with each new leader until there is a final result or the
+    /// request timeout elapses.
+    /// </summary>
     async Task<PeerRpcResponse> CallLeaderAsync(PeerRpcRequest request, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
@@ -61,14 +64,17 @@ public sealed partial class ReplicaLoop
             }
             catch (OperationCanceledException) when (current.Ended.IsCancellationRequested)
             {
-                // The next leader gets the request.
+                // The request is retried with the next leader.
             }
-            await current.WaitForEndAsync(LeaderRetryPause, time, cancellationToken);
+            await current.WaitForEndAsync(LeaderRetryDelay, time, cancellationToken);
         } while (time.GetElapsedTime(started) <= options.RequestTimeout);
         return new(StoreError.Timeout);
     }
 
-    /// <summary>False if another attempt may succeed. A leader that is stopping will have a successor.</summary>
+    /// <summary>
+    /// Returns whether an error is final. Returns <c>false</c> if a retry may succeed, for example because the leader
+    /// is stopping and a new leader will be elected.
+    /// </summary>
     bool IsFinal(StoreError error) =>
         error is StoreError.None or StoreError.LeaseNotFound || (error == StoreError.Stopped && stopping);
 }

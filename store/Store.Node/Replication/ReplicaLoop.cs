@@ -14,21 +14,23 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// The one thread that drives the <see cref="Replica"/>: feeds it inputs from a bounded queue and carries out its
-/// effects (log, peers, replies, watchers). Everything that serves clients talks to the replica through here.
-/// <para>
-/// A turn: take all that queued, feed it, then carry out effects until there are none, or until others have waited for
-/// long enough. It never waits for a disk or a socket: those have threads of their own, and their answers come back as
-/// inputs.
-/// </para>
+/// Drives the <see cref="Replica"/> on a single thread. The loop passes inputs from a bounded queue to the replica, and
+/// executes the resulting effects: log writes, peer messages, replies and watch events. All code that serves clients
+/// accesses the replica through this class.
+/// <para>Each iteration passes all pending inputs to the replica. It then executes effects until none remain or the
+/// time slice is used up. The loop never waits for a disk or a socket. I/O runs on other threads, which report their
+/// results to the loop as inputs.</para>
 /// </summary>
 public sealed partial class ReplicaLoop : INode, IDisposable
 {
-    /// <summary>What is left to do then waits for what has arrived meanwhile: a member that catches up has much to
-    /// apply.</summary>
-    static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(10);
+    /// <summary>
+    /// The maximum time that one iteration spends executing effects. Remaining effects are deferred until newly arrived
+    /// inputs have been processed. Otherwise, a member that is catching up would ignore its inputs until it had applied
+    /// its whole backlog.
+    /// </summary>
+    static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(10);
 
-    const int QueuedRequestsMax = 10_000;
+    const int MaxQueuedRequests = 10_000;
 
     readonly Replica replica;
     readonly LogWriter writer;
@@ -40,7 +42,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     readonly TickSource ticks;
     readonly MemberClock clock;
     readonly TokenBucket slowApplies;
-    readonly TokenBucket withheld;
+    readonly TokenBucket withheldLogLimiter;
     readonly RaftStatusLogger raftLog;
     readonly SlowLeaderLogger slowLeaderLog;
     readonly HeartbeatProxy heartbeatProxy;
@@ -48,7 +50,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     readonly LoopWatchdog watchdog;
     readonly PauseDetector pauses;
     readonly Thread thread;
-    readonly Dictionary<ulong, Proposal> answers = [];
+    readonly Dictionary<ulong, Proposal> pendingProposals = [];
     readonly Dictionary<ulong, TaskCompletionSource<StoreError>> reads = [];
     ulong lastRequestId;
     ulong lastReadId;
@@ -57,7 +59,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     NodeId knownLeader;
     LogIndex lastSkipped;
     bool restoring;
-    bool diskHangs;
+    bool isDiskStalled;
     volatile bool stopping;
 
     internal ReplicaLoop(
@@ -77,12 +79,12 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             time,
             logger
         );
-        inbox = new(QueuedRequestsMax, options.Memory.Proposals + options.RequestBytesMax);
+        inbox = new(MaxQueuedRequests, options.Memory.Proposals + options.MaxRequestBytes);
         ticks = new(time, options.HeartbeatInterval);
         Timings = new(time);
         clock = new(time, KernelClocks.SinceBoot, logger);
         slowApplies = TokenBucket.ForLogLines(time);
-        withheld = TokenBucket.OncePer(WithheldPause, time);
+        withheldLogLimiter = TokenBucket.OncePer(WithheldLogInterval, time);
         slowLeaderLog = new(time, options, logger);
         raftLog = new(logger);
         view = replica.State.View;
@@ -111,13 +113,18 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     public event Action<StateView>? Published;
 
-    /// <summary>Called on the loop's thread when another member leads, or none (<see cref="RaftStatus.Leader"/> is then
-    /// zero). Must return at once.</summary>
+    /// <summary>
+    /// Raised on the replica thread when the leader changes. <see cref="RaftStatus.Leader"/> is zero if there is no
+    /// leader. Handlers must not block.
+    /// </summary>
     internal event Action<RaftStatus>? LeadershipChanged;
 
     public event Action<GrantedToken>? TokenGranted;
 
-    /// <summary>Set before <see cref="Start"/>: what the loop cannot do itself.</summary>
+    /// <summary>
+    /// The callback that sends a snapshot to a member. Like the callbacks below, it performs work outside the loop and
+    /// must be set before <see cref="Start"/> is called.
+    /// </summary>
     internal Action<NodeId> SendSnapshot { get; set; } = _ => { };
 
     internal Action<SnapshotMetadata> InstallSnapshot { get; set; } = _ => { };
@@ -130,27 +137,28 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     internal void Start()
     {
-        FollowCondition();
+        PublishCondition();
         thread.Start();
     }
 
     public Task<Reply> ProposeAsync(Command command, IProposalTimings? timings = null)
     {
         var id = NextRequestId();
-        // In the log, a write that is going to be rejected would still use up the disk reserve.
+        // Reject the write before it reaches the Raft log. A write that is rejected only when it is applied would still
+        // use space from the disk reserve.
         if (view.Cluster.IsDiskFull && RequestValidation.QuotaCost(command) > 0)
             return Task.FromResult(new Reply(id, StoreError.NoSpace, null));
         command.RequestId = id;
-        replica.State.Seal(command, new(Random.Shared.NextInt64(1, long.MaxValue)));
-        // Encoded here, on the caller's thread: the loop's time is what bounds throughput.
+        replica.State.PrepareProposal(command, new(Random.Shared.NextInt64(1, long.MaxValue)));
+        // Encode on the caller's thread, because the replica thread is the throughput bottleneck.
         var size = command.CalculateSize();
-        if (size > options.RequestBytesMax)
+        if (size > options.MaxRequestBytes)
             return Task.FromResult(new Reply(id, StoreError.RequestTooLarge, null));
-        var bytes = EntryMemory.Take(size);
+        var bytes = EntryMemory.Allocate(size);
         command.WriteTo(bytes.Span);
-        var answer = new Proposal(timings);
-        return inbox.TryPropose(id, bytes, answer)
-            ? answer.Task
+        var completion = new Proposal(timings);
+        return inbox.TryPropose(id, bytes, completion)
+            ? completion.Task
             : Task.FromResult(new Reply(id, stopping ? StoreError.Stopped : StoreError.TooManyRequests, null));
     }
 
@@ -160,25 +168,25 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         return new(inbox.Read());
     }
 
-    /// <summary>Runs on the loop's thread between turns; for rare questions only.</summary>
-    internal Task<T> AskAsync<T>(Func<Replica, T> question)
+    /// <summary>Runs a query on the replica thread. Use this method only for infrequent queries.</summary>
+    internal Task<T> QueryAsync<T>(Func<Replica, T> query)
     {
-        var answer = NewAnswer<T>();
+        var completion = NewCompletionSource<T>();
         var posted = inbox.Post(replica =>
         {
             try
             {
-                answer.SetResult(question(replica));
+                completion.SetResult(query(replica));
             }
             catch (Exception e)
             {
-                answer.SetException(e);
+                completion.SetException(e);
                 throw;
             }
         });
         if (!posted)
-            answer.SetException(new OperationCanceledException("the member has stopped"));
-        return answer.Task;
+            completion.SetException(new OperationCanceledException("the member has stopped"));
+        return completion.Task;
     }
 
     internal void Receive(IReadOnlyList<Message> messages) => inbox.Receive(messages);
@@ -187,7 +195,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     internal bool Post(Action<Replica> action) => inbox.Post(action);
 
-    /// <summary>The engine's content was replaced; from here on the replica works on this state.</summary>
+    /// <summary>Switches the replica to the state that was restored from a snapshot.</summary>
     internal void Restored(StateMachine state) =>
         inbox.Post(replica =>
         {
@@ -195,7 +203,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             replica.Restored(state);
         });
 
-    /// <summary>Ends the thread; whoever still waits hears that the member has stopped.</summary>
+    /// <summary>Stops the thread and fails all pending requests with <see cref="StoreError.Stopped"/>.</summary>
     public void Dispose()
     {
         stopping = true;
@@ -205,7 +213,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         heartbeatProxy.Dispose();
         watchdog.Dispose();
         pauses.Dispose();
-        FailWaiting();
+        FailPendingRequests();
     }
 
     void Run()
@@ -215,8 +223,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             cpu.Attach();
             while (!stopping)
             {
-                Turn();
-                watchdog.TurnEnded();
+                RunIteration();
+                watchdog.IterationCompleted();
             }
         }
         catch (Exception e)
@@ -225,29 +233,31 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         }
     }
 
-    void Turn()
+    void RunIteration()
     {
-        var idle = compactionLeft || replica.HasEffects ? TimeSpan.Zero : ticks.UntilNext;
-        // A leader opens the next round of reads when the one under way is answered: until that message, or the next
-        // tick, there is nothing to do for a read.
-        var batch = inbox.Take(idle, holdsReads: reads.Count > 0 && replica.IsLeader);
+        var idle = hasCompactionWork || replica.HasEffects ? TimeSpan.Zero : ticks.UntilNext;
+        // A leader starts the next ReadIndex round only after the current round completes. While a round is in
+        // progress, new reads therefore do not need to wake the loop. They are picked up with the next response or
+        // tick.
+        var batch = inbox.Take(idle, deferReads: reads.Count > 0 && replica.IsLeader);
         var (busy, rowsBefore) = (!batch.IsEmpty, view.RowsIndexed);
-        Feed(batch);
-        GiveTicks();
-        var began = time.GetTimestamp();
-        // What has just come in is answered in this turn, however slow it is: the inbox of snapshots counts on that.
+        ProcessBatch(batch);
+        DeliverTicks();
+        var started = time.GetTimestamp();
+        // Always execute the effects of new inputs in this iteration, even if that exceeds the time slice.
+        // SnapshotInbox relies on this guarantee.
         if (replica.HasEffects)
             RunEffects();
-        while (replica.HasEffects && time.GetElapsedTime(began) < TurnMax)
+        while (replica.HasEffects && time.GetElapsedTime(started) < TimeSlice)
             RunEffects();
         var now = replica.Status;
-        FollowLeadership(now);
+        UpdateLeadership(now);
         status = now;
-        FollowCondition();
-        raftLog.LogChanges(status, diskHangs);
+        PublishCondition();
+        raftLog.LogChanges(status, isDiskStalled);
         if (status.Leader != knownLeader)
             OnLeaderChanged();
-        if (compactionLeft && !restoring)
+        if (hasCompactionWork && !restoring)
             Compact(busy, written: view.RowsIndexed - rowsBefore);
     }
 
@@ -257,66 +267,69 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         heartbeatProxy.Begin();
         var effects = replica.TakeEffects();
         heartbeatProxy.End();
-        RunEffects(effects, started, effects.Published is null ? 0 : Measure(started));
+        RunEffects(effects, started, effects.Published is null ? 0 : RecordApply(started));
     }
 
-    /// <summary>A leader that is blocked, not just busy, falls silent so that the others can replace it. A short write
-    /// stall of the engine is tolerated.</summary>
+    /// <summary>
+    /// Sends keepalive messages if the replica thread is busy, but not if it is blocked. A blocked leader must stop
+    /// sending heartbeats so that the other members can replace it. A short write stall in the storage engine is
+    /// tolerated.
+    /// </summary>
     void SendUnlessBlocked(IReadOnlyList<Message> keepAlives)
     {
         if (Stalled < 2 * options.ElectionTimeout)
             network.Send(keepAlives);
     }
 
-    void Feed(LoopInbox.Batch batch)
+    void ProcessBatch(LoopInbox.Batch batch)
     {
         if (batch.Syncs is [.., var last])
             replica.Persisted(last.Sequence);
         foreach (var message in batch.Messages)
         {
-            if (replica.DoubtOf(message) is { } doubt)
-                network.Validator.Reject(message.From, $"{message.GetType().Name}: {doubt}");
+            if (replica.ValidateMessage(message) is { } problem)
+                network.Validator.Reject(message.From, $"{message.GetType().Name}: {problem}");
             else
                 replica.Receive(message);
         }
         Timings.Advance(replica.CommitIndex, batch.Syncs);
-        foreach (var (id, command, answer) in batch.Proposals)
+        foreach (var (id, command, completion) in batch.Proposals)
         {
-            // Another member may have asked for a change of membership under an id that it has guessed.
-            if (answers.TryAdd(id, answer))
+            // The ID may be in use if a peer guessed it and used it for a membership change.
+            if (pendingProposals.TryAdd(id, completion))
                 replica.Propose(id, command);
             else
-                answer.TrySetResult(new(id, StoreError.TooManyRequests, null));
+                completion.TrySetResult(new(id, StoreError.TooManyRequests, null));
         }
         foreach (var action in batch.Actions)
             action(replica);
         if (batch.Renewals.Count > 0)
-            AskToRenew(batch.Renewals);
+            StartRenewals(batch.Renewals);
         if (batch.Read is not { } read)
             return;
         reads.Add(++lastReadId, read);
         replica.Read(lastReadId);
     }
 
-    void GiveTicks()
+    void DeliverTicks()
     {
-        var due = ticks.Take(out var skipped);
+        var due = ticks.ConsumeDueTicks(out var skipped);
         if (due == 0)
             return;
         replica.Clock = clock.ReadForTick();
         for (var i = 0; i < due; i++)
             replica.Tick();
-        compactionLeft |= replica.State.IsCompacting;
+        hasCompactionWork |= replica.State.IsCompacting;
         ReplicationMetrics.SlowReadIndexes.Set(replica.ReadIndexRetries);
         slowLeaderLog.LogSlowReads(replica.ReadIndexRetries, lastReadId);
         ReplicationMetrics.LeasesExpired.Set(replica.LeasesExpired);
-        if (replica.DiskHangs != diskHangs)
+        if (replica.IsDiskStalled != isDiskStalled)
         {
-            diskHangs = !diskHangs;
-            if (diskHangs)
-                ReplicationLog.DiskHangs(logger);
+            isDiskStalled = !isDiskStalled;
+            if (isDiskStalled)
+                ReplicationLog.DiskStalled(logger);
             else
-                ReplicationLog.DiskWorksAgain(logger);
+                ReplicationLog.DiskRecovered(logger);
         }
         if (skipped > TimeSpan.Zero && replica.IsLeader)
         {
@@ -327,24 +340,26 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             ReplicationLog.LoopStalled(logger, (long)skipped.TotalMilliseconds);
     }
 
-    /// <summary>A turn in which something was applied is taken for the apply: the rest of it only moves what is in
-    /// memory.</summary>
-    /// <returns>When it ended.</returns>
-    long Measure(long began)
+    /// <summary>
+    /// Records how long it took to apply a batch of entries. The replica's whole processing step is measured, because
+    /// its other work happens in memory and is negligible.
+    /// </summary>
+    /// <returns>The timestamp at which applying the entries finished.</returns>
+    long RecordApply(long started)
     {
         var ended = time.GetTimestamp();
-        var apply = time.GetElapsedTime(began, ended);
-        ApplyTimes.Record(replica.State.LastApplied.Operations, apply.TotalSeconds);
-        if (apply > options.SlowApply)
+        var apply = time.GetElapsedTime(started, ended);
+        ApplyDurations.Record(replica.State.LastApplied.Operations, apply.TotalSeconds);
+        if (apply > options.SlowApplyThreshold)
         {
             ReplicationMetrics.SlowApplies.Add();
             if (slowApplies.TryAcquire(out var suppressed))
                 ReplicationLog.ApplySlow(
                     logger,
                     GoDuration.Format(apply),
-                    GoDuration.Format(options.SlowApply),
+                    GoDuration.Format(options.SlowApplyThreshold),
                     "",
-                    AppliedText.Of(replica.State.LastApplied),
+                    AppliedBatchFormatter.Format(replica.State.LastApplied),
                     "",
                     suppressed
                 );
@@ -352,27 +367,32 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         return ended;
     }
 
-    /// <summary>Others first, then the own disk, then those who wait: what takes longest starts earliest.</summary>
-    /// <param name="applying">When the apply began that the effects came with, if any.</param>
+    /// <summary>
+    /// Executes the effects, starting with those that take longest to complete. Messages to peers are sent first, then
+    /// the local log write is started, and finally replies are returned to callers.
+    /// </summary>
+    /// <param name="applying">
+    /// The timestamp at which the replica started applying the entries that produced the effects, if it applied any.
+    /// </param>
     void RunEffects(Effects effects, long applying, long applied)
     {
         if (effects.Send.Count > 0)
             network.Send(effects.Send);
         if (effects.Persist is { } request)
         {
-            var write = Timings.Logged(request);
+            var write = Timings.RecordWrite(request);
             writer.Persist(request);
-            if (write is not null && answers.Count > 0)
+            if (write is not null && pendingProposals.Count > 0)
                 RecordWrite(request.Entries, write);
         }
         foreach (var token in effects.Tokens)
             TokenGranted?.Invoke(token);
-        // Before the answers belong to whoever asked.
+        // Count the lease responses before they are handed to the callers, which then own them.
         CountLeases(effects.Leases);
         if (effects.Published is { } published)
             Publish(published);
-        Answer(effects.Replies, applying, applied);
-        Answer(effects.Reads);
+        Complete(effects.Replies, applying, applied);
+        Complete(effects.Reads);
         foreach (var id in effects.SnapshotsNeeded)
             SendState(id);
         if (effects.Restore is { } snapshot)
@@ -380,8 +400,8 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             restoring = true;
             InstallSnapshot(snapshot);
         }
-        if (effects.CutLog is { } upTo)
-            writer.Cut(upTo);
+        if (effects.CompactLog is { } upTo)
+            writer.Compact(upTo);
         if (effects.FlushEngine)
             FlushEngine();
         if (effects.Removed)
@@ -391,29 +411,29 @@ public sealed partial class ReplicaLoop : INode, IDisposable
     void Publish(StateView published)
     {
         view = published;
-        compactionLeft = true;
-        if (replica.State.Refused > lastSkipped)
+        hasCompactionWork = true;
+        if (replica.State.LastSkippedIndex > lastSkipped)
         {
-            lastSkipped = replica.State.Refused;
-            ReplicationLog.EntryPassedOver(logger, lastSkipped.Value);
+            lastSkipped = replica.State.LastSkippedIndex;
+            ReplicationLog.EntrySkipped(logger, lastSkipped.Value);
         }
-        network.Follow(published.Cluster);
-        FollowVerdicts(published);
+        network.UpdateMembership(published.Cluster);
+        LogCorruptionChanges(published);
         Published?.Invoke(published);
         RetryRenewals();
     }
 
-    /// <summary>Those who wait here for one of the entries learn in which write it went to the log.</summary>
+    /// <summary>Associates pending proposals with the log write that contains their entries.</summary>
     void RecordWrite(IReadOnlyList<Entry> entries, LogWrite write)
     {
         for (var i = 0; i < entries.Count; i++)
         {
-            if (answers.TryGetValue(PutCommand.RequestIdOf(entries[i]), out var answer))
-                answer.Timings?.Write = write;
+            if (pendingProposals.TryGetValue(PutCommand.RequestIdOf(entries[i]), out var completion))
+                completion.Timings?.Write = write;
         }
     }
 
-    void Answer(IReadOnlyList<Reply> replies, long applying, long applied)
+    void Complete(IReadOnlyList<Reply> replies, long applying, long applied)
     {
         for (var i = 0; i < replies.Count; i++)
         {
@@ -427,16 +447,16 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             {
                 ReplicationMetrics.ProposalsFailed.Add();
             }
-            if (!answers.Remove(replies[i].RequestId, out var answer))
+            if (!pendingProposals.Remove(replies[i].RequestId, out var completion))
                 continue;
-            if (answer.Timings is { } request && replies[i].Result is not null)
+            if (completion.Timings is { } request && replies[i].Result is not null)
                 (request.Applying, request.Applied) = (applying, applied);
-            answer.TrySetResult(replies[i]);
+            completion.TrySetResult(replies[i]);
         }
         ReplicationMetrics.ProposalsPending.Set(replica.PendingCount);
     }
 
-    void Answer(IReadOnlyList<ReadReply> replies)
+    void Complete(IReadOnlyList<ReadReply> replies)
     {
         for (var i = 0; i < replies.Count; i++)
         {
@@ -448,7 +468,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
             if (reads.Remove(replies[i].ReadId, out var read))
                 read.TrySetResult(replies[i].Error);
             else
-                AnswerRenewals(replies[i]);
+                CompleteRenewals(replies[i]);
         }
     }
 
@@ -462,16 +482,17 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         RetryRenewals();
     }
 
-    void FailWaiting()
+    void FailPendingRequests()
     {
         var rest = inbox.Stop();
-        // Questions asked too late for a turn are still answered; nobody else touches the replica any more.
+        // Run the queries that arrived after the last iteration. This is safe because no other thread accesses the
+        // replica anymore.
         foreach (var action in rest.Actions)
             action(replica);
-        foreach (var (id, _, answer) in rest.Proposals)
-            answer.TrySetResult(new(id, StoreError.Stopped, null));
-        foreach (var (id, answer) in answers)
-            answer.TrySetResult(new(id, StoreError.Stopped, null));
+        foreach (var (id, _, completion) in rest.Proposals)
+            completion.TrySetResult(new(id, StoreError.Stopped, null));
+        foreach (var (id, completion) in pendingProposals)
+            completion.TrySetResult(new(id, StoreError.Stopped, null));
         rest.Read?.TrySetResult(StoreError.Stopped);
         foreach (var read in reads.Values)
             read.TrySetResult(StoreError.Stopped);
@@ -480,10 +501,12 @@ public sealed partial class ReplicaLoop : INode, IDisposable
 
     ulong NextRequestId() => Interlocked.Increment(ref lastRequestId);
 
-    /// <summary>The member's id, then a random start. A start taken from the wall clock could repeat after a restart,
-    /// and an old entry in the log would then answer a new request.</summary>
+    /// <summary>
+    /// Returns the first request ID, which combines the member ID with a random value. A value derived from the wall
+    /// clock could repeat after a restart, and an old log entry would then complete a new request.
+    /// </summary>
     static ulong FirstRequestId(NodeId id) => (id.Value << 48) | (ulong)Random.Shared.NextInt64(1L << 47);
 
-    /// <summary>Callers never run on the loop's thread.</summary>
-    static TaskCompletionSource<T> NewAnswer<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>Creates a completion source whose continuations never run on the replica thread.</summary>
+    static TaskCompletionSource<T> NewCompletionSource<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

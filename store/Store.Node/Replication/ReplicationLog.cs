@@ -48,7 +48,9 @@ static partial class ReplicationLog
     [LoggerMessage(Level = LogLevel.Information, Message = "deleted a role")]
     public static partial void RoleDeleted(ILogger logger, string roleName);
 
-    /// <param name="userName">The role's: etcd has it under this name.</param>
+    /// <summary>
+    /// Logs a granted permission. <paramref name="userName"/> is the role name, which etcd logs under this field name.
+    /// </summary>
     [LoggerMessage(Level = LogLevel.Information, Message = "granted/updated a permission to a user")]
     public static partial void PermissionGranted(ILogger logger, string userName, string permissionName);
 
@@ -93,35 +95,39 @@ static partial class ReplicationLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "rebuilding the state from a healthy member; client requests are rejected until that is done"
+        Message = "rebuilding the database from a healthy member; client requests are rejected until the rebuild"
+            + " completes"
     )]
     public static partial void StateRebuilding(ILogger logger);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "the rebuild did not complete and will be retried; until then only requests that need the corrupt"
-            + " data fail. Check the free space of this member and the log of the leader"
+        Message = "the rebuild did not complete and will be retried; in the meantime, requests fail only if they access"
+            + " the corrupt data. Check this member's free disk space and the leader's log output"
     )]
     public static partial void RebuildPostponed(ILogger logger);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the state is corrupt and no healthy member is available to rebuild it from; only requests that need"
-            + " the corrupt data fail. Bring back a healthy member, restore a backup, or run store salvage"
+        Message = "the database is corrupt and no healthy member is available to rebuild from; requests fail only if"
+            + " they access the corrupt data. Start a healthy member, restore a backup, or run `store salvage`"
     )]
     public static partial void StateUnrepairable(ILogger logger);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "a write needs corrupt data and no healthy member is available to rebuild the state from; only"
-            + " serializable reads are served. Bring back a healthy member, restore a backup, or run store salvage"
+        Message = "a write depends on corrupt data and no healthy member is available to rebuild from; only"
+            + " serializable reads are served. Start a healthy member, restore a backup, or run `store salvage`"
     )]
     public static partial void StateHalted(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "the state of this member is healthy again")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "this member's database is healthy again")]
     public static partial void StateHealthy(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "a member has reported a corrupt state; raised its CORRUPT alarm")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "a member reported that its database is corrupt; raised its CORRUPT alarm"
+    )]
     public static partial void PeerCorrupt(ILogger logger, string member, ulong index);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "cleared the CORRUPT alarm of a member")]
@@ -140,10 +146,10 @@ static partial class ReplicationLog
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the log holds an entry that cannot be applied, and all members pass over it; no member writes such"
-            + " an entry: look for who reaches the peer port"
+        Message = "skipped an invalid Raft log entry that a legitimate member would never write; review access to the"
+            + " peer port"
     )]
-    public static partial void EntryPassedOver(ILogger logger, ulong index);
+    public static partial void EntrySkipped(ILogger logger, ulong index);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "added member")]
     public static partial void MemberAdded(
@@ -173,37 +179,38 @@ static partial class ReplicationLog
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "no snapshot is sent: members differ, and the state of this one may be the wrong one; if that lasts,"
-            + " find out who is right (etcdctl endpoint hashkv --cluster), and replace the other"
+        Message = "not sending a snapshot because the members have diverged and this member's data may be incorrect; if"
+            + " this persists, compare the members with `etcdctl endpoint hashkv --cluster` and replace the incorrect"
+            + " one"
     )]
     public static partial void SnapshotWithheld(ILogger logger, string peer);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "the loop was stalled; ticks were skipped")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the replica loop stalled and skipped ticks")]
     public static partial void LoopStalled(ILogger logger, long stallMs);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "a write to the log has waited for longer than an election timeout: the disk hangs, and this member"
-            + " leaves the lead to others; look at the disk"
+        Message = "a WAL write has been pending for longer than an election timeout; this member will not act as leader"
+            + " while its disk is stalled, so check the disk"
     )]
-    public static partial void DiskHangs(ILogger logger);
+    public static partial void DiskStalled(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "the disk writes again")]
-    public static partial void DiskWorksAgain(ILogger logger);
+    [LoggerMessage(Level = LogLevel.Information, Message = "the disk is no longer stalled")]
+    public static partial void DiskRecovered(ILogger logger);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the state of this member differs from the other members'; it stops serving and is rebuilt from the"
-            + " leader"
+        Message = "this member's data has diverged from the other members; the member has stopped serving requests and"
+            + " will be rebuilt from the leader"
     )]
     public static partial void Diverged(ILogger logger, string member, ulong index);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "the state of a member differs from the other members'; it is being rebuilt"
+        Message = "a member's data has diverged from the other members and is being rebuilt"
     )]
     public static partial void PeerDiverged(ILogger logger, string member, ulong index);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "compared what members hold")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "compared the key-value hashes of the members")]
     public static partial void ContentCompared(ILogger logger, long revision, int members, int diverged);
 }

@@ -2,14 +2,16 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node.Replication;
 
-/// <summary>Metrics that the replica loop records.</summary>
+/// <summary>Defines the metrics that the replica loop records.</summary>
 public static class ReplicationMetrics
 {
-    /// <summary>Labels: op, success, version. See <see cref="ApplyTimes"/>.</summary>
+    /// <summary>
+    /// The apply duration, with the labels op, success and version. See <see cref="ApplyDurations"/>.
+    /// </summary>
     public static readonly Labeled<Histogram> ApplySeconds = MetricRegistry.LabeledHistogram(
         "etcd_server_apply_duration_seconds",
         "The latency distributions of v2 apply called by backend.",
-        Histogram.Doubling(0.0001, 20)
+        Histogram.ExponentialBuckets(0.0001, 20)
     );
 
     public static readonly Counter CompactedKeys = MetricRegistry.Counter(
@@ -20,13 +22,13 @@ public static class ReplicationMetrics
     public static readonly Histogram CompactionMilliseconds = MetricRegistry.Histogram(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
         "Bucketed histogram of db compaction total duration.",
-        Histogram.Doubling(100, 14)
+        Histogram.ExponentialBuckets(100, 14)
     );
 
     public static readonly Histogram CompactionPauseMilliseconds = MetricRegistry.Histogram(
         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
         "Bucketed histogram of db compaction pause duration.",
-        Histogram.Doubling(1, 13)
+        Histogram.ExponentialBuckets(1, 13)
     );
 
     public static readonly Counter HeartbeatSendFailures = MetricRegistry.Counter(
@@ -47,7 +49,7 @@ public static class ReplicationMetrics
     public static readonly Histogram LeaseTtlSeconds = MetricRegistry.Histogram(
         "etcd_debugging_lease_ttl_total",
         "Bucketed histogram of lease TTLs.",
-        Histogram.Doubling(1, 24)
+        Histogram.ExponentialBuckets(1, 24)
     );
 
     public static readonly Counter LeasesExpired = MetricRegistry.Counter(
@@ -97,11 +99,12 @@ public static class ReplicationMetrics
 
     public static readonly Counter StateCorrupt = MetricRegistry.Gauge(
         "storecluster_state_corrupt",
-        "1 while the state of this member is corrupt, has diverged or is being rebuilt."
+        "Whether this member's database is corrupt, has diverged or is being rebuilt. 1 if so, 0 otherwise."
     );
 
     public static readonly Counter StateUnrepairable = MetricRegistry.Gauge(
         "storecluster_state_unrepairable",
-        "1 while the state of this member is corrupt and no healthy member is available to rebuild it from."
+        "Whether this member's database is corrupt and no healthy member is available to rebuild from. 1 if so, 0"
+            + " otherwise."
     );
 }

@@ -7,24 +7,25 @@ using Store.Telemetry.Throttling;
 namespace Store.Node.Replication;
 
 /// <summary>
-/// Logs slow read index requests and late heartbeats with etcd's messages, on the replica thread. Alerts count these
-/// lines over minutes, so one every few seconds is enough.
+/// Logs slow ReadIndex requests and late heartbeats with etcd's messages. It runs on the replica thread. Alerting rules
+/// count these messages over several minutes, so logging one message every few seconds is enough.
 /// </summary>
 sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger logger)
 {
-    static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
-    readonly TokenBucket slowReads = TokenBucket.OncePer(Pause, time);
-    readonly TokenBucket failedReads = TokenBucket.OncePer(Pause, time);
-    readonly TokenBucket heartbeats = TokenBucket.OncePer(Pause, time);
+    readonly TokenBucket slowReads = TokenBucket.OncePer(LogInterval, time);
+    readonly TokenBucket failedReads = TokenBucket.OncePer(LogInterval, time);
+    readonly TokenBucket heartbeats = TokenBucket.OncePer(LogInterval, time);
     long retries;
 
-    /// <param name="now">How often a round of reads was asked again since the start.</param>
-    public void LogSlowReads(long now, ulong readId)
+    /// <summary>Logs a warning if a ReadIndex round was retried since the previous call.</summary>
+    /// <param name="totalRetries">The total number of ReadIndex retries since startup.</param>
+    public void LogSlowReads(long totalRetries, ulong readId)
     {
-        if (now == retries)
+        if (totalRetries == retries)
             return;
-        retries = now;
+        retries = totalRetries;
         if (slowReads.TryAcquire())
             ReplicationLog.ReadIndexSlow(logger, readId, "500ms");
     }
@@ -35,7 +36,8 @@ sealed class SlowLeaderLogger(TimeProvider time, NodeOptions options, ILogger lo
             ReplicationLog.ReadIndexTimedOut(logger, GoDuration.Format(options.RequestTimeout));
     }
 
-    /// <param name="skipped">So much later than three intervals.</param>
+    /// <summary>Logs a late heartbeat.</summary>
+    /// <param name="skipped">The time by which the delay exceeded three heartbeat intervals.</param>
     public void LogLateHeartbeat(TimeSpan skipped)
     {
         if (!heartbeats.TryAcquire())

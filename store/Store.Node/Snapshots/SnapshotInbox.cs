@@ -14,22 +14,23 @@ using Frames = System.Collections.Generic.IAsyncEnumerator<(
 namespace Store.Node.Snapshots;
 
 /// <summary>
-/// Takes in snapshots of the whole state. Once one is durable the core is told; when the core accepts it the loop asks
-/// for it by its point (<see cref="Take"/>). A snapshot that the core does not want, because the log caught up
-/// meanwhile, is thrown away.
-/// <para>
-/// One snapshot is received at a time, to bound the disk space. A transfer gives up its place as soon as this member
-/// enters a later term, or when its sender falls silent (<see cref="FrameChannel"/>).
-/// </para>
+/// Receives snapshots from other members. Once a snapshot is durable, it is offered to the Raft core. If the core
+/// accepts the snapshot, the replica loop retrieves it with <see cref="TakeAccepted"/>. If the core ignores the
+/// snapshot because the log has caught up in the meantime, the snapshot is deleted.
+/// <para>Only one snapshot is received at a time, to limit disk usage. A transfer is aborted as soon as this member
+/// enters a later term or the sender stops responding (see <see cref="FrameChannel"/>).</para>
 /// </summary>
 sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, TimeProvider time, ILogger logger)
     : IDisposable
 {
-    /// <summary>The sender retries as soon as the connection closes, and flushes its state for every attempt.</summary>
-    static readonly TimeSpan DiskFullPause = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The delay before the connection is closed when the disk is full. The delay throttles the sender, which retries
+    /// as soon as the connection closes and flushes its state for every attempt.
+    /// </summary>
+    static readonly TimeSpan DiskFullDelay = TimeSpan.FromSeconds(1);
 
     readonly Lock gate = new();
-    readonly SemaphoreSlim oneAtATime = new(1, 1);
+    readonly SemaphoreSlim transferLock = new(1, 1);
     ReceivedSnapshot? waiting;
 
     public async Task ReceiveAsync(
@@ -50,45 +51,45 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         {
             await using var frames = channel.ReceiveAsync(channel.Aborted).GetAsyncEnumerator(channel.Aborted);
             await TransferAsync(from, channel, frames);
-            await channel.SendAsync(FrameType.SnapshotTaken, default, channel.Aborted);
+            await channel.SendAsync(FrameType.SnapshotAck, default, channel.Aborted);
         }
         catch (Exception e)
         {
-            SnapshotMetrics.ReceiveFailures.Of(("From", from.ToString())).Add();
+            SnapshotMetrics.ReceiveFailures.WithLabels(("From", from.ToString())).Add();
             if ((e is StorageException ? e.Message : channel.AbortReason) is not { } reason)
                 throw;
-            // The sender sees the connection close and tries again.
+            // The sender retries when the connection closes.
             SnapshotLog.SnapshotNotReceived(logger, from.ToString(), reason);
             if (e is StorageException { ExitCode: ExitCode.DiskFull })
-                await Task.Delay(DiskFullPause, time, cancellationToken);
+                await Task.Delay(DiskFullDelay, time, cancellationToken);
         }
     }
 
     async Task TransferAsync(NodeId from, FrameChannel channel, Frames frames)
     {
         if (!await frames.MoveNextAsync() || frames.Current.Type != FrameType.SnapshotBegin)
-            throw new InvalidDataException("the snapshot does not begin with its term");
-        var term = new Term(new PayloadReader(frames.Current.Payload).Long());
+            throw new InvalidDataException("the snapshot transfer does not start with the sender's term");
+        var term = new Term(new PayloadReader(frames.Current.Payload).ReadUInt64());
         using var arrived = new CancellationTokenSource();
         var watching = AbortAfterAsync(term, channel, arrived.Token);
         try
         {
-            await oneAtATime.WaitAsync(channel.Aborted);
+            await transferLock.WaitAsync(channel.Aborted);
             try
             {
                 loop.Post(static replica => replica.ReportReceiveStarted());
-                var received = await store.ReceiveAsync(PiecesAsync(from, frames), channel.Aborted);
-                // A complete snapshot is valid in every term.
+                var received = await store.ReceiveAsync(ReadChunksAsync(from, frames), channel.Aborted);
+                // Stop watching for term changes, because a fully received snapshot is valid in any term.
                 await arrived.CancelAsync();
-                Check(received, new(from, self, term, received.Metadata));
+                Validate(received, new(from, self, term, received.Metadata));
                 SnapshotLog.SnapshotReceived(logger, from.ToString(), received.Metadata.Index.Value);
-                SnapshotMetrics.Received.Of(("From", from.ToString())).Add();
+                SnapshotMetrics.Received.WithLabels(("From", from.ToString())).Add();
                 await OfferAsync(received, from, term);
             }
             finally
             {
                 loop.Post(static replica => replica.ReportReceiveEnded());
-                oneAtATime.Release();
+                transferLock.Release();
             }
         }
         finally
@@ -98,35 +99,41 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         }
     }
 
-    /// <summary>Losing sight of the leader within the term is no reason: the transfer itself may delay
-    /// heartbeats.</summary>
+    /// <summary>
+    /// Aborts the transfer when this member enters a later term. Losing contact with the leader within the same term
+    /// does not abort it, because the transfer itself may delay heartbeats.
+    /// </summary>
     async Task AbortAfterAsync(Term term, FrameChannel channel, CancellationToken arrived)
     {
         while (loop.Leadership is var current && current.Term <= term)
             await current.WaitForEndAsync(Timeout.InfiniteTimeSpan, time, arrived);
-        channel.Abort($"term {term} of its sender has ended");
+        channel.Abort($"the sender's term {term} has ended");
     }
 
-    /// <summary>The snapshot that the core has accepted; called in the turn in which it was.</summary>
-    public ReceivedSnapshot Take(SnapshotMetadata accepted)
+    /// <summary>
+    /// Returns the snapshot that the Raft core accepted. This method must be called in the same loop iteration in which
+    /// the core accepted the snapshot.
+    /// </summary>
+    public ReceivedSnapshot TakeAccepted(SnapshotMetadata accepted)
     {
         lock (gate)
         {
             Invariant.Require(waiting is not null && waiting.Metadata.Index == accepted.Index);
-            var taken = waiting;
+            var snapshot = waiting;
             waiting = null;
-            return taken;
+            return snapshot;
         }
     }
 
-    /// <exception cref="StorageException">It is of no use.</exception>
-    static void Check(ReceivedSnapshot received, Message.InstallSnapshot install)
+    /// <summary>Validates a received snapshot, and deletes it if it is invalid.</summary>
+    /// <exception cref="StorageException">The snapshot is invalid.</exception>
+    static void Validate(ReceivedSnapshot received, Message.InstallSnapshot install)
     {
         try
         {
-            if (MessageCheck.FlawOf(install) is { } flaw)
-                throw new StorageException($"the received snapshot cannot be used: {flaw}");
-            SnapshotStore.Check(received, StateMachine.CheckedPointOf);
+            if (MessageValidator.Validate(install) is { } error)
+                throw new StorageException($"the received snapshot is invalid: {error}");
+            SnapshotStore.Check(received, StateMachine.ValidateSnapshot);
         }
         catch
         {
@@ -140,10 +147,10 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         lock (gate)
             waiting = received;
         loop.Receive([new Message.InstallSnapshot(from, self, term, received.Metadata)]);
-        // The first answer may come in the turn that takes the message in; with the second the effects of that turn
-        // have been carried out.
-        await loop.AskAsync(_ => true);
-        await loop.AskAsync(_ => true);
+        // Run two queries to wait until the message has been fully processed. The first query may complete in the same
+        // iteration that receives the message, before the effects of that iteration are executed.
+        await loop.QueryAsync(_ => true);
+        await loop.QueryAsync(_ => true);
         lock (gate)
         {
             if (waiting != received)
@@ -153,13 +160,13 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
         received.Dispose();
     }
 
-    static async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesAsync(NodeId from, Frames frames)
+    static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(NodeId from, Frames frames)
     {
         var bytesReceived = PeerNetwork.BytesReceivedFrom(from);
         while (await frames.MoveNextAsync() && frames.Current is (not FrameType.SnapshotEnd and var type, var payload))
         {
             bytesReceived.Add(payload.Length + FrameBuffer.HeaderBytes + 1);
-            if (type != FrameType.SnapshotPiece)
+            if (type != FrameType.SnapshotChunk)
                 throw new InvalidDataException($"unexpected frame {type}");
             yield return payload;
         }
@@ -168,6 +175,6 @@ sealed class SnapshotInbox(SnapshotStore store, ReplicaLoop loop, NodeId self, T
     public void Dispose()
     {
         waiting?.Dispose();
-        oneAtATime.Dispose();
+        transferLock.Dispose();
     }
 }

@@ -23,6 +23,6 @@ static partial class SnapshotLog
     [LoggerMessage(Level = LogLevel.Information, Message = "received snapshot")]
     public static partial void SnapshotReceived(ILogger logger, string peer, ulong index);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "could not receive snapshot")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to receive snapshot")]
     public static partial void SnapshotNotReceived(ILogger logger, string peer, string reason);
 }

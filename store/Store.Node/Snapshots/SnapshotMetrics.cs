@@ -2,7 +2,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Node.Snapshots;
 
-/// <summary>Metrics of snapshot transfers. The labels To and From hold member IDs.</summary>
+/// <summary>Defines the metrics of snapshot transfers. The labels To and From contain member IDs.</summary>
 public static class SnapshotMetrics
 {
     public static readonly Labeled<Counter> Sent = MetricRegistry.LabeledCounter(
@@ -28,7 +28,7 @@ public static class SnapshotMetrics
     public static readonly Histogram SaveSeconds = MetricRegistry.Histogram(
         "etcd_snap_db_save_total_duration_seconds",
         "The total latency distributions of v3 snapshot save",
-        Histogram.Doubling(0.1, 10)
+        Histogram.ExponentialBuckets(0.1, 10)
     );
 
     public static readonly Counter Applying = MetricRegistry.Gauge(

@@ -10,10 +10,16 @@ using Store.Storage;
 
 namespace Store.Node.Snapshots;
 
-/// <summary>Sends the whole state to members that the log no longer reaches back to: one at a time for each, on a
-/// connection of its own. A large state goes in rounds (<see cref="SnapshotSender"/>). A transfer ends with the
-/// <see cref="Leadership"/> in which it began, or when the receiver falls silent.</summary>
-/// <param name="lastRoundBytes">So much may be on its way while the log waits for the member.</param>
+/// <summary>
+/// Sends snapshots to members that have fallen behind the start of the Raft log. Each member receives one snapshot at a
+/// time, on a dedicated connection. A large state is sent in multiple rounds (see <see cref="SnapshotSender"/>). A
+/// transfer is aborted if the term or the leader changes (see <see cref="Leadership"/>), or if the receiver stops
+/// responding.
+/// </summary>
+/// <param name="lastRoundBytes">
+/// The size threshold for the last round. A round that does not exceed this size completes the transfer. During the
+/// last round, the sender retains the log entries that the member will need.
+/// </param>
 sealed class SnapshotOutbox(
     PeerNetwork network,
     ReplicaLoop loop,
@@ -22,24 +28,31 @@ sealed class SnapshotOutbox(
     ILogger logger
 )
 {
-    /// <summary>After so many bytes the sender keeps its pace, and lets go of log that nobody needs.</summary>
+    /// <summary>
+    /// The number of bytes after which the sender applies the rate limit and releases log entries that are no longer
+    /// needed.
+    /// </summary>
     const int StepBytes = 1 << 20;
 
     readonly Lock gate = new();
 
-    /// <summary>What the snapshots stand for at least; null until that is known.</summary>
-    readonly Dictionary<NodeId, LogIndex?> underWay = [];
+    /// <summary>
+    /// Maps each member that is receiving a snapshot to a lower bound for the snapshot's log index. The value is
+    /// <c>null</c> until the index is known.
+    /// </summary>
+    readonly Dictionary<NodeId, LogIndex?> inProgress = [];
 
-    /// <summary>Returns at once; the replica is told what came of it.</summary>
+    /// <summary>Starts a transfer in the background. The result is reported to the replica.</summary>
     public void Send(NodeId to, CancellationToken cancellationToken)
     {
         lock (gate)
         {
-            if (!underWay.TryAdd(to, null))
+            if (!inProgress.TryAdd(to, null))
             {
-                // Whoever asks may not know of it: it was begun for another reason, or in an earlier term.
-                if (underWay[to] is { } index)
-                    KeepLog(to, index);
+                // Report the running transfer to the replica. The replica may not know about it if it was started for
+                // another reason or in an earlier term.
+                if (inProgress[to] is { } index)
+                    RetainLog(to, index);
                 return;
             }
         }
@@ -52,22 +65,23 @@ sealed class SnapshotOutbox(
         try
         {
             if (!network.IsConnected(to))
-                throw new IOException("the member is away");
+                throw new IOException("the member is not connected");
             await SendAsync(to, cancellationToken);
             delivered = true;
         }
-        catch (Exception e) when (e is StorageException || PeerServer.EndsConnection(e))
+        catch (Exception e) when (e is StorageException || PeerServer.IsConnectionClosure(e))
         {
             SnapshotLog.SnapshotNotSent(logger, to.ToString(), IndexFor(to).Value, e.Message);
         }
         finally
         {
-            (delivered ? SnapshotMetrics.Sent : SnapshotMetrics.SendFailures).Of(("To", to.ToString())).Add();
-            // Within the lock: else the next one could be made before the end of this one is told.
+            (delivered ? SnapshotMetrics.Sent : SnapshotMetrics.SendFailures).WithLabels(("To", to.ToString())).Add();
+            // Report under the lock. Otherwise, the next transfer could start before the result of this one is
+            // reported.
             lock (gate)
             {
                 var index = IndexFor(to);
-                underWay.Remove(to);
+                inProgress.Remove(to);
                 loop.Post(replica => replica.ReportSnapshot(to, index, delivered));
             }
         }
@@ -76,16 +90,19 @@ sealed class SnapshotOutbox(
     LogIndex IndexFor(NodeId to)
     {
         lock (gate)
-            return underWay[to] ?? LogIndex.Zero;
+            return inProgress[to] ?? LogIndex.Zero;
     }
 
-    /// <summary>The member will need the log behind the index, and nothing before.</summary>
-    void KeepLog(NodeId to, LogIndex behind)
+    /// <summary>
+    /// Retains the log entries after <paramref name="afterIndex"/> until the member has received them. The member does
+    /// not need any earlier entries.
+    /// </summary>
+    void RetainLog(NodeId to, LogIndex afterIndex)
     {
         lock (gate)
         {
-            underWay[to] = behind;
-            loop.Post(replica => replica.ReportSnapshotMade(to, behind));
+            inProgress[to] = afterIndex;
+            loop.Post(replica => replica.ReportSnapshotCreated(to, afterIndex));
         }
     }
 
@@ -104,12 +121,12 @@ sealed class SnapshotOutbox(
             cancellationToken
         );
         await using var ending = leadership.Ended.Register(() => channel.Abort("the leader or the term changed"));
-        var taken = AwaitTakenAsync(channel);
+        var acknowledged = WaitForAckAsync(channel);
         try
         {
             var sender = new SnapshotSender(lastRoundBytes);
             var rounds = await SendRoundsAsync(to, leadership.Term, sender, channel);
-            if (!await taken)
+            if (!await acknowledged)
                 throw new IOException(channel.AbortReason ?? "the member is stopping");
             var took = (long)Stopwatch.GetElapsedTime(started).TotalMilliseconds;
             SnapshotLog.SnapshotSent(logger, to.ToString(), IndexFor(to).Value, sender.SentBytes, rounds, took);
@@ -121,11 +138,11 @@ sealed class SnapshotOutbox(
         finally
         {
             channel.Abort("the transfer has ended");
-            await taken;
+            await acknowledged;
         }
     }
 
-    /// <returns>The number of rounds.</returns>
+    /// <summary>Sends all rounds of a snapshot and returns the number of rounds.</summary>
     async Task<int> SendRoundsAsync(NodeId to, Term term, SnapshotSender sender, FrameChannel channel)
     {
         var begin = new byte[sizeof(ulong)];
@@ -134,60 +151,63 @@ sealed class SnapshotOutbox(
         var rounds = 1;
         while (!await SendRoundAsync(to, term, sender, channel))
             rounds++;
-        await channel.SendAsync(FrameType.SnapshotPiece, sender.End(), channel.Aborted);
+        await channel.SendAsync(FrameType.SnapshotChunk, sender.End(), channel.Aborted);
         await channel.SendAsync(FrameType.SnapshotEnd, default, channel.Aborted);
         return rounds;
     }
 
-    /// <returns>True if it was the last round.</returns>
+    /// <summary>Sends one round of a snapshot and returns whether it was the last.</summary>
     async Task<bool> SendRoundAsync(NodeId to, Term term, SnapshotSender sender, FrameChannel channel)
     {
         using var snapshot = await Task.Run(create, channel.Aborted);
-        // The loop publishes a new term only at the end of the turn, possibly after an apply in that term.
+        // The snapshot may contain an entry from a later term. The replica loop can apply such an entry before it
+        // publishes the new term at the end of the iteration.
         if (snapshot.Metadata.Term > term)
             throw new IOException("the term changed");
         var isLast = sender.IsLastRound(snapshot);
-        // A large last round races against the limit of the log.
-        var hurries = isLast && !sender.IsSmallRound(snapshot);
-        KeepLog(to, snapshot.Metadata.Index);
-        var pace = new SnapshotThrottle(Written, Environment.ProcessorCount, TimeProvider.System);
+        // A large last round is not throttled, because it must finish before the log reaches its size limit.
+        var skipThrottle = isLast && !sender.IsSmallRound(snapshot);
+        RetainLog(to, snapshot.Metadata.Index);
+        var throttle = new SnapshotThrottle(WriteTotals, Environment.ProcessorCount, TimeProvider.System);
         var stepped = sender.SentBytes;
-        foreach (var piece in sender.Round(snapshot))
+        foreach (var chunk in sender.Round(snapshot))
         {
-            await channel.SendAsync(FrameType.SnapshotPiece, piece, channel.Aborted);
-            // A fast receiver never makes the sender wait. Requests that arrived meanwhile get the thread first.
+            await channel.SendAsync(FrameType.SnapshotChunk, chunk, channel.Aborted);
+            // Yield the thread to waiting requests, because the sender never blocks if the receiver is fast.
             await Task.Yield();
-            if (hurries || sender.SentBytes - stepped < StepBytes)
+            if (skipThrottle || sender.SentBytes - stepped < StepBytes)
                 continue;
-            await Task.Delay(pace.WaitAfter(sender.SentBytes - stepped), channel.Aborted);
+            await Task.Delay(throttle.WaitAfter(sender.SentBytes - stepped), channel.Aborted);
             stepped = sender.SentBytes;
             if (!isLast)
-                KeepLog(to, loop.View.Applied);
+                RetainLog(to, loop.View.Applied);
         }
-        if (!isLast && await loop.AskAsync(MayContinue).WaitAsync(channel.Aborted))
+        if (!isLast && await loop.QueryAsync(CanContinue).WaitAsync(channel.Aborted))
             return false;
-        KeepLog(to, snapshot.Metadata.Index);
+        RetainLog(to, snapshot.Metadata.Index);
         return true;
 
-        static bool MayContinue(Replica replica) => replica.IsLeader && !replica.IsStateInDoubt;
+        static bool CanContinue(Replica replica) => replica.IsLeader && !replica.IsStateSuspect;
     }
 
-    (ulong Entries, long Bytes) Written() => (loop.View.Applied.Value, loop.View.TotalPutBytes);
+    (ulong Entries, long Bytes) WriteTotals() => (loop.View.Applied.Value, loop.View.TotalPutBytes);
 
-    /// <summary>Listens to the receiver during the whole transfer, and aborts it if the connection fails.</summary>
-    /// <returns>True once the receiver has confirmed the snapshot.</returns>
-    static async Task<bool> AwaitTakenAsync(FrameChannel channel)
+    /// <summary>
+    /// Reads from the receiver for the duration of the transfer, and aborts the transfer if the connection fails.
+    /// </summary>
+    /// <returns><c>true</c> if the receiver acknowledged the snapshot.</returns>
+    static async Task<bool> WaitForAckAsync(FrameChannel channel)
     {
         try
         {
             await foreach (var (type, _) in channel.ReceiveAsync(channel.Aborted))
             {
-                if (type == FrameType.SnapshotTaken)
+                if (type == FrameType.SnapshotAck)
                     return true;
             }
-            channel.Abort("the member closed the connection before it had taken the snapshot");
+            channel.Abort("the member closed the connection before acknowledging the snapshot");
         }
-        catch (Exception e) when (PeerServer.EndsConnection(e))
+        catch (Exception e) when (PeerServer.IsConnectionClosure(e))
         {
             channel.Abort(e.Message);
         }

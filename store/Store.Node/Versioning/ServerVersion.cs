@@ -4,8 +4,10 @@ using Store.State;
 
 namespace Store.Node.Versioning;
 
-/// <summary>The etcd version whose surface this is, which clients parse (kube-apiserver switches features by it), and
-/// our own.</summary>
+/// <summary>
+/// Provides the StoreCluster version and the etcd version whose API it implements. Clients parse the etcd version, and
+/// kube-apiserver enables features based on it.
+/// </summary>
 public static class ServerVersion
 {
 #if NEXT_FORMAT
@@ -16,8 +18,10 @@ public static class ServerVersion
     const string Storage = "3.7.0";
 #endif
 
-    /// <summary>The version whose format is written: it follows the cluster's, down as well. Those who replace the
-    /// members by older ones wait for that.</summary>
+    /// <summary>
+    /// Returns the storage version, which follows the cluster version in both upgrades and downgrades. During a
+    /// downgrade, the storage version must reach the target version before members are restarted with older binaries.
+    /// </summary>
     public static string StorageOf(ClusterView cluster) =>
         ClusterVersions.Parse(cluster.Version) is var (major, minor) ? $"{major}.{minor}.0" : Storage;
 
@@ -26,16 +30,19 @@ public static class ServerVersion
         ?.InformationalVersion.Split('+')
         ?? ["0.0.0"];
 
-    public static readonly string Own = Build[0];
+    public static readonly string Product = Build[0];
 
-    /// <summary>What `--version` prints: etcd's four lines, which scripts read, and ours.</summary>
+    /// <summary>
+    /// The output of <c>--version</c>. The first four lines match etcd's format, for scripts that parse them.
+    /// StoreCluster's own version information follows.
+    /// </summary>
     public static string Text =>
         $"""
             etcd Version: {Etcd}
             Git SHA: {(Build is [_, var commit, ..] ? commit[..Math.Min(commit.Length, 9)] : "unknown")}
             Go Version: none, .NET {Environment.Version}
             Go OS/Arch: linux/{GoArchitecture}
-            Store Version: {Own}
+            Store Version: {Product}
             Runtime: {RuntimeInformation.FrameworkDescription}
             """;
 

@@ -1,29 +1,29 @@
 namespace Store.Raft;
 
 /// <summary>
-/// What is on its way to the disk, what is there, and what waits for it. Holding a message back until the writes before
-/// it are durable makes this member look to the others like one that writes synchronously and is slow to send: that is
-/// the whole argument for its safety.
+/// Tracks pending and completed disk writes, and the messages that wait for them. A message is deferred until all
+/// earlier writes are durable. This is safe because the member's peers cannot distinguish it from a member that writes
+/// synchronously and sends messages slowly.
 /// </summary>
 /// <remarks>
-/// Why acknowledgements are matched by position in the queue and never by (index, term), the ABA race:
+/// Completed writes are matched by their sequence number, never by (index, term), to avoid this ABA race:
 /// <list type="number">
-/// <item>The leader of term 2 sends entry 5. It goes to disk as write 1, which is slow.</item>
-/// <item>The leader of term 3, without that entry, overwrites 5 by its own: write 2.</item>
-/// <item>The leader of term 4 has the old entry (5, term 2) and puts it back: write 3.</item>
-/// <item>Write 1 completes. Its last entry is (5, term 2), and (5, term 2) is what the log holds: it looks durable. But
-/// write 2 will still replace it on disk, and after a crash between writes 2 and 3 it is gone, although this member
-/// would have acknowledged it.</item>
+/// <item>The leader of term 2 sends entry 5. The member starts write 1, which is slow.</item>
+/// <item>The leader of term 3 does not have that entry and overwrites index 5 (write 2).</item>
+/// <item>The leader of term 4 has the original entry (5, term 2) and restores it (write 3).</item>
+/// <item>Write 1 completes. Its last entry, (5, term 2), matches the log, so the entry appears durable. However, write
+/// 2 will still overwrite the entry on disk. A crash between writes 2 and 3 would then lose an entry that this member
+/// has acknowledged.</item>
 /// </list>
-/// So an overwrite at 5 clips every write still under way to 4, whatever comes back to that place later: only write 3
-/// makes 5 durable.
+/// Once index 5 is overwritten, the writes that are already pending therefore make the log durable only up to index 4.
+/// This applies regardless of which entry is stored at index 5 later. Only write 3 makes index 5 durable.
 /// </remarks>
 sealed class Durability
 {
     readonly Queue<Message> released = new();
-    readonly List<Held> held = [];
-    readonly List<Write> underWay = [];
-    ulong handedOut;
+    readonly List<DeferredMessage> deferred = [];
+    readonly List<Write> pendingWrites = [];
+    ulong submitted;
     ulong persisted;
     HardState hardState;
     LogIndex written;
@@ -37,22 +37,25 @@ sealed class Durability
     /// <summary>The value of <see cref="HardState.Recovering"/> for the next write.</summary>
     public bool Recovering { get; set; }
 
-    /// <summary>Entries up to here are on disk, as the log has them now.</summary>
+    /// <summary>The highest index up to which the on-disk log matches the in-memory log.</summary>
     public LogIndex Stable { get; private set; }
 
-    /// <summary>The disk knows that entries up to here are committed.</summary>
+    /// <summary>The commit index that has been persisted.</summary>
     public LogIndex Committed { get; private set; }
 
-    /// <summary>What is committed up to here may be applied.</summary>
+    /// <summary>The highest index that may be applied once it is committed.</summary>
     public LogIndex Appliable => awaitedCommit > Committed ? LogIndex.Min(Stable, awaitedCommit - 1) : Stable;
 
-    /// <summary>Ticks that the oldest write under way has waited for.</summary>
-    public long OldestWait => underWay.Count > 0 ? ticks - underWay[0].HandedOutAt : 0;
+    /// <summary>The age of the oldest pending write, in ticks.</summary>
+    public long OldestPendingTicks => pendingWrites.Count > 0 ? ticks - pendingWrites[0].SubmittedAt : 0;
 
     public void Tick() => ticks++;
 
-    /// <summary>Something in memory was not handed to the disk yet. A commit index alone is not worth a write: it goes
-    /// along with the next one, unless somebody waits for it.</summary>
+    /// <summary>
+    /// Returns whether any in-memory state has not been submitted to the disk yet. A new commit index is normally
+    /// included in the next write instead of triggering its own. It triggers a write only if an entry cannot be applied
+    /// until that commit index is durable (see <see cref="AwaitCommit"/>).
+    /// </summary>
     public bool IsDirty(Term term, NodeId votedFor, LogIndex lastIndex) =>
         snapshot is not null
         || written < lastIndex
@@ -61,25 +64,29 @@ sealed class Durability
         || hardState.Recovering != Recovering
         || hardState.Commit < awaitedCommit;
 
-    /// <summary>The entry is committed, and not to be applied before the disk knows that.</summary>
+    /// <summary>Defers applying a committed entry until a commit index that covers it has been persisted.</summary>
     public void AwaitCommit(LogIndex index)
     {
         Invariant.Require(index <= Stable);
         awaitedCommit = index;
     }
 
-    /// <summary>The log was cut: what is under way no longer makes anything from <paramref name="from"/> on
-    /// durable.</summary>
+    /// <summary>
+    /// Records that the log was truncated at <paramref name="from"/>. Pending writes no longer make entries at or after
+    /// that index durable.
+    /// </summary>
     public void Overwritten(LogIndex from)
     {
         var last = from - 1;
         Stable = LogIndex.Min(Stable, last);
         written = LogIndex.Min(written, last);
-        for (var i = 0; i < underWay.Count; i++)
-            underWay[i] = underWay[i] with { Last = LogIndex.Min(underWay[i].Last, last) };
+        for (var i = 0; i < pendingWrites.Count; i++)
+            pendingWrites[i] = pendingWrites[i] with { Last = LogIndex.Min(pendingWrites[i].Last, last) };
     }
 
-    /// <summary>The log starts anew after a snapshot; nothing of it is durable until the next write is.</summary>
+    /// <summary>
+    /// Records that the log was reset to a snapshot. No part of the new log is durable until the next write completes.
+    /// </summary>
     public void Restarted(SnapshotMetadata snapshot)
     {
         Overwritten(new(1));
@@ -87,13 +94,13 @@ sealed class Durability
         (written, awaitedCommit) = (snapshot.Index, LogIndex.Zero);
     }
 
-    /// <summary>The next write, or null when there is nothing to write.</summary>
+    /// <summary>Returns the next write request, or <c>null</c> if there is nothing to write.</summary>
     public PersistRequest? Next(Term term, NodeId votedFor, LogIndex commit, RaftLog log)
     {
         if (!IsDirty(term, votedFor, log.LastIndex))
             return null;
-        // Only what is durable before this write counts as committed in it: whichever part of a torn write survives,
-        // the log covers the commit index.
+        // Limit the persisted commit index to entries that were durable before this write. The on-disk log then
+        // contains every entry up to that index, even if a crash leaves this write incomplete.
         var hardState = new HardState(
             term,
             votedFor,
@@ -101,62 +108,66 @@ sealed class Durability
             Recovering
         );
         var request = new PersistRequest(
-            ++handedOut,
+            ++submitted,
             hardState == this.hardState ? null : hardState,
             log.Slice(written.Next, log.LastIndex, long.MaxValue / 2),
             snapshot
         );
         (this.hardState, written, snapshot) = (hardState, log.LastIndex, null);
-        underWay.Add(new(handedOut, log.LastIndex, hardState.Commit, ticks));
+        pendingWrites.Add(new(submitted, log.LastIndex, hardState.Commit, ticks));
         return request;
     }
 
-    /// <summary>Holds the message back until all that is in memory now is on disk; false when it is there already and
-    /// the message may go.</summary>
-    public bool Hold(Message message, bool dirty)
+    /// <summary>
+    /// Holds the message until the current in-memory state is durable. Returns <c>false</c> if the state is already
+    /// durable and the message can be sent immediately.
+    /// </summary>
+    public bool TryDefer(Message message, bool dirty)
     {
-        var sequence = dirty ? handedOut + 1 : handedOut;
+        var sequence = dirty ? submitted + 1 : submitted;
         if (sequence <= persisted)
             return false;
-        // Appends that arrive together are acknowledged together.
+        // If several appends are waiting for the same write, send a single acknowledgment for all of them.
         if (
             message is Message.AppendAccepted accepted
-            && held is [.., { Message: Message.AppendAccepted earlier } last]
+            && deferred is [.., { Message: Message.AppendAccepted earlier } last]
             && last.Sequence == sequence
             && earlier.To == accepted.To
             && earlier.Term == accepted.Term
         )
         {
             if (accepted.Match > earlier.Match)
-                held[^1] = new(sequence, accepted);
+                deferred[^1] = new(sequence, accepted);
             return true;
         }
-        held.Add(new(sequence, message));
+        deferred.Add(new(sequence, message));
         return true;
     }
 
-    /// <summary>Everything up to the sequence is on disk. Gives back the messages that waited for it, in their
-    /// order.</summary>
+    /// <summary>
+    /// Records that all writes up to <paramref name="sequence"/> are durable, and returns the messages that were
+    /// waiting for them, in order.
+    /// </summary>
     public Queue<Message> Persisted(ulong sequence)
     {
-        Invariant.Require(sequence <= handedOut);
+        Invariant.Require(sequence <= submitted);
         if (sequence <= persisted)
             return released;
         persisted = sequence;
 
         var done = 0;
-        for (; done < underWay.Count && underWay[done].Sequence <= sequence; done++)
-            (Stable, Committed) = (LogIndex.Max(Stable, underWay[done].Last), underWay[done].Commit);
-        underWay.RemoveRange(0, done);
+        for (; done < pendingWrites.Count && pendingWrites[done].Sequence <= sequence; done++)
+            (Stable, Committed) = (LogIndex.Max(Stable, pendingWrites[done].Last), pendingWrites[done].Commit);
+        pendingWrites.RemoveRange(0, done);
 
         var free = 0;
-        while (free < held.Count && held[free].Sequence <= sequence)
-            released.Enqueue(held[free++].Message);
-        held.RemoveRange(0, free);
+        while (free < deferred.Count && deferred[free].Sequence <= sequence)
+            released.Enqueue(deferred[free++].Message);
+        deferred.RemoveRange(0, free);
         return released;
     }
 
-    readonly record struct Held(ulong Sequence, Message Message);
+    readonly record struct DeferredMessage(ulong Sequence, Message Message);
 
-    readonly record struct Write(ulong Sequence, LogIndex Last, LogIndex Commit, long HandedOutAt);
+    readonly record struct Write(ulong Sequence, LogIndex Last, LogIndex Commit, long SubmittedAt);
 }

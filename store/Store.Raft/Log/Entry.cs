@@ -1,22 +1,27 @@
 namespace Store.Raft;
 
-/// <summary>What an entry carries.</summary>
+/// <summary>The type of payload in a log entry.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>A command of the state machine; empty data is the entry with which a leader opens its term (Raft
-    /// §8).</summary>
+    /// <summary>
+    /// A state machine command. An entry with empty data is the no-op that a leader appends at the start of its term
+    /// (Raft §8).
+    /// </summary>
     Normal = 0,
 
     /// <summary>An encoded <see cref="ConfigChange"/>.</summary>
     ConfigChange = 1,
 }
 
-/// <summary>One entry of the replicated log (Raft §5.3). Its data is never changed after it was made.</summary>
+/// <summary>
+/// An entry in the replicated log (Raft §5.3). Its data must not be modified after the entry is created.
+/// </summary>
 public sealed record Entry(Term Term, LogIndex Index, EntryKind Kind, ReadOnlyMemory<byte> Data)
 {
-    /// <summary>What the entry counts for when messages and queues are bounded: its data and a little for the
-    /// rest.</summary>
+    /// <summary>
+    /// The size that counts toward message and queue limits: the length of the data plus a fixed overhead.
+    /// </summary>
     public int SizeBytes => Data.Length + 24;
 
-    internal bool ChangesVotes => Kind == EntryKind.ConfigChange && ConfigChange.Decode(Data).ChangesVotes;
+    internal bool ChangesMembership => Kind == EntryKind.ConfigChange && ConfigChange.Decode(Data).ChangesMembership;
 }

@@ -3,19 +3,26 @@ using System.Runtime.InteropServices;
 namespace Store.Raft;
 
 /// <summary>
-/// Counts the memory that consecutive entries keep alive. An entry's data is often a slice of a larger array, which it
-/// shares with its neighbors and with proposals that were rejected. The first entry in an array is charged all of it.
+/// Estimates the memory retained by consecutive entries. An entry's data is often a slice of a larger array that is
+/// shared with neighboring entries and with rejected proposals. The entire array is charged to the first entry that
+/// references it.
 /// </summary>
 sealed class EntryFootprint
 {
-    /// <summary>The entry object and its slots in the log's ring.</summary>
+    /// <summary>The size of an entry object and its slots in the log's ring buffer, in bytes.</summary>
     const int EntryBytes = 104;
 
-    /// <summary>Arrays that are filled concurrently alternate in the log.</summary>
+    /// <summary>
+    /// The most recently seen shared arrays. Several arrays are tracked because they can be filled concurrently, so
+    /// their entries are interleaved in the log.
+    /// </summary>
     readonly byte[]?[] shared = new byte[4][];
     int next;
 
-    /// <returns>Bytes that the entry adds to those before it.</returns>
+    /// <summary>
+    /// Returns the number of bytes that the entry retains, excluding memory that was already charged to earlier
+    /// entries.
+    /// </summary>
     public long Add(Entry entry)
     {
         if (!MemoryMarshal.TryGetArray(entry.Data, out var segment) || segment.Array is not { } array)
@@ -23,7 +30,8 @@ sealed class EntryFootprint
         foreach (var known in shared)
             if (known == array)
                 return EntryBytes;
-        // An array that is nearly all one entry's is not worth remembering, and would displace those that are.
+        // Do not track an array that is almost entirely used by one entry, because it would evict arrays that are
+        // actually shared.
         if (segment.Count < array.Length - array.Length / 16)
             (shared[next], next) = (array, (next + 1) % shared.Length);
         return EntryBytes + array.Length;

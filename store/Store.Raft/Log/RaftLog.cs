@@ -1,18 +1,22 @@
 namespace Store.Raft;
 
 /// <summary>
-/// The log in memory: a ring of entries after a starting point (the last snapshot or compaction), whose term is still
-/// known. Appending and forgetting cost nothing per entry kept; sizes are kept as running sums, so that a batch of a
-/// given size is found by halving.
+/// The in-memory Raft log. It is a ring buffer of the entries that follow the last snapshot or compaction point. The
+/// term of the entry at that point is also retained. The cost of appending and compacting does not depend on the number
+/// of retained entries. Entry sizes are stored as prefix sums, so a batch of a given size can be found by binary
+/// search.
 /// </summary>
 sealed class RaftLog
 {
-    const int CapacityMin = 256;
+    const int MinCapacity = 256;
 
-    Entry[] entries = new Entry[CapacityMin];
+    Entry[] entries = new Entry[MinCapacity];
 
-    /// <summary>For each slot the sums over all entries up to and including it, since the node's start.</summary>
-    Sums[] sums = new Sums[CapacityMin];
+    /// <summary>
+    /// The running totals of entry sizes. Each slot contains the total for all entries since the node started, up to
+    /// and including the entry in that slot.
+    /// </summary>
+    Sums[] sums = new Sums[MinCapacity];
     readonly EntryFootprint footprint = new();
     int head;
     int count;
@@ -46,7 +50,10 @@ sealed class RaftLog
         }
     }
 
-    /// <summary>Null where the log has nothing: before its starting point or behind its end.</summary>
+    /// <summary>
+    /// Returns the term of the entry at <paramref name="index"/>, or <c>null</c> if the index is before the start or
+    /// past the end of the log.
+    /// </summary>
     public Term? TermAt(LogIndex index)
     {
         if (index == StartIndex)
@@ -54,23 +61,25 @@ sealed class RaftLog
         return index > StartIndex && index <= LastIndex ? entries[SlotOf(index)].Term : null;
     }
 
-    /// <summary>The bytes of the entries after <paramref name="after"/> up to and including
-    /// <paramref name="through"/>.</summary>
+    /// <summary>
+    /// Returns the total size in bytes of the entries in a range. The range excludes the <paramref name="after"/> index
+    /// and includes the <paramref name="through"/> index.
+    /// </summary>
     public long BytesBetween(LogIndex after, LogIndex through) =>
         through > after ? BytesThrough(through) - BytesThrough(after) : 0;
 
-    /// <summary>Bytes of memory that the entries after the index keep alive.</summary>
+    /// <summary>Returns the number of bytes of memory retained by the entries after the given index.</summary>
     public long MemoryAfter(LogIndex after) =>
         after < LastIndex ? SumsThrough(LastIndex).Memory - SumsThrough(after).Memory : 0;
 
-    /// <summary>The lowest index whose <see cref="MemoryAfter"/> is within the limit.</summary>
-    public LogIndex StartWithin(long memoryMax)
+    /// <summary>Returns the lowest index for which <see cref="MemoryAfter"/> does not exceed the limit.</summary>
+    public LogIndex StartWithin(long maxMemory)
     {
-        var (low, high) = (StartIndex.Value, MemoryAfter(StartIndex) <= memoryMax ? StartIndex.Value : LastIndex.Value);
+        var (low, high) = (StartIndex.Value, MemoryAfter(StartIndex) <= maxMemory ? StartIndex.Value : LastIndex.Value);
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
-            if (MemoryAfter(new(middle)) <= memoryMax)
+            if (MemoryAfter(new(middle)) <= maxMemory)
                 high = middle;
             else
                 low = middle + 1;
@@ -78,17 +87,20 @@ sealed class RaftLog
         return new(low);
     }
 
-    /// <summary>The lowest index behind which, up to and including <paramref name="through"/>, there are no more than
-    /// so many entries and bytes, but one at least.</summary>
-    public LogIndex StartOfLast(LogIndex through, ulong entriesMax, long bytesMax)
+    /// <summary>
+    /// Finds the longest range of entries that ends at the <paramref name="through"/> index and fits within both the
+    /// entry limit and the byte limit. Returns the index before the first entry of that range. The range always
+    /// includes at least one entry.
+    /// </summary>
+    public LogIndex StartOfLast(LogIndex through, ulong maxEntries, long maxBytes)
     {
         if (through <= StartIndex)
             return StartIndex;
-        var (low, high) = (Math.Max(StartIndex.Value, (through - entriesMax).Value), through.Value - 1);
+        var (low, high) = (Math.Max(StartIndex.Value, (through - maxEntries).Value), through.Value - 1);
         while (low < high)
         {
             var middle = low + ((high - low) / 2);
-            if (BytesBetween(new(middle), through) <= bytesMax)
+            if (BytesBetween(new(middle), through) <= maxBytes)
                 high = middle;
             else
                 low = middle + 1;
@@ -96,7 +108,10 @@ sealed class RaftLog
         return new(Math.Min(low, through.Value - 1));
     }
 
-    /// <summary>Raft §5.4.1: the later last term wins, then the longer log.</summary>
+    /// <summary>
+    /// Returns whether another member's log is at least as up to date as this log. The last terms are compared first,
+    /// and then the lengths (Raft §5.4.1).
+    /// </summary>
     public bool IsUpToDate(LogIndex lastIndex, Term lastTerm) =>
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);
 
@@ -117,7 +132,7 @@ sealed class RaftLog
             Append(entries[i]);
     }
 
-    /// <summary>Drops everything from <paramref name="from"/> on.</summary>
+    /// <summary>Removes the entry at the given index and all later entries.</summary>
     public void Truncate(LogIndex from)
     {
         Invariant.Require(from > StartIndex);
@@ -126,25 +141,27 @@ sealed class RaftLog
         lastSlice = [];
     }
 
-    /// <summary>Forgets everything up to and including <paramref name="upTo"/>, but for its term.</summary>
+    /// <summary>
+    /// Discards all entries up to and including the given index. Only the term of the last discarded entry is retained.
+    /// </summary>
     public void Compact(LogIndex upTo)
     {
         if (upTo <= StartIndex)
             return;
         var term = this[upTo].Term;
-        var forgottenSums = SumsThrough(upTo);
-        var forgotten = (int)(upTo.Value - StartIndex.Value);
-        for (var i = 0; i < forgotten; i++)
+        var discardedSums = SumsThrough(upTo);
+        var discarded = (int)(upTo.Value - StartIndex.Value);
+        for (var i = 0; i < discarded; i++)
             entries[Slot(i)] = null!;
-        head = Slot(forgotten);
-        count -= forgotten;
-        (StartIndex, StartTerm, sumsAtStart) = (upTo, term, forgottenSums);
+        head = Slot(discarded);
+        count -= discarded;
+        (StartIndex, StartTerm, sumsAtStart) = (upTo, term, discardedSums);
         lastSlice = [];
-        if (entries.Length > CapacityMin && count < entries.Length / 4)
+        if (entries.Length > MinCapacity && count < entries.Length / 4)
             Resize(entries.Length / 2);
     }
 
-    /// <summary>Starts anew, empty, behind a snapshot.</summary>
+    /// <summary>Discards all entries and resets the start of the log to the snapshot.</summary>
     public void Restart(SnapshotMetadata snapshot)
     {
         Array.Clear(entries);
@@ -153,30 +170,32 @@ sealed class RaftLog
     }
 
     /// <summary>
-    /// Entries from <paramref name="from"/> through <paramref name="through"/>, as many as fit in
-    /// <paramref name="bytesMax"/> but one at least. Two followers and the disk mostly want the same newest entries, so
-    /// the last answer is kept and shared: nobody may write into it.
+    /// Returns the entries in an inclusive index range, limited to a total size of <paramref name="maxBytes"/>. At
+    /// least one entry is always returned. Replication and local persistence usually need the same recent entries, so
+    /// the last result is cached and shared. Callers must not modify the returned array.
     /// </summary>
-    public Entry[] Slice(LogIndex from, LogIndex through, long bytesMax)
+    public Entry[] Slice(LogIndex from, LogIndex through, long maxBytes)
     {
         if (from > through)
             return [];
         Invariant.Require(from > StartIndex && through <= LastIndex);
-        var last = LastWithin(from, through, bytesMax);
+        var last = LastWithin(from, through, maxBytes);
         var length = (int)(last.Value - from.Value) + 1;
         if (lastSlice.Length == length && lastSlice[0].Index == from)
             return lastSlice;
 
         var slice = new Entry[length];
         var start = SlotOf(from);
-        var straight = Math.Min(length, entries.Length - start);
-        Array.Copy(entries, start, slice, 0, straight);
-        Array.Copy(entries, 0, slice, straight, length - straight);
+        var contiguous = Math.Min(length, entries.Length - start);
+        Array.Copy(entries, start, slice, 0, contiguous);
+        Array.Copy(entries, 0, slice, contiguous, length - contiguous);
         return lastSlice = slice;
     }
 
-    /// <summary>The offset of the first entry that is missing here or stands here with another term; the count when
-    /// there is none.</summary>
+    /// <summary>
+    /// Returns the offset of the first given entry that is missing from this log or has a different term. If all
+    /// entries match, returns the number of entries.
+    /// </summary>
     public int FindConflict(IReadOnlyList<Entry> entries)
     {
         if (entries.Count == 0 || entries[0].Index > LastIndex)
@@ -190,11 +209,12 @@ sealed class RaftLog
     }
 
     /// <summary>
-    /// The last index at or before <paramref name="from"/> whose term is not later than <paramref name="term"/>, and
-    /// its term. Two logs cannot agree on anything between: terms only rise along a log, so one round trip skips a
-    /// whole run of terms that the other side does not have. Example: a leader with terms 1 3 3 3 5 5 asks at 6 (term
-    /// 5); a follower with 1 3 3 4 4 answers (3, term 3), and 3 it is. Ends at the log's starting point, which is
-    /// committed and so agreed on.
+    /// Searches backward from the given index for the first entry whose term does not exceed the given term, and
+    /// returns the index and term of that entry. Terms never decrease along a log, so the leader's and follower's logs
+    /// cannot match at any skipped index. A single round trip can therefore skip all terms that the other log lacks.
+    /// For example, a leader whose entries have the terms [1, 3, 3, 3, 3] probes index 5, which has term 3. A follower
+    /// with the terms [1, 3, 3, 4, 4] responds with index 3 and term 3, which is where the logs match. The search stops
+    /// at the start of the log, which is committed and therefore always matches.
     /// </summary>
     public (LogIndex Index, Term Term) LastNotAfter(LogIndex from, Term term)
     {
@@ -213,9 +233,9 @@ sealed class RaftLog
         return (new(low), TermAt(new(low))!.Value);
     }
 
-    LogIndex LastWithin(LogIndex from, LogIndex through, long bytesMax)
+    LogIndex LastWithin(LogIndex from, LogIndex through, long maxBytes)
     {
-        var limit = BytesThrough(from - 1) + bytesMax;
+        var limit = BytesThrough(from - 1) + maxBytes;
         if (BytesThrough(through) <= limit)
             return through;
         var (low, high) = (from.Value, through.Value);
@@ -247,7 +267,8 @@ sealed class RaftLog
         (this.entries, this.sums, head) = (entries, sums, 0);
     }
 
-    /// <param name="Bytes">Sum of <see cref="Entry.SizeBytes"/>.</param>
-    /// <param name="Memory">Sum of what <see cref="EntryFootprint"/> counts.</param>
+    /// <summary>The cumulative sizes of a log prefix.</summary>
+    /// <param name="Bytes">The sum of <see cref="Entry.SizeBytes"/>.</param>
+    /// <param name="Memory">The sum of the memory estimates from <see cref="EntryFootprint"/>.</param>
     readonly record struct Sums(long Bytes, long Memory);
 }

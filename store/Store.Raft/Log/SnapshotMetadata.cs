@@ -1,5 +1,7 @@
 namespace Store.Raft;
 
-/// <summary>The point in the log that a snapshot of the state machine stands for (Raft §7). The state itself travels
-/// outside of this core.</summary>
+/// <summary>
+/// Identifies the log position that a state machine snapshot covers (Raft §7). The snapshot data is transferred outside
+/// the Raft core.
+/// </summary>
 public sealed record SnapshotMetadata(LogIndex Index, Term Term, MembershipConfig Config);

@@ -2,27 +2,29 @@ using System.Buffers.Binary;
 
 namespace Store.Raft;
 
-/// <summary>What a single-step change does to one member (Raft dissertation §4.1: one server at a time).</summary>
+/// <summary>The operation that a single-server membership change performs (Raft dissertation §4.1).</summary>
 public enum ConfigChangeKind : byte
 {
     AddVoter = 0,
     AddLearner = 1,
 
-    /// <summary>Makes a learner a voter.</summary>
+    /// <summary>Promotes a learner to a voter.</summary>
     Promote = 2,
     Remove = 3,
 
-    /// <summary>Touches nobody's vote: the context alone (a member's addresses) goes through the log.</summary>
+    /// <summary>
+    /// Replicates only the context, such as a member's addresses, without changing the voters or learners.
+    /// </summary>
     Update = 4,
 }
 
-/// <summary>A change of membership as it stands in the log.</summary>
-/// <param name="Context">The state machine's own description of the member; this core only carries it.</param>
+/// <summary>A membership change as stored in the log.</summary>
+/// <param name="Context">The state machine's description of the member, which is opaque to the Raft core.</param>
 public sealed record ConfigChange(ConfigChangeKind Kind, NodeId Node, ReadOnlyMemory<byte> Context)
 {
-    public bool ChangesVotes => Kind != ConfigChangeKind.Update;
+    public bool ChangesMembership => Kind != ConfigChangeKind.Update;
 
-    /// <summary>One byte of kind, eight bytes of node (big-endian), then the context.</summary>
+    /// <summary>Encodes the change as the kind (1 byte), the node ID (8 bytes, big-endian) and the context.</summary>
     public byte[] Encode()
     {
         var bytes = new byte[9 + Context.Length];
@@ -39,7 +41,7 @@ public sealed record ConfigChange(ConfigChangeKind Kind, NodeId Node, ReadOnlyMe
         return change;
     }
 
-    /// <summary>Null for what <see cref="Encode"/> has not made.</summary>
+    /// <summary>Decodes the output of <see cref="Encode"/>. Returns <c>null</c> if the data is malformed.</summary>
     public static ConfigChange? TryDecode(ReadOnlyMemory<byte> data) =>
         data.Length >= 9 && data.Span[0] <= (byte)ConfigChangeKind.Update
             ? new((ConfigChangeKind)data.Span[0], new(BinaryPrimitives.ReadUInt64BigEndian(data.Span[1..])), data[9..])

@@ -2,8 +2,10 @@ using System.Collections.Immutable;
 
 namespace Store.Raft;
 
-/// <summary>Who votes and who only learns. Sorted, so that every walk over members tells the same story for the same
-/// seed.</summary>
+/// <summary>
+/// The voters and learners of a cluster. The sets are sorted so that iteration order is deterministic and a simulation
+/// with the same seed is reproducible.
+/// </summary>
 public sealed record MembershipConfig(ImmutableSortedSet<NodeId> Voters, ImmutableSortedSet<NodeId> Learners)
 {
     public static readonly MembershipConfig Empty = new([], []);
@@ -13,8 +15,8 @@ public sealed record MembershipConfig(ImmutableSortedSet<NodeId> Voters, Immutab
     public bool Contains(NodeId id) => Voters.Contains(id) || Learners.Contains(id);
 
     /// <summary>
-    /// The configuration after the change. Applying a change again, or changes of members that are not there, changes
-    /// nothing; so replaying a run of changes over its own result gives that result again.
+    /// Returns the configuration that results from applying the change. Repeated changes and changes to unknown members
+    /// have no effect. Applying the same sequence of changes a second time therefore produces the same configuration.
     /// </summary>
     public MembershipConfig With(ConfigChange change)
     {
@@ -29,7 +31,8 @@ public sealed record MembershipConfig(ImmutableSortedSet<NodeId> Voters, Immutab
             ConfigChangeKind.Remove => new(Voters.Remove(change.Node), Learners.Remove(change.Node)),
             _ => this,
         };
-        // A cluster without voters could never change again.
+        // The last voter must not be removed, because a cluster without voters could never commit another membership
+        // change.
         Invariant.Require(!next.Voters.IsEmpty || Voters.IsEmpty);
         return next;
     }

@@ -1,14 +1,16 @@
 namespace Store.Raft;
 
-/// <summary>The arithmetic of majorities.</summary>
+/// <summary>Provides majority quorum calculations.</summary>
 public static class Quorum
 {
-    /// <summary>How many of so many voters decide.</summary>
+    /// <summary>Returns the quorum size for the given number of voters.</summary>
     public static int Size(int voters) => (voters / 2) + 1;
 
-    /// <summary>The greatest value that a majority has reached: of 9, 5, 7 it is 7. Sorts its argument. Nobody reaches
-    /// nothing: zero for no voters.</summary>
-    internal static ulong Reached(Span<ulong> values)
+    /// <summary>
+    /// Returns the highest value that a majority of the voters has reached, or zero if there are no voters. For
+    /// example, the result for the values 9, 5 and 7 is 7. The <paramref name="values"/> span is sorted in place.
+    /// </summary>
+    internal static ulong MajorityValue(Span<ulong> values)
     {
         if (values.IsEmpty)
             return 0;
@@ -16,11 +18,11 @@ public static class Quorum
         return values[values.Length - Size(values.Length)];
     }
 
-    internal static VoteOutcome Tally(int voters, int granted, int refused)
+    internal static VoteOutcome Tally(int voters, int granted, int rejected)
     {
         if (granted >= Size(voters))
             return VoteOutcome.Won;
-        return voters - refused < Size(voters) ? VoteOutcome.Lost : VoteOutcome.Pending;
+        return voters - rejected < Size(voters) ? VoteOutcome.Lost : VoteOutcome.Pending;
     }
 }
 

@@ -1,15 +1,21 @@
 namespace Store.Raft;
 
-/// <summary>The progress of a member that has lost log entries or its vote. The numbers are exported as a
-/// metric.</summary>
+/// <summary>
+/// The recovery progress of a member that has lost log entries or its vote. The numeric values are exported as a
+/// metric.
+/// </summary>
 public enum RecoveryPhase
 {
     None = 0,
 
-    /// <summary>The member waits for responses from a quorum of intact voters and takes no part in consensus.</summary>
+    /// <summary>
+    /// The member is waiting for responses from a quorum of intact voters and does not participate in consensus.
+    /// </summary>
     WaitingForQuorum = 1,
 
-    /// <summary>The member replicates again. It does not campaign, and it votes only for a candidate that has every
-    /// entry that it may have acknowledged.</summary>
+    /// <summary>
+    /// The member has resumed replication but does not campaign. It votes for a candidate only if the candidate's log
+    /// contains every entry that the member may have acknowledged before the data loss.
+    /// </summary>
     CatchingUp = 2,
 }

@@ -1,16 +1,18 @@
 namespace Store.Raft;
 
-/// <summary>The append messages on their way to one follower, oldest first, bounded by count and bytes.</summary>
-sealed class Inflights(int countMax, long bytesMax)
+/// <summary>
+/// Tracks the in-flight append messages to one follower, oldest first, and limits their count and total size.
+/// </summary>
+sealed class Inflights(int maxCount, long maxBytes)
 {
-    (LogIndex Last, long Bytes)[] ring = new (LogIndex, long)[Math.Min(countMax, 8)];
+    (LogIndex Last, long Bytes)[] ring = new (LogIndex, long)[Math.Min(maxCount, 8)];
     int head;
 
     public int Count { get; private set; }
 
     public long Bytes { get; private set; }
 
-    public bool Full => Count == countMax || Bytes >= bytesMax;
+    public bool Full => Count == maxCount || Bytes >= maxBytes;
 
     public void Add(LogIndex last, long bytes)
     {
@@ -21,7 +23,9 @@ sealed class Inflights(int countMax, long bytesMax)
         Bytes += bytes;
     }
 
-    /// <summary>The follower has everything up to here.</summary>
+    /// <summary>
+    /// Releases the messages whose entries the follower has acknowledged up to <paramref name="match"/>.
+    /// </summary>
     public void FreeThrough(LogIndex match)
     {
         while (Count > 0 && ring[head].Last <= match)
@@ -36,7 +40,7 @@ sealed class Inflights(int countMax, long bytesMax)
 
     void Grow()
     {
-        var ring = new (LogIndex, long)[Math.Min(countMax, this.ring.Length * 2)];
+        var ring = new (LogIndex, long)[Math.Min(maxCount, this.ring.Length * 2)];
         for (var i = 0; i < Count; i++)
             ring[i] = this.ring[(head + i) % this.ring.Length];
         (this.ring, head) = (ring, 0);

@@ -2,24 +2,26 @@ namespace Store.Raft;
 
 enum ProgressState
 {
-    /// <summary>Where the logs part is not known: one append at a time.</summary>
+    /// <summary>The point where the logs diverge is unknown, so the leader sends one append at a time.</summary>
     Probe,
 
-    /// <summary>The logs agree: appends are sent one after the other without waiting.</summary>
+    /// <summary>The logs match, so the leader pipelines appends without waiting for responses.</summary>
     Replicate,
 
-    /// <summary>A snapshot is being streamed: nothing is sent.</summary>
+    /// <summary>A snapshot is being streamed, so the leader sends no appends.</summary>
     Snapshot,
 }
 
-/// <summary>What the leader knows of one other member.</summary>
+/// <summary>Tracks the leader's view of one follower's replication progress.</summary>
 sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions options)
 {
-    readonly Inflights inflights = new(options.InflightAppendsMax, options.InflightBytesMax);
+    readonly Inflights inflights = new(options.MaxInflightAppends, options.MaxInflightBytes);
     bool probeSent;
 
-    /// <summary>The snapshot under way stands for this index, or for more while it is not made yet; null when none
-    /// is.</summary>
+    /// <summary>
+    /// A lower bound for the index of the snapshot in transit, or <c>null</c> if no snapshot is in transit. The actual
+    /// index can be higher if the snapshot has not been created yet.
+    /// </summary>
     LogIndex? snapshotFloor;
 
     public NodeId Id { get; } = id;
@@ -28,32 +30,36 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
 
     public ProgressState State { get; private set; }
 
-    /// <summary>Known to be on the member's disk.</summary>
+    /// <summary>The highest index that is known to be durable on the member.</summary>
     public LogIndex Match { get; private set; }
 
-    /// <summary>The next entry to send.</summary>
+    /// <summary>The index of the next entry to send.</summary>
     public LogIndex Next { get; private set; } = next;
 
-    /// <summary>The commit index that what was sent to the member lets it reach.</summary>
+    /// <summary>
+    /// The highest commit index that the member can learn from the messages that have been sent to it.
+    /// </summary>
     public LogIndex CommitSent { get; private set; }
 
-    /// <summary>Heard from since the last check of the quorum.</summary>
+    /// <summary>Whether the member has responded since the last quorum check.</summary>
     public bool Active
     {
         get;
         set
         {
             field = value;
-            IsAway &= !value;
+            IsUnreachable &= !value;
         }
     }
 
-    /// <summary>The newest read round in which the member confirmed the leader.</summary>
+    /// <summary>The latest ReadIndex round in which the member confirmed that this node is still the leader.</summary>
     public ulong ReadRound { get; set; }
 
-    /// <summary>One append is to go out in spite of flow control: the last ones may be lost, and only an answer can
-    /// tell.</summary>
-    public bool Forced { get; private set; }
+    /// <summary>
+    /// Whether one append must be sent regardless of flow control. The in-flight appends may have been lost, and the
+    /// leader can detect the loss only from a response to a later append.
+    /// </summary>
+    public bool IsAppendForced { get; private set; }
 
     public bool Paused =>
         State switch
@@ -63,12 +69,14 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
             _ => true,
         };
 
-    /// <summary>True when there is room for entries in the next append.</summary>
-    public bool TakesEntries => State == ProgressState.Probe || !inflights.Full;
+    /// <summary>Whether flow control allows the next append to carry entries.</summary>
+    public bool CanSendEntries => State == ProgressState.Probe || !inflights.Full;
 
-    /// <summary>Where the entries begin that the member will still ask for; null while it is away.</summary>
-    public LogIndex? NeedsBehind =>
-        IsAway
+    /// <summary>
+    /// The index after which the member still needs log entries, or <c>null</c> while the member is unreachable.
+    /// </summary>
+    public LogIndex? NeedsEntriesAfter =>
+        IsUnreachable
             ? null
             : State switch
             {
@@ -77,16 +85,22 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
                 _ => Match,
             };
 
-    /// <summary>The same once it has taken the snapshot that is on its way to it; null when none is.</summary>
-    public LogIndex? NeedsBehindSnapshot => !IsAway && snapshotFloor is { } floor ? LogIndex.Max(floor, Match) : null;
+    /// <summary>
+    /// The index after which the member will need log entries once it has installed the snapshot in transit, or
+    /// <c>null</c> if no snapshot is in transit.
+    /// </summary>
+    public LogIndex? NeedsEntriesAfterSnapshot =>
+        !IsUnreachable && snapshotFloor is { } floor ? LogIndex.Max(floor, Match) : null;
 
-    /// <summary>Not heard at all yet, or not since the connection to it broke. A busy member may be silent for
-    /// long.</summary>
-    public bool IsAway { get; private set; } = true;
+    /// <summary>
+    /// Whether the member has never responded, or has not responded since its connection was lost. Silence alone does
+    /// not set this flag, because a busy member can be silent for a long time.
+    /// </summary>
+    public bool IsUnreachable { get; private set; } = true;
 
     public void Sent(int count, long bytes, LogIndex commit)
     {
-        Forced = false;
+        IsAppendForced = false;
         var last = (Next + (ulong)count) - 1;
         CommitSent = LogIndex.Max(CommitSent, LogIndex.Min(commit, last));
         if (State == ProgressState.Probe)
@@ -100,33 +114,37 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
         }
     }
 
-    /// <summary>The member has everything up to <paramref name="match"/>. True when that was news or ends a
-    /// probe.</summary>
+    /// <summary>
+    /// Records that the member has all entries up to <paramref name="match"/>. Returns <c>true</c> if the match index
+    /// advanced or a probe completed.
+    /// </summary>
     public bool Accepted(LogIndex match, LogIndex logStart)
     {
-        var news = match > Match;
+        var advanced = match > Match;
         Match = LogIndex.Max(Match, match);
         Next = LogIndex.Max(Next, Match.Next);
         switch (State)
         {
             case ProgressState.Replicate:
                 inflights.FreeThrough(match);
-                return news;
+                return advanced;
             case ProgressState.Snapshot:
-                // The log reaches it again: whatever became of the snapshot, it is not needed any more.
+                // The member can catch up from the log again, so it no longer matters whether the snapshot transfer
+                // succeeds.
                 if (Match >= logStart)
                     Become(ProgressState.Replicate, Match.Next);
-                return news;
+                return advanced;
             default:
-                if (!news && match != Match)
+                if (!advanced && match != Match)
                     return false;
                 Become(ProgressState.Replicate, Match.Next);
                 return true;
         }
     }
 
-    /// <summary>The append behind <paramref name="rejected"/> did not fit; <paramref name="agreed"/> is where the logs
-    /// may still agree. False for an old answer.</summary>
+    /// <summary>Records that the member rejected an append. Returns <c>false</c> if the rejection is stale.</summary>
+    /// <param name="rejected">The index that precedes the entries of the rejected append.</param>
+    /// <param name="agreed">The last index at which the logs may still match.</param>
     public bool Rejected(LogIndex rejected, LogIndex agreed)
     {
         if (State == ProgressState.Snapshot)
@@ -144,34 +162,44 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
         return true;
     }
 
-    /// <summary>The member answers, but may have lost what was sent: the next append shows it.</summary>
-    public void Nudge()
+    /// <summary>
+    /// Allows one more append to be sent to a member that is responding but may have missed earlier appends. The
+    /// member's response shows whether any appends were lost.
+    /// </summary>
+    public void ForceAppend()
     {
         probeSent = false;
-        Forced = State != ProgressState.Snapshot;
+        IsAppendForced = State != ProgressState.Snapshot;
     }
 
     public void Unreachable()
     {
-        IsAway = true;
+        IsUnreachable = true;
         if (State == ProgressState.Replicate)
             Become(ProgressState.Probe, Match.Next);
     }
 
-    /// <param name="applied">What the leader has applied: the snapshot is made of this or of more.</param>
+    /// <summary>Enters the snapshot state.</summary>
+    /// <param name="applied">The leader's applied index, which is a lower bound for the snapshot index.</param>
     public void StartSnapshot(LogIndex applied)
     {
-        // Perhaps the one before is still on its way, although it was not needed any more: then there is no second.
+        // Keep the existing lower bound, because an earlier snapshot may still be in transit even though it had become
+        // unnecessary. In that case, no second snapshot is sent.
         snapshotFloor ??= applied;
         Become(ProgressState.Snapshot, Next);
     }
 
-    /// <summary>The snapshot on its way stands for the index. Another one than that which was asked for last may have
-    /// been under way before.</summary>
-    public void SnapshotMade(LogIndex index) => snapshotFloor = index;
+    /// <summary>
+    /// Records the index of the snapshot in transit. That snapshot may have been started before the most recent
+    /// snapshot request.
+    /// </summary>
+    public void SnapshotCreated(LogIndex index) => snapshotFloor = index;
 
-    /// <summary>Probes after the snapshot, or from where it was; the next heartbeat's answer starts it, so that a
-    /// failing stream is not retried in a spin.</summary>
+    /// <summary>
+    /// Resumes probing when a snapshot transfer ends. Probing starts after the snapshot index if the transfer
+    /// succeeded, and after the match index if it failed. The probe is deferred until the next heartbeat response, so
+    /// that a failing transfer is not retried in a tight loop.
+    /// </summary>
     public void EndSnapshot(LogIndex index, bool delivered)
     {
         snapshotFloor = null;
@@ -183,7 +211,7 @@ sealed class Progress(NodeId id, bool isLearner, LogIndex next, RaftOptions opti
 
     void Become(ProgressState state, LogIndex next)
     {
-        (State, Next, CommitSent, probeSent, Forced) = (state, next, LogIndex.Zero, false, false);
+        (State, Next, CommitSent, probeSent, IsAppendForced) = (state, next, LogIndex.Zero, false, false);
         inflights.Clear();
         Invariant.Require(Next > Match);
     }

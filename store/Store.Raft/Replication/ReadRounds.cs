@@ -1,33 +1,40 @@
 namespace Store.Raft;
 
 /// <summary>
-/// Reads that wait for a majority to confirm the leader (dissertation §6.4). Reads that come while a round is under way
-/// share the next one; a round is never given out twice by one leader, and a leader of another term counts for nothing
-/// in it.
+/// Tracks reads that are waiting for a quorum to confirm leadership (Raft dissertation §6.4). Reads that arrive while a
+/// round is in progress are batched into the next round. A leader never reuses a round number, and confirmations from
+/// another term are not counted.
 /// </summary>
 sealed class ReadRounds
 {
     readonly Queue<Round> open = new();
     List<PendingRead> waiting = [];
 
-    /// <summary>The newest round, which heartbeats carry; zero before the first.</summary>
+    /// <summary>
+    /// The number of the latest read round, or zero before the first round. Heartbeats carry this number.
+    /// </summary>
     public ulong Newest { get; private set; }
 
     public bool Waiting => waiting.Count > 0;
 
-    public bool UnderWay => open.Count > 0;
+    public bool InProgress => open.Count > 0;
 
     public void Add(NodeId from, ulong context) => waiting.Add(new(from, context));
 
-    /// <summary>Opens a round for all waiting reads; they are answered with the commit index of this moment, which is
-    /// not older than any of them.</summary>
+    /// <summary>
+    /// Starts a round for all waiting reads. All of these reads use the current commit index as their read index. This
+    /// is safe because the commit index can only have increased since they arrived.
+    /// </summary>
     public void Open(LogIndex commit)
     {
         open.Enqueue(new(++Newest, commit, waiting));
         waiting = [];
     }
 
-    /// <summary>A majority has confirmed this round, and with it every earlier one: takes the next of them.</summary>
+    /// <summary>
+    /// Removes the oldest round if its number does not exceed the <paramref name="confirmed"/> round number. A quorum
+    /// that confirms a round also confirms all earlier rounds.
+    /// </summary>
     public bool TryTake(ulong confirmed, out Round round)
     {
         if (open.TryPeek(out round) && round.Id <= confirmed)

@@ -1,7 +1,9 @@
 namespace Store.Raft;
 
-/// <summary>The leader's side of replication: what each other member has, and what to send it next (Raft
-/// §5.3).</summary>
+/// <summary>
+/// Implements the leader side of replication: tracks each follower's progress and decides what to send next (Raft
+/// §5.3).
+/// </summary>
 sealed class Replicator
 {
     readonly RaftNode node;
@@ -13,7 +15,7 @@ sealed class Replicator
         Configure();
     }
 
-    /// <summary>All members but this one, in the order of their ids.</summary>
+    /// <summary>The progress of all other members, ordered by ID.</summary>
     public ReadOnlySpan<Progress> Members => members;
 
     public Progress? Find(NodeId id)
@@ -26,7 +28,9 @@ sealed class Replicator
         return null;
     }
 
-    /// <summary>Follows the configuration: who stays keeps what is known of it.</summary>
+    /// <summary>
+    /// Updates the member list from the current configuration. Members that remain keep their progress.
+    /// </summary>
     public void Configure()
     {
         var config = node.Config;
@@ -43,46 +47,47 @@ sealed class Replicator
         this.members = [.. members];
     }
 
-    /// <summary>What a majority of the voters has on disk.</summary>
+    /// <summary>Returns the highest index that is durable on a majority of the voters.</summary>
     public LogIndex QuorumMatch() => new(QuorumOf(static member => member.Match.Value, node.Disk.Stable.Value));
 
-    /// <summary>The newest read round that a majority of the voters has confirmed.</summary>
+    /// <summary>Returns the latest read round that a majority of the voters has confirmed.</summary>
     public ulong QuorumReadRound() => QuorumOf(static member => member.ReadRound, ulong.MaxValue);
 
     public bool QuorumActive() => QuorumOf(static member => member.Active ? 1UL : 0, 1) == 1;
 
     /// <summary>
-    /// After which index the log still has what a member will ask for: the rest of it while a snapshot is on its way
-    /// to the member, and until it has caught up from there. Whoever would need more than <paramref name="bytesMax"/>
-    /// keeps nothing for himself and nothing from others: he gets another snapshot.
+    /// Returns the index after which log entries must be retained so that lagging members can catch up. This includes
+    /// members that are receiving a snapshot or have just installed one. If a member would need more than
+    /// <paramref name="maxBytes"/> bytes of entries, it is ignored and receives another snapshot instead. Ignoring a
+    /// member does not affect the entries that are retained for other members.
     /// </summary>
-    public LogIndex AwaitedBehind(long bytesMax)
+    public LogIndex RetainAfter(long maxBytes)
     {
         var lowest = node.AppliedIndex;
         foreach (var member in members)
         {
-            Keep(member.NeedsBehind);
-            Keep(member.NeedsBehindSnapshot);
+            Retain(member.NeedsEntriesAfter);
+            Retain(member.NeedsEntriesAfterSnapshot);
         }
         return lowest;
 
-        void Keep(LogIndex? needed)
+        void Retain(LogIndex? needed)
         {
             if (
-                needed is { } behind
-                && behind >= node.Log.StartIndex
-                && node.Log.BytesBetween(behind, node.AppliedIndex) <= bytesMax
+                needed is { } after
+                && after >= node.Log.StartIndex
+                && node.Log.BytesBetween(after, node.AppliedIndex) <= maxBytes
             )
-                lowest = LogIndex.Min(lowest, behind);
+                lowest = LogIndex.Min(lowest, after);
         }
     }
 
-    /// <summary>Sends every member what flow control lets through.</summary>
+    /// <summary>Sends each member as many appends as flow control allows.</summary>
     public void SendAppends()
     {
         foreach (var member in members)
         {
-            if (member.Paused && !member.Forced)
+            if (member.Paused && !member.IsAppendForced)
                 continue;
             while (
                 TrySend(member)
@@ -94,8 +99,9 @@ sealed class Replicator
     }
 
     /// <summary>
-    /// A heartbeat never lets a follower commit what it is not known to have: behind <see cref="Progress.Match"/> its
-    /// log may still hold another leader's entries, and a heartbeat, unlike an append, does not check.
+    /// Sends a heartbeat to every member. The commit index is capped at <see cref="Progress.Match"/>, because the
+    /// follower's log may still contain another leader's entries after that index. Unlike appends, heartbeats have no
+    /// consistency check that would detect such entries.
     /// </summary>
     public void SendHeartbeats(ulong readRound)
     {
@@ -104,25 +110,26 @@ sealed class Replicator
     }
 
     /// <summary>
-    /// Asks only as many voters as make a majority with this member, those that confirmed the newest round before: with
-    /// three members that halves the messages, and what a read costs is mostly these. One that has fallen silent holds
-    /// a round up until the next tick, once: the heartbeats of a tick go to all with the newest round, whoever answers
-    /// has then confirmed a newer one than the silent one, and is asked from there on.
+    /// Sends the heartbeats for a read round to just enough voters to form a quorum with the leader. Voters that
+    /// confirmed the most recent round are preferred. In a three-member cluster, this halves the number of messages,
+    /// which dominate the cost of a read. If a chosen voter does not respond, the round is delayed until the next tick,
+    /// when the regular heartbeats carry the latest round to all members. The voters that respond to those heartbeats
+    /// are preferred from then on.
     /// </summary>
     public void SendReadRound(ulong readRound)
     {
-        Span<bool> asked = stackalloc bool[members.Length];
-        for (var wanted = Quorum.Size(node.Config.Voters.Count) - 1; wanted > 0; wanted--)
+        Span<bool> selected = stackalloc bool[members.Length];
+        for (var needed = Quorum.Size(node.Config.Voters.Count) - 1; needed > 0; needed--)
         {
             var best = -1;
             for (var i = 0; i < members.Length; i++)
             {
-                if (asked[i] || members[i].IsLearner)
+                if (selected[i] || members[i].IsLearner)
                     continue;
                 if (best < 0 || members[i].ReadRound > members[best].ReadRound)
                     best = i;
             }
-            asked[best] = true;
+            selected[best] = true;
             SendHeartbeat(members[best], readRound);
         }
     }
@@ -137,19 +144,19 @@ sealed class Replicator
     {
         var log = node.Log;
         var previous = member.Next - 1;
-        if (log.TermAt(previous) is not { } previousTerm || StartsBeforeTheLog(member, previous))
+        if (log.TermAt(previous) is not { } previousTerm || NeedsInitialConfig(member, previous))
         {
-            NeedSnapshot(member);
+            RequestSnapshot(member);
             return false;
         }
-        var entries = member.TakesEntries ? log.Slice(member.Next, log.LastIndex, node.Options.AppendBytesMax) : [];
+        var entries = member.CanSendEntries ? log.Slice(member.Next, log.LastIndex, node.Options.MaxAppendBytes) : [];
         var last = previous + (ulong)entries.Length;
-        var news =
+        var shouldSend =
             entries.Length > 0
-            || member.Forced
+            || member.IsAppendForced
             || member.State == ProgressState.Probe
             || LogIndex.Min(node.Commit, last) > member.CommitSent;
-        if (!news)
+        if (!shouldSend)
             return false;
 
         node.Send(
@@ -160,19 +167,20 @@ sealed class Replicator
     }
 
     /// <summary>
-    /// The members of a new cluster start with its configuration at index zero, in no entry. Who joins later cannot
-    /// learn it from the entries, however complete the log still is: it starts from a snapshot.
+    /// Returns whether the member needs a snapshot to learn the initial configuration. The bootstrap configuration is
+    /// defined at index zero and is not stored in any entry, so a member that joins later cannot learn it from the log,
+    /// even if the log is complete.
     /// </summary>
-    bool StartsBeforeTheLog(Progress member, LogIndex previous) =>
+    bool NeedsInitialConfig(Progress member, LogIndex previous) =>
         previous == LogIndex.Zero && !node.InitialConfig.Voters.IsEmpty && !node.InitialConfig.Contains(member.Id);
 
-    void NeedSnapshot(Progress member)
+    void RequestSnapshot(Progress member)
     {
-        // A snapshot is dear: only for one that is there.
+        // Snapshots are expensive, so send them only to members that are responding.
         if (!member.Active)
             return;
         member.StartSnapshot(node.AppliedIndex);
-        node.NeedSnapshot(member.Id);
+        node.RequestSnapshot(member.Id);
     }
 
     ulong QuorumOf(Func<Progress, ulong> value, ulong own)
@@ -186,6 +194,6 @@ sealed class Replicator
             if (!member.IsLearner)
                 values[voters++] = value(member);
         }
-        return Quorum.Reached(values[..voters]);
+        return Quorum.MajorityValue(values[..voters]);
     }
 }

@@ -1,6 +1,9 @@
 namespace Store.Raft;
 
-/// <summary>The votes of one election. The first answer of each voter counts; answers of others never do.</summary>
+/// <summary>
+/// Counts the votes in one election. Only the first response from each voter counts, and responses from non-voters are
+/// ignored.
+/// </summary>
 sealed class Ballot
 {
     readonly SortedDictionary<NodeId, bool> votes = [];
@@ -9,7 +12,7 @@ sealed class Ballot
 
     public VoteOutcome Outcome(MembershipConfig config)
     {
-        var (granted, refused) = (0, 0);
+        var (granted, rejected) = (0, 0);
         foreach (var (voter, vote) in votes)
         {
             if (!config.Voters.Contains(voter))
@@ -17,8 +20,8 @@ sealed class Ballot
             if (vote)
                 granted++;
             else
-                refused++;
+                rejected++;
         }
-        return Quorum.Tally(config.Voters.Count, granted, refused);
+        return Quorum.Tally(config.Voters.Count, granted, rejected);
     }
 }

@@ -1,35 +1,41 @@
 namespace Store.Raft;
 
-/// <summary>Stands for election in a term of its own, having voted for itself (Raft §5.2).</summary>
+/// <summary>
+/// The role of a member that has started a new term, voted for itself and is requesting votes (Raft §5.2).
+/// </summary>
 /// <remarks>
-/// Its requests wait, like its own vote, until term, vote and log are on disk. Were they sent before:
+/// The candidate does not send vote requests or count its own vote until its term, vote and log are durable. Sending
+/// the requests earlier would allow this sequence:
 /// <list type="number">
-/// <item>A has entry 9 in memory only, stands in term 4 with it, and B, which has 9 on disk, grants. Entry 9 is
-/// committed by B and the old leader.</item>
-/// <item>A crashes. Neither entry 9 nor term 4 reached its disk.</item>
-/// <item>A stands in term 4 once more, without entry 9. C refuses, but B's first answer, late on the wire, elects A,
-/// which overwrites a committed entry.</item>
+/// <item>Member A has entry 9 only in memory and campaigns in term 4. Member B, which has entry 9 on disk, grants its
+/// vote. Entry 9 is committed because B and the previous leader have stored it.</item>
+/// <item>Member A crashes before entry 9 or term 4 reaches its disk.</item>
+/// <item>Member A campaigns in term 4 again, this time without entry 9. Member C rejects the request, but B's delayed
+/// vote from the first campaign elects A. The new leader then overwrites a committed entry.</item>
 /// </list>
 /// </remarks>
 sealed class Candidate(RaftNode node, bool transfer) : Role(node)
 {
     readonly Ballot ballot = new();
-    ElectionTimer timer = new(node.DrawElectionTimeout());
+    ElectionTimer timer = new(node.RandomElectionTimeout());
 
-    /// <summary>Its own vote is on disk, and so its requests have gone out.</summary>
-    bool hasAsked;
+    /// <summary>
+    /// Whether the candidate's own vote is durable, which means that its vote requests have been sent.
+    /// </summary>
+    bool requestsSent;
 
     public override RaftRole Kind => RaftRole.Candidate;
 
     /// <summary>
-    /// With a slow disk its requests may go out after seconds. Would it tell of its term before:
+    /// Hides the new term until the vote requests have been sent, which can take seconds on a slow disk. Revealing the
+    /// term earlier would allow this sequence:
     /// <list type="number">
-    /// <item>A leader hands over to B, which stands in the next term and waits for its disk.</item>
-    /// <item>The leader sends a heartbeat, hears of that term and steps down. Nobody leads.</item>
-    /// <item>Somebody else stands in the term after, and the leader has changed twice.</item>
+    /// <item>The leader transfers leadership to B, which starts the next term and waits for its disk.</item>
+    /// <item>The leader sends a heartbeat, learns of the new term and steps down, leaving no leader.</item>
+    /// <item>Another member campaigns in the following term, so leadership changes twice.</item>
     /// </list>
     /// </summary>
-    public override bool IsSilent => !hasAsked;
+    public override bool HidesTerm => !requestsSent;
 
     public override void Enter()
     {
@@ -52,7 +58,7 @@ sealed class Candidate(RaftNode node, bool transfer) : Role(node)
 
     public override void Tick()
     {
-        if (hasAsked && timer.Tick())
+        if (requestsSent && timer.Tick())
             Node.Campaign(transfer: false);
     }
 
@@ -71,7 +77,7 @@ sealed class Candidate(RaftNode node, bool transfer) : Role(node)
 
     void Count(Message.VoteReply reply)
     {
-        hasAsked |= reply.From == Node.Id;
+        requestsSent |= reply.From == Node.Id;
         ballot.Record(reply.From, reply.Granted);
         switch (ballot.Outcome(Node.Config))
         {

@@ -1,14 +1,18 @@
 namespace Store.Raft;
 
-/// <summary>Counts ticks up to a limit that is drawn anew for each role, from [T, 2T), so that members rarely stand at
-/// once (Raft §5.2).</summary>
+/// <summary>
+/// Counts ticks toward an election timeout. Each role picks a new random timeout in [T, 2T) so that members rarely
+/// campaign at the same time (Raft §5.2).
+/// </summary>
 struct ElectionTimer(int limit)
 {
     public int Elapsed { get; private set; }
 
     public void Reset() => Elapsed = 0;
 
-    /// <summary>True when the time is over; it then starts again.</summary>
+    /// <summary>
+    /// Advances the timer by one tick. Returns <c>true</c> and restarts the timer if the timeout has elapsed.
+    /// </summary>
     public bool Tick()
     {
         if (++Elapsed < limit)

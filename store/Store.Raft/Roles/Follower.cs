@@ -1,23 +1,29 @@
 namespace Store.Raft;
 
-/// <summary>Takes what the leader sends, votes, and stands for election when it hears no leader. Learners and removed
-/// members are followers that never stand.</summary>
+/// <summary>
+/// The role of a member that replicates the leader's log, votes, and starts an election when it loses contact with the
+/// leader. Learners and removed members are followers that never campaign.
+/// </summary>
 sealed class Follower(RaftNode node, NodeId leader) : Role(node)
 {
-    /// <summary>Of one message to the leader, unless a single entry is larger.</summary>
-    const int ProposeBytesMax = 4 << 20;
+    /// <summary>
+    /// The maximum size in bytes of the proposals forwarded in one message, unless a single entry is larger.
+    /// </summary>
+    const int MaxProposeBytes = 4 << 20;
 
-    ElectionTimer timer = new(node.DrawElectionTimeout());
+    ElectionTimer timer = new(node.RandomElectionTimeout());
     NodeId leader = leader;
 
-    /// <summary>The connection to the leader broke, and it was not heard since.</summary>
+    /// <summary>
+    /// Whether the connection to the leader was lost and no message from the leader has arrived since.
+    /// </summary>
     bool isLeaderLost;
 
     public override RaftRole Kind => RaftRole.Follower;
 
     public override NodeId LeaderId => leader;
 
-    public override bool HearsLeader =>
+    public override bool HasLeaderContact =>
         !leader.IsNone && !isLeaderLost && timer.Elapsed < Node.Options.ElectionTimeoutTicks;
 
     public override void Tick()
@@ -26,27 +32,31 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
             Node.Campaign(transfer: false);
     }
 
-    /// <summary>A member that starts learns from the log's first entries how many members there are. The timeout that
-    /// it drew before was not for that number: the only voter need not wait.</summary>
+    /// <summary>
+    /// Recomputes the election timeout if there is no leader. A starting member learns the cluster size from the first
+    /// log entries. If it turns out to be the only voter, it can start an election without waiting for the original
+    /// timeout.
+    /// </summary>
     public override void ConfigChanged()
     {
         if (leader.IsNone)
-            timer = new(Node.DrawElectionTimeout());
+            timer = new(Node.RandomElectionTimeout());
     }
 
     public override void VoteGranted() => timer.Reset();
 
     /// <summary>
-    /// The system closes the connections of a process that ends, so its followers know at once, and need not wait for
-    /// as long as for one that is only silent. If the leader lives, its next heartbeat ends this, or the others, who
-    /// still hear it, refuse the pre-vote.
+    /// Shortens the election timeout when the connection to the leader is lost. The operating system closes the
+    /// connections of a process that exits, so followers detect a crashed leader sooner than an unresponsive leader. A
+    /// false alarm is harmless. If the leader is still running, its next heartbeat restores the normal timeout. Members
+    /// that are still in contact with the leader also reject this member's pre-vote.
     /// </summary>
     public override void ReportUnreachable(NodeId id)
     {
         if (id != leader || isLeaderLost)
             return;
         isLeaderLost = true;
-        timer = new(Node.DrawTimeoutWithoutLeader());
+        timer = new(Node.RandomLeaderLostTimeout());
     }
 
     public override void Step(Message message)
@@ -54,18 +64,18 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
         switch (message)
         {
             case Message.AppendEntries append:
-                Hear(append);
-                Node.TakeAppend(append);
+                RecordLeaderContact(append);
+                Node.HandleAppend(append);
                 break;
             case Message.Heartbeat heartbeat:
-                Hear(heartbeat);
-                Node.TakeHeartbeat(heartbeat);
+                RecordLeaderContact(heartbeat);
+                Node.HandleHeartbeat(heartbeat);
                 break;
             case Message.TimeoutNow:
                 Node.Campaign(transfer: true);
                 break;
             case Message.ReadIndexReply reply:
-                Node.AnswerRead(reply.Context, reply.Index);
+                Node.CompleteRead(reply.Context, reply.Index);
                 break;
         }
     }
@@ -74,11 +84,12 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
     {
         if (leader.IsNone)
             return ProposeError.NoLeader;
-        // A message that is too large for the connection would be lost with all that stands in it.
+        // Split large batches, because a message that exceeds the transport's size limit would be dropped with all of
+        // its proposals.
         for (var first = 0; first < entries.Count; )
         {
             var (next, bytes) = (first, 0L);
-            while (next < entries.Count && (next == first || bytes + entries[next].Data.Length <= ProposeBytesMax))
+            while (next < entries.Count && (next == first || bytes + entries[next].Data.Length <= MaxProposeBytes))
                 bytes += entries[next++].Data.Length;
             var part = next - first == entries.Count ? entries : [.. entries.Skip(first).Take(next - first)];
             Node.Send(new Message.Propose(Node.Id, leader, Node.Term, part));
@@ -90,8 +101,8 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
 
     public override void ReadIndex(NodeId from, Term term, ulong context)
     {
-        // A request that was passed on already is not passed on again: two members that each think the other leads
-        // would play ball with it.
+        // Forward a request only once. Otherwise it could loop between two members that each consider the other the
+        // leader.
         if (leader.IsNone || from != Node.Id)
             return;
         Node.Send(new Message.ReadIndexRequest(Node.Id, leader, Node.Term, context));
@@ -103,17 +114,17 @@ sealed class Follower(RaftNode node, NodeId leader) : Role(node)
             Node.Send(new Message.TransferLeader(Node.Id, leader, Node.Term, target));
     }
 
-    void Hear(Message message)
+    void RecordLeaderContact(Message message)
     {
-        Invariant.Require(leader.IsNone || leader == message.From, "one leader a term");
+        Invariant.Require(leader.IsNone || leader == message.From, "a term has at most one leader");
         leader = message.From;
-        // It may have said this before its end.
+        // Keep the shortened timeout, because the leader may have sent this message just before it exited.
         if (isLeaderLost && timer.Elapsed == 0)
             return;
-        if (isLeaderLost || !Node.LeaderSeen)
+        if (isLeaderLost || !Node.HasKnownLeader)
         {
-            (isLeaderLost, Node.LeaderSeen) = (false, true);
-            timer = new(Node.DrawElectionTimeout());
+            (isLeaderLost, Node.HasKnownLeader) = (false, true);
+            timer = new(Node.RandomElectionTimeout());
         }
         timer.Reset();
     }

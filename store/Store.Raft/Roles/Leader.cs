@@ -1,65 +1,75 @@
 namespace Store.Raft;
 
-/// <summary>Takes proposals, replicates them, and knows when they are committed (Raft §5.3); hands over when
-/// asked.</summary>
+/// <summary>
+/// The role of the member that accepts, replicates and commits proposals (Raft §5.3). It also handles leadership
+/// transfers.
+/// </summary>
 sealed class Leader : Role
 {
     readonly Replicator replicator;
     readonly ReadRounds reads = new();
 
-    /// <summary>The empty entry that opens this term; once it is committed, so is everything before it (Raft
-    /// §8).</summary>
-    readonly LogIndex opening;
+    /// <summary>
+    /// The index of the no-op entry that starts this term. Committing it also commits all earlier entries (Raft §8).
+    /// </summary>
+    readonly LogIndex noOpIndex;
 
     /// <summary>
-    /// The last entry that may be a change of membership. At first the opening entry: an earlier leader's change may
-    /// stand uncommitted before it, and with the opening entry applied this leader has committed in its own term,
-    /// without which two changes of different terms can lose each other's majority.
+    /// The index of the last entry that may be a membership change. It is initially the index of the no-op entry,
+    /// because an uncommitted change from an earlier leader may precede that entry. Applying the no-op entry also
+    /// proves that this leader has committed an entry in its own term. Without that guarantee, two changes from
+    /// different terms could have non-overlapping quorums.
     /// </summary>
     LogIndex pendingConfig;
     NodeId transferTarget;
 
-    /// <summary>Proposals that followers forwarded during a transfer. They are appended if it aborts. If it succeeds,
-    /// the followers propose them again.</summary>
-    readonly List<IReadOnlyList<ProposedEntry>> held = [];
-    long heldBytes;
+    /// <summary>
+    /// The proposals that followers forwarded during a leadership transfer. They are appended if the transfer is
+    /// aborted. If it succeeds, the followers propose them again.
+    /// </summary>
+    readonly List<IReadOnlyList<ProposedEntry>> deferredProposals = [];
+    long deferredBytes;
     int heartbeatElapsed;
     int electionElapsed;
 
-    /// <summary>Ticks for which a majority has had entries on their disks that this one's does not take.</summary>
-    int hangElapsed;
-    bool wantsFlush = true;
+    /// <summary>
+    /// The number of consecutive ticks during which committed entries have been waiting for this member's disk and no
+    /// write has completed.
+    /// </summary>
+    int stallElapsed;
+    bool needsFlush = true;
 
     public Leader(RaftNode node)
         : base(node)
     {
         replicator = new(node);
-        opening = node.Log.LastIndex.Next;
-        pendingConfig = opening;
+        noOpIndex = node.Log.LastIndex.Next;
+        pendingConfig = noOpIndex;
     }
 
     public override RaftRole Kind => RaftRole.Leader;
 
     public override NodeId LeaderId => Node.Id;
 
-    public override bool HearsLeader => true;
+    public override bool HasLeaderContact => true;
 
     public override NodeId TransferTarget => transferTarget;
 
-    public override bool WantsFlush => wantsFlush;
+    public override bool NeedsFlush => needsFlush;
 
-    bool HasCommittedInTerm => Node.Commit >= opening;
+    bool HasCommittedInTerm => Node.Commit >= noOpIndex;
 
-    public override void Enter() => Node.Log.Append(new Entry(Node.Term, opening, EntryKind.Normal, default));
+    public override void Enter() => Node.Log.Append(new Entry(Node.Term, noOpIndex, EntryKind.Normal, default));
 
     public override void Tick()
     {
-        // A disk that hangs is no reason by itself: members that share a machine or a storage hang together, and each
-        // next leader would go as well, until the disks work again.
-        hangElapsed = Node.Commit > Node.Disk.Stable ? hangElapsed + 1 : 0;
-        if (hangElapsed > Node.Options.ElectionTimeoutTicks)
+        // A leader with a stalled disk steps down only if the other members' disks are making progress. Members that
+        // share a host or a storage system stall together. In that case, stepping down would only cause repeated
+        // elections until the disks recover.
+        stallElapsed = Node.Commit > Node.Disk.Stable ? stallElapsed + 1 : 0;
+        if (stallElapsed > Node.Options.ElectionTimeoutTicks)
         {
-            GiveUp();
+            StepDown();
             return;
         }
         if (++electionElapsed >= Node.Options.ElectionTimeoutTicks)
@@ -77,19 +87,21 @@ sealed class Leader : Role
         if (++heartbeatElapsed < Node.Options.HeartbeatTicks)
             return;
         heartbeatElapsed = 0;
-        // The round under way may have lost its heartbeats: those of the new one confirm it too.
+        // Start a new round without waiting for the current round, whose heartbeats may have been lost. Confirming the
+        // new round also confirms the current round.
         if (reads.Waiting && HasCommittedInTerm)
             reads.Open(Node.Commit);
         replicator.SendHeartbeats(reads.Newest);
-        // A single voter is its own majority, and nobody's reply would come.
-        if (reads.UnderWay)
-            AnswerReads();
-        wantsFlush = true;
+        // Complete the reads here, because the only voter of a cluster forms a quorum alone and never receives
+        // heartbeat responses.
+        if (reads.InProgress)
+            CompleteReads();
+        needsFlush = true;
     }
 
     public override void Step(Message message)
     {
-        Invariant.Require(message is not (Message.AppendEntries or Message.Heartbeat), "one leader a term");
+        Invariant.Require(message is not (Message.AppendEntries or Message.Heartbeat), "a term has at most one leader");
         if (replicator.Find(message.From) is not { } member)
             return;
         member.Active = true;
@@ -100,7 +112,7 @@ sealed class Leader : Role
                 break;
             case Message.AppendRejected rejected:
                 var agreed = Node.Log.LastNotAfter(rejected.HintIndex, rejected.HintTerm).Index;
-                wantsFlush |= member.Rejected(rejected.Rejected, agreed);
+                needsFlush |= member.Rejected(rejected.Rejected, agreed);
                 break;
             case Message.HeartbeatReply reply:
                 OnHeartbeatReply(member, reply.ReadContext);
@@ -116,47 +128,52 @@ sealed class Leader : Role
         for (var i = 0; i < entries.Count; i++)
         {
             bytes += entries[i].Data.Length;
-            if (ChangesVotes(entries[i]))
+            if (ChangesMembership(entries[i]))
                 changes++;
         }
         if (changes > 1 || (changes == 1 && pendingConfig > Node.AppliedIndex))
             return ProposeError.ConfigChangePending;
-        // One proposal is always taken, however big, or it never could be.
+        // Always accept a proposal when nothing is uncommitted. Otherwise a proposal larger than the limit could never
+        // be accepted.
         var uncommitted = Node.Log.BytesBetween(Node.Commit, Node.Log.LastIndex);
-        if (uncommitted > 0 && uncommitted + bytes > Node.Options.UncommittedBytesMax)
+        if (uncommitted > 0 && uncommitted + bytes > Node.Options.MaxUncommittedBytes)
             return ProposeError.TooManyUncommitted;
 
         for (var i = 0; i < entries.Count; i++)
         {
             var entry = new Entry(Node.Term, Node.Log.LastIndex.Next, entries[i].Kind, entries[i].Data);
-            if (ChangesVotes(entries[i]))
+            if (ChangesMembership(entries[i]))
                 pendingConfig = entry.Index;
             Node.Log.Append(entry);
         }
-        wantsFlush = true;
+        needsFlush = true;
         return ProposeError.None;
     }
 
     public override void ProposeForwarded(IReadOnlyList<ProposedEntry> entries)
     {
-        if (Propose(entries) != ProposeError.TransferInProgress || entries.Count == 0 || Node.Options.DropsInTransfer)
+        if (
+            Propose(entries) != ProposeError.TransferInProgress
+            || entries.Count == 0
+            || Node.Options.InjectTransferDropBug
+        )
             return;
         var uncommitted = Node.Log.BytesBetween(Node.Commit, Node.Log.LastIndex);
-        if (uncommitted + heldBytes >= Node.Options.UncommittedBytesMax)
+        if (uncommitted + deferredBytes >= Node.Options.MaxUncommittedBytes)
             return;
-        held.Add(entries);
-        heldBytes += entries.Sum(entry => (long)entry.Data.Length);
+        deferredProposals.Add(entries);
+        deferredBytes += entries.Sum(entry => (long)entry.Data.Length);
     }
 
     public override void ReadIndex(NodeId from, Term term, ulong context)
     {
-        if (HasCommittedInTerm && ConfirmsAlone(from, term))
+        if (HasCommittedInTerm && RequestConfirmsLeadership(from, term))
         {
             Node.Send(new Message.ReadIndexReply(Node.Id, from, Node.Term, context, Node.Commit));
             return;
         }
         reads.Add(from, context);
-        wantsFlush = true;
+        needsFlush = true;
     }
 
     public override void TransferLeadership(NodeId target)
@@ -168,22 +185,22 @@ sealed class Leader : Role
             return;
         transferTarget = target;
         electionElapsed = 0;
-        wantsFlush = true;
-        // It may have missed the last append: ask now rather than with the next heartbeat.
-        member.Nudge();
-        HandOverWhenCaughtUp(member);
+        needsFlush = true;
+        // The target may have missed the last append, so probe it now instead of waiting for the next heartbeat.
+        member.ForceAppend();
+        TransferIfCaughtUp(member);
     }
 
     public override void Flush()
     {
-        wantsFlush = false;
+        needsFlush = false;
         OpenReadRound();
         replicator.SendAppends();
     }
 
     public override void LogPersisted()
     {
-        hangElapsed = 0;
+        stallElapsed = 0;
         AdvanceCommit();
     }
 
@@ -191,8 +208,9 @@ sealed class Leader : Role
     {
         if (!Node.Config.Voters.Contains(Node.Id))
         {
-            // Removed or made a learner: it has seen the change committed, and others lead from here (dissertation
-            // §4.2.2). They count without it once they know that as well, and perhaps nobody else knows it yet.
+            // A committed change has removed this member or demoted it to a learner, so it steps down (Raft
+            // dissertation §4.2.2). It first broadcasts the commit index, because the other members exclude it from the
+            // quorum only after they learn that the change is committed.
             replicator.SendHeartbeats(readRound: 0);
             Node.BecomeFollower(Node.Term, NodeId.None);
             return;
@@ -200,17 +218,18 @@ sealed class Leader : Role
         replicator.Configure();
         if (replicator.Find(transferTarget) is not { IsLearner: false })
             AbortTransfer();
-        // The majority may be smaller now, and entries or reads that waited for the old one are through.
+        // The quorum may now be smaller, so pending entries and reads may already have enough acknowledgments.
         AdvanceCommit();
-        AnswerReads();
-        wantsFlush = true;
+        CompleteReads();
+        needsFlush = true;
     }
 
-    public override LogIndex AwaitedBehind(long bytesMax) => replicator.AwaitedBehind(bytesMax);
+    public override LogIndex RetainAfter(long maxBytes) => replicator.RetainAfter(maxBytes);
 
     public override void ReportUnreachable(NodeId id) => replicator.Find(id)?.Unreachable();
 
-    public override void ReportSnapshotMade(NodeId id, LogIndex index) => replicator.Find(id)?.SnapshotMade(index);
+    public override void ReportSnapshotCreated(NodeId id, LogIndex index) =>
+        replicator.Find(id)?.SnapshotCreated(index);
 
     public override void ReportSnapshot(NodeId id, LogIndex index, bool delivered) =>
         replicator.Find(id)?.EndSnapshot(index, delivered);
@@ -230,7 +249,7 @@ sealed class Leader : Role
                     m.Next,
                     m.IsLearner,
                     m.Active,
-                    m.IsAway,
+                    m.IsUnreachable,
                     m.State switch
                     {
                         ProgressState.Probe => nameof(ProgressState.Probe),
@@ -250,111 +269,121 @@ sealed class Leader : Role
             Invariant.Require(member.Next > member.Match && member.Match <= Node.Log.LastIndex);
     }
 
-    static bool ChangesVotes(ProposedEntry entry) =>
-        entry.Kind == EntryKind.ConfigChange && ConfigChange.Decode(entry.Data).ChangesVotes;
+    static bool ChangesMembership(ProposedEntry entry) =>
+        entry.Kind == EntryKind.ConfigChange && ConfigChange.Decode(entry.Data).ChangesMembership;
 
     void OnAccepted(Progress member, LogIndex match)
     {
         if (match > Node.Log.LastIndex)
         {
-            // Either this leader's log was cut, or the message is not the member's. In both cases an election finds who
-            // has the log.
+            // The member acknowledged an index beyond the end of the leader's log. Either the leader has lost entries,
+            // or the message did not come from that member. In both cases, an election determines which member has the
+            // complete log.
             Node.BecomeFollower(Node.Term, NodeId.None);
             return;
         }
         if (!member.Accepted(match, Node.Log.StartIndex))
             return;
-        wantsFlush = true;
+        needsFlush = true;
         AdvanceCommit();
         if (member.Id == transferTarget)
-            HandOverWhenCaughtUp(member);
+            TransferIfCaughtUp(member);
     }
 
     void OnHeartbeatReply(Progress member, ulong readRound)
     {
         member.ReadRound = Math.Max(member.ReadRound, readRound);
-        if (reads.UnderWay)
-            AnswerReads();
+        if (reads.InProgress)
+            CompleteReads();
         if (member.Match == Node.Log.LastIndex && member.State == ProgressState.Replicate)
             return;
-        member.Nudge();
-        wantsFlush = true;
+        member.ForceAppend();
+        needsFlush = true;
     }
 
-    /// <summary>Only entries of the own term are committed by counting; those before come with them (Raft §5.4.2,
-    /// figure 8).</summary>
+    /// <summary>
+    /// Advances the commit index. Only entries from the current term are committed by counting replicas; earlier
+    /// entries are committed indirectly (Raft §5.4.2, figure 8).
+    /// </summary>
     void AdvanceCommit()
     {
         var match = replicator.QuorumMatch();
-        if (match <= Node.Commit || (Node.Log.TermAt(match) != Node.Term && !Node.Options.CountsOldTerms))
+        if (match <= Node.Commit || (Node.Log.TermAt(match) != Node.Term && !Node.Options.InjectOldTermCommitBug))
             return;
         Node.CommitTo(match);
-        wantsFlush = true;
+        needsFlush = true;
     }
 
     void AbortTransfer()
     {
         transferTarget = NodeId.None;
-        foreach (var entries in held)
+        foreach (var entries in deferredProposals)
             Propose(entries);
-        held.Clear();
-        heldBytes = 0;
+        deferredProposals.Clear();
+        deferredBytes = 0;
     }
 
-    void HandOverWhenCaughtUp(Progress target)
+    void TransferIfCaughtUp(Progress target)
     {
         if (target.Match == Node.Log.LastIndex)
             Node.Send(new Message.TimeoutNow(Node.Id, target.Id, Node.Term));
     }
 
-    /// <summary>Steps down. Who has the most of the log is asked to stand at once, so that nobody has to wait for an
-    /// election timeout.</summary>
-    void GiveUp()
+    /// <summary>
+    /// Steps down and instructs the most up-to-date voter to campaign immediately, so that the cluster does not have to
+    /// wait for an election timeout.
+    /// </summary>
+    void StepDown()
     {
-        Progress? heir = null;
+        Progress? successor = null;
         foreach (var member in replicator.Members)
         {
             if (member.Id == Node.Id || member.IsLearner)
                 continue;
-            if (heir is null || (member.Active, member.Match).CompareTo((heir.Active, heir.Match)) > 0)
-                heir = member;
+            if (successor is null || (member.Active, member.Match).CompareTo((successor.Active, successor.Match)) > 0)
+                successor = member;
         }
-        if (heir is not null)
-            Node.Send(new Message.TimeoutNow(Node.Id, heir.Id, Node.Term));
+        if (successor is not null)
+            Node.Send(new Message.TimeoutNow(Node.Id, successor.Id, Node.Term));
         Node.BecomeFollower(Node.Term, NodeId.None);
     }
 
-    /// <summary>Before the opening entry is committed the leader does not know what its predecessors have committed, so
-    /// reads wait (dissertation §6.4).</summary>
+    /// <summary>
+    /// Starts a read round if reads are waiting. Reads are deferred until the no-op entry is committed, because until
+    /// then the leader does not know which entries its predecessors committed (Raft dissertation §6.4).
+    /// </summary>
     void OpenReadRound()
     {
-        if (!reads.Waiting || reads.UnderWay || !HasCommittedInTerm)
+        if (!reads.Waiting || reads.InProgress || !HasCommittedInTerm)
             return;
         reads.Open(Node.Commit);
         replicator.SendReadRound(reads.Newest);
-        // A single voter is its own majority.
-        AnswerReads();
+        // The only voter of a cluster forms a quorum alone, so its reads can complete immediately.
+        CompleteReads();
     }
 
     /// <summary>
-    /// Whether the asking member and this one are a majority by themselves, as in a cluster of three; then the question
-    /// is its own confirmation, and half the messages of a round are saved:
+    /// Returns whether the requesting member and this leader form a quorum, as they do in a three-member cluster. The
+    /// ReadIndex request itself then confirms leadership, which saves half of the messages of a read round. This is
+    /// safe for the following reasons:
     /// <list type="number">
-    /// <item>The read came to the member, then the member asked, and was still in this term.</item>
-    /// <item>So before the read came it had given its vote to nobody of a later term, and neither has this leader up to
-    /// now.</item>
-    /// <item>Without either of them nobody can have been elected later, so nothing was acknowledged before the read
-    /// that is not committed here.</item>
+    /// <item>The member sent the request after it received the client's read, and it was still in the leader's
+    /// term.</item>
+    /// <item>The member therefore had not voted in a later term when the read arrived. This leader has not voted in a
+    /// later term either.</item>
+    /// <item>Electing a newer leader requires the vote of one of these two members. No newer leader existed when the
+    /// read arrived, so every write that was acknowledged before the read is committed on this leader.</item>
     /// </list>
-    /// It is what a heartbeat's reply says; only that here the member's clock starts the round, and not the leader's.
+    /// A heartbeat response provides the same guarantee. The only difference is that the member starts the exchange
+    /// instead of the leader.
     /// </summary>
-    bool ConfirmsAlone(NodeId from, Term term) =>
+    bool RequestConfirmsLeadership(NodeId from, Term term) =>
         from != Node.Id
         && term == Node.Term
         && Node.Config.Voters.Contains(from)
         && Quorum.Size(Node.Config.Voters.Count) <= 2;
 
-    void AnswerReads()
+    void CompleteReads()
     {
         var confirmed = replicator.QuorumReadRound();
         while (reads.TryTake(confirmed, out var round))
@@ -362,11 +391,11 @@ sealed class Leader : Role
             foreach (var (from, context) in round.Reads)
             {
                 if (from == Node.Id)
-                    Node.AnswerRead(context, round.Index);
+                    Node.CompleteRead(context, round.Index);
                 else
                     Node.Send(new Message.ReadIndexReply(Node.Id, from, Node.Term, context, round.Index));
             }
         }
-        wantsFlush |= reads.Waiting;
+        needsFlush |= reads.Waiting;
     }
 }

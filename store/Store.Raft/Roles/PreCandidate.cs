@@ -1,11 +1,13 @@
 namespace Store.Raft;
 
-/// <summary>Asks whether an election could be won, before it raises the term (dissertation §9.6): a member that was cut
-/// off comes back without unseating anyone.</summary>
+/// <summary>
+/// The role of a member that checks whether it could win an election before it increments its term (Raft dissertation
+/// §9.6). This lets a partitioned member rejoin without disrupting the leader.
+/// </summary>
 sealed class PreCandidate(RaftNode node) : Role(node)
 {
     readonly Ballot ballot = new();
-    ElectionTimer timer = new(node.DrawElectionTimeout());
+    ElectionTimer timer = new(node.RandomElectionTimeout());
 
     public override RaftRole Kind => RaftRole.PreCandidate;
 

@@ -1,8 +1,9 @@
 namespace Store.Raft;
 
 /// <summary>
-/// What a member does as follower, candidate or leader. Each role owns what only it needs and is dropped with it: a
-/// follower has no table of progress, and nothing of an old leadership can leak into a new one.
+/// The base class for follower, candidate and leader behavior. Each role owns its role-specific state, which is
+/// discarded on a role change. A follower therefore does not track replication progress, and a reelected leader starts
+/// without any state from its previous term.
 /// </summary>
 abstract class Role(RaftNode node)
 {
@@ -12,56 +13,63 @@ abstract class Role(RaftNode node)
 
     public virtual NodeId LeaderId => NodeId.None;
 
-    /// <summary>A leader was heard within the shortest election timeout: nobody else can need a vote (dissertation
-    /// §4.2.3).</summary>
-    public virtual bool HearsLeader => false;
+    /// <summary>
+    /// Whether this member has heard from a leader within the minimum election timeout, in which case it ignores vote
+    /// requests (Raft dissertation §4.2.3).
+    /// </summary>
+    public virtual bool HasLeaderContact => false;
 
     public virtual NodeId TransferTarget => NodeId.None;
 
-    /// <summary>Called once, right after the role was taken.</summary>
+    /// <summary>Called once, immediately after the member enters the role.</summary>
     public virtual void Enter() { }
 
     public abstract void Tick();
 
-    /// <summary>A message of the current term, or a granted pre-vote for the next one.</summary>
+    /// <summary>Processes a message from the current term, or a granted pre-vote for the next term.</summary>
     public abstract void Step(Message message);
 
     public virtual ProposeError Propose(IReadOnlyList<ProposedEntry> entries) => ProposeError.NoLeader;
 
-    /// <summary>A follower has forwarded entries in the current term. Only a leader accepts them.</summary>
+    /// <summary>Handles entries that a follower forwarded in the current term. Only a leader accepts them.</summary>
     public virtual void ProposeForwarded(IReadOnlyList<ProposedEntry> entries) { }
 
-    /// <param name="term">The term in which the asking member was when it asked.</param>
+    /// <summary>Handles a read index request.</summary>
+    /// <param name="term">The requesting member's term when it sent the request.</param>
     public virtual void ReadIndex(NodeId from, Term term, ulong context) { }
 
     public virtual void TransferLeadership(NodeId target) { }
 
-    /// <summary>This member has just given its vote away.</summary>
+    /// <summary>Called after this member has granted its vote.</summary>
     public virtual void VoteGranted() { }
 
-    /// <summary>Something is to be sent at the next <see cref="Flush"/>.</summary>
-    public virtual bool WantsFlush => false;
+    /// <summary>Whether the next call to <see cref="Flush"/> may have messages to send.</summary>
+    public virtual bool NeedsFlush => false;
 
-    /// <summary>Writes the messages that inputs since the last call made necessary: one append for a whole turn of the
-    /// shell's loop, not one for each input.</summary>
+    /// <summary>
+    /// Emits the messages that result from all inputs since the last call. This batches replication, so that an append
+    /// is sent once per iteration of the host's loop instead of once per input.
+    /// </summary>
     public virtual void Flush() { }
 
-    /// <summary>More of the own log is on disk.</summary>
+    /// <summary>Called when more of the local log has become durable.</summary>
     public virtual void LogPersisted() { }
 
-    /// <summary>Whether nobody is to hear of its term yet.</summary>
-    public virtual bool IsSilent => false;
+    /// <summary>Whether the current term must not be revealed to other members yet.</summary>
+    public virtual bool HidesTerm => false;
 
     public virtual void Applied() { }
 
     public virtual void ConfigChanged() { }
 
-    /// <summary>Of the entries applied here those after this index are still to be sent to somebody.</summary>
-    public virtual LogIndex AwaitedBehind(long bytesMax) => Node.AppliedIndex;
+    /// <summary>
+    /// Returns the index after which applied entries must be retained because another member still needs them.
+    /// </summary>
+    public virtual LogIndex RetainAfter(long maxBytes) => Node.AppliedIndex;
 
     public virtual void ReportUnreachable(NodeId id) { }
 
-    public virtual void ReportSnapshotMade(NodeId id, LogIndex index) { }
+    public virtual void ReportSnapshotCreated(NodeId id, LogIndex index) { }
 
     public virtual void ReportSnapshot(NodeId id, LogIndex index, bool delivered) { }
 

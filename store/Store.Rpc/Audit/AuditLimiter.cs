@@ -4,14 +4,16 @@ using Store.Telemetry.Throttling;
 namespace Store.Rpc.Audit;
 
 /// <summary>
-/// Limits the rate of audit lines for calls that were not authorized, so that they cannot rotate the other lines out of
-/// the log. Each authenticated user has a separate limit, and unauthenticated callers share one. Suppressed lines are
-/// counted in a summary line within a second.
+/// Rate-limits the audit events of unauthorized calls. Without a limit, a flood of such calls could trigger log
+/// rotation and remove other events. Each authenticated user has a separate limit, and all unauthenticated callers
+/// share one limit. When events are suppressed, a summary line reports their number one second later.
 /// </summary>
 public sealed class AuditLimiter(AuditLog log, TimeProvider time)
 {
-    /// <summary>Further users share the limit of unauthenticated callers.</summary>
-    const int UsersMax = 1_024;
+    /// <summary>
+    /// The maximum number of users with their own limit. Additional users share the limit of unauthenticated callers.
+    /// </summary>
+    const int MaxUsers = 1_024;
 
     readonly Lock gate = new();
     readonly TokenBucket shared = TokenBucket.ForLogLines(time);
@@ -21,12 +23,13 @@ public sealed class AuditLimiter(AuditLog log, TimeProvider time)
     /// <summary>Whether the member rejects anonymous clients.</summary>
     public Func<bool> RequiresAuthentication { get; set; } = static () => false;
 
-    /// <param name="user">Empty for an unauthenticated caller.</param>
+    /// <summary>Returns whether an event may be written, and counts it as suppressed otherwise.</summary>
+    /// <param name="user">The user name, or an empty string for an unauthenticated caller.</param>
     public bool Allows(string user)
     {
         lock (gate)
         {
-            if (RateOf(user).TryAcquire())
+            if (GetBucket(user).TryAcquire())
                 return true;
             if (suppressed++ == 0)
                 _ = SummarizeAsync();
@@ -35,11 +38,11 @@ public sealed class AuditLimiter(AuditLog log, TimeProvider time)
         return false;
     }
 
-    TokenBucket RateOf(string user)
+    TokenBucket GetBucket(string user)
     {
-        if (users.TryGetValue(user, out var rate))
-            return rate;
-        return user.Length == 0 || users.Count == UsersMax ? shared : users[user] = TokenBucket.ForLogLines(time);
+        if (users.TryGetValue(user, out var bucket))
+            return bucket;
+        return user.Length == 0 || users.Count == MaxUsers ? shared : users[user] = TokenBucket.ForLogLines(time);
     }
 
     async Task SummarizeAsync()

@@ -1,20 +1,27 @@
 namespace Store.Rpc.Audit;
 
-/// <summary>Bounds on the parts of an audit line, and so on its size.</summary>
-/// <param name="TextChars">Of a name or message.</param>
-/// <param name="WrittenKeys">How many written keys are listed.</param>
-/// <param name="ReadKeys">How many other keys are listed.</param>
-/// <param name="KeysBytes">Of all written keys together, and of all other keys together.</param>
-/// <param name="RequestBytes">Of the JSON copy of the request, at the level Request.</param>
+/// <summary>The limits on the fields of an audit log line. Together, they bound the total size of the line.</summary>
+/// <param name="TextChars">The maximum length of a name or message, in characters.</param>
+/// <param name="WrittenKeys">The maximum number of written keys to list.</param>
+/// <param name="ReadKeys">The maximum number of read keys to list.</param>
+/// <param name="KeysBytes">
+/// The maximum total size of the keys in bytes, applied separately to written and read keys.
+/// </param>
+/// <param name="RequestBytes">
+/// The maximum size in bytes of the request's JSON representation, which is logged at the Request audit level.
+/// </param>
 public sealed record AuditLineLimits(int TextChars, int WrittenKeys, int ReadKeys, int KeysBytes, int RequestBytes)
 {
-    /// <summary>Lists every key that a transaction can write under the default --max-txn-ops, in less than 512 KiB. A
-    /// transaction of 128 puts takes less than 64 KiB.</summary>
+    /// <summary>
+    /// The limits for authorized calls. They are high enough to list every key that a transaction can write with the
+    /// default <c>--max-txn-ops</c>, and they keep a line below 512 KiB. The line for a transaction with 128 puts stays
+    /// below 64 KiB.
+    /// </summary>
     public static readonly AuditLineLimits Authorized = new(1 << 10, 2_048, 128, 24 << 10, 16 << 10);
 
-    /// <summary>Less than 8 KiB.</summary>
+    /// <summary>The limits for unauthorized calls, which keep a line below 8 KiB.</summary>
     public static readonly AuditLineLimits Unauthorized = new(128, 4, 4, 256, 512);
 
-    /// <summary>Truncated text ends with "...".</summary>
-    public string Shorten(string text) => text.Length <= TextChars ? text : text[..TextChars] + "...";
+    /// <summary>Truncates text to <see cref="TextChars"/> characters and appends "..." if it was longer.</summary>
+    public string Truncate(string text) => text.Length <= TextChars ? text : text[..TextChars] + "...";
 }

@@ -7,14 +7,14 @@ using Store.Telemetry.Logging;
 namespace Store.Rpc.Audit;
 
 /// <summary>
-/// Who did what to which keys, when, from where and with what result: one JSON object a line, for every call of gRPC
-/// and of the gateway, and for everything that was refused. A call writes its line into memory and goes on; one thread
-/// brings what has gathered to the file.
+/// Writes the audit log: one JSON object per line for every gRPC call, gateway call, and rejected request. Each event
+/// records the user, method, keys, time, source address, and result. Calls append their events to an in-memory queue
+/// without blocking, and a background thread writes the queue to the file.
 /// </summary>
 /// <remarks>
-/// The audit log fails open: if the output is blocked or too slow, events are dropped and requests continue, because a
-/// full log disk must not take the store down. A notice in the log and storecluster_audit_events_dropped_total report
-/// the number of dropped events.
+/// The audit log fails open. If the output is blocked or too slow, events are dropped and requests continue, because a
+/// full log disk must not take the store down. The number of dropped events is reported in the log itself and in
+/// <c>storecluster_audit_events_dropped_total</c>.
 /// </remarks>
 public sealed class AuditLog(AuditLevel level, LogOutput target, TimeProvider time, MemoryBudget memory) : IDisposable
 {
@@ -24,7 +24,7 @@ public sealed class AuditLog(AuditLevel level, LogOutput target, TimeProvider ti
 
     public AuditLevel Level => level;
 
-    /// <summary>Null where there is to be none.</summary>
+    /// <summary>Opens the audit log, or returns <c>null</c> if auditing is disabled.</summary>
     /// <exception cref="ConfigurationException">The file cannot be written.</exception>
     public static AuditLog? Open(AuditOptions? options, TimeProvider time, MemoryBudget memory) =>
         options is null

@@ -7,11 +7,11 @@ public static class AuditMetrics
 {
     public static readonly Counter Dropped = MetricRegistry.Counter(
         "storecluster_audit_events_dropped_total",
-        "Audit events lost because the file could not be written as fast as they came."
+        "Total number of audit events dropped because the audit log could not be written fast enough."
     );
 
     public static readonly Counter Suppressed = MetricRegistry.Counter(
         "storecluster_audit_events_suppressed_total",
-        "Audit events of unauthenticated or denied calls that were not written because of the rate limit."
+        "Total number of audit events for unauthenticated or denied calls that were suppressed by the rate limit."
     );
 }

@@ -2,18 +2,21 @@ using Store.Telemetry.Logging;
 
 namespace Store.Rpc.Audit;
 
-/// <summary>How much is told of each call; the names are those of Kubernetes. Values and passwords are never
-/// told.</summary>
+/// <summary>
+/// The level of detail that the audit log records for each call. The names match the Kubernetes audit levels. Values
+/// and passwords are never recorded.
+/// </summary>
 public enum AuditLevel
 {
     None,
 
-    /// <summary>Who did what to which keys, when, from where, and with what result.</summary>
+    /// <summary>Records the user, method, keys, time, source address, and result.</summary>
     Metadata,
 
-    /// <summary>And the rest of the request.</summary>
+    /// <summary>Records the metadata and the request body.</summary>
     Request,
 }
 
-/// <param name="Path">"-" is standard output.</param>
+/// <summary>The settings of the audit log.</summary>
+/// <param name="Path">The path of the log file, or "-" for standard output.</param>
 public sealed record AuditOptions(AuditLevel Level, string Path, LogRotation Rotation);

@@ -8,60 +8,78 @@ using Store.Rpc.Json;
 
 namespace Store.Rpc.Audit;
 
-/// <summary>Collects what is known about one call or HTTP request, and writes its audit lines. It is a feature of the
-/// request while auditing is enabled.</summary>
-/// <param name="start">A timestamp.</param>
+/// <summary>
+/// Collects the audit data of one call or HTTP request and writes its audit events. When auditing is enabled, it is
+/// registered as a feature of the HTTP request.
+/// </summary>
+/// <param name="start">The timestamp at which the call started.</param>
 public sealed class AuditedCall(AuditLog log, HttpContext http, long start, bool isViaGateway, bool managesAuth)
 {
     [ThreadStatic]
     static ArrayBufferWriter<byte>? line;
 
-    /// <summary>As of the start of the call: the call that enables authentication is anonymous.</summary>
+    /// <summary>
+    /// Whether authentication was required when the call started. It is captured early because the call that enables
+    /// authentication is itself anonymous.
+    /// </summary>
     readonly bool requiresAuthentication = log.Limiter.RequiresAuthentication();
 
     public AuditSubject? Subject { get; set; }
 
-    /// <summary>The authenticated user. Empty while authentication is disabled, or if it has failed.</summary>
+    /// <summary>The authenticated user. It is empty if authentication is disabled or has failed.</summary>
     public string User { get; set; } = "";
 
-    /// <summary>The latest permission check of this call has passed.</summary>
+    /// <summary>Whether the most recent permission check of this call succeeded.</summary>
     public bool IsAuthorized { get; set; }
 
-    /// <summary>The gateway has turned this HTTP request into a call, which has its own lines.</summary>
-    public bool IsPassedOn { get; set; }
+    /// <summary>
+    /// Whether the gateway has converted this HTTP request into a gRPC call. In that case, the gRPC call writes the
+    /// audit events.
+    /// </summary>
+    public bool IsForwarded { get; set; }
 
-    public static AuditedCall? Of(HttpContext http) => http.Features.Get<AuditedCall>();
+    public static AuditedCall? From(HttpContext http) => http.Features.Get<AuditedCall>();
 
     public void WriteStarted(AuditSubject subject, Status status) => Write("ResponseStarted", subject, status);
 
     public void WriteCompleted(Status status) => Write("ResponseComplete", Subject, status);
 
-    /// <summary>Plain HTTP requests are recorded only if they fail.</summary>
+    /// <summary>Writes an event for a failed plain HTTP request. Successful HTTP requests are not recorded.</summary>
     public void WriteIfRejected()
     {
-        if (!IsPassedOn && http.Response.StatusCode is >= StatusCodes.Status400BadRequest and var code)
-            Write("ResponseComplete", null, "HTTP " + code.ToString(CultureInfo.InvariantCulture), "", isLimited: true);
+        if (!IsForwarded && http.Response.StatusCode is >= StatusCodes.Status400BadRequest and var code)
+            Write(
+                "ResponseComplete",
+                null,
+                "HTTP " + code.ToString(CultureInfo.InvariantCulture),
+                "",
+                isRateLimited: true
+            );
     }
 
     void Write(string stage, AuditSubject? subject, Status status) =>
-        Write(stage, subject, status.StatusCode.ToString(), status.Detail, IsLimited(status.StatusCode));
+        Write(stage, subject, status.StatusCode.ToString(), status.Detail, IsRateLimited(status.StatusCode));
 
-    /// <summary>Whether a caller without any permission could have caused this outcome.</summary>
-    bool IsLimited(StatusCode code)
+    /// <summary>
+    /// Returns whether the audit event is subject to the rate limit. The limit applies to events that a caller without
+    /// any permissions could have caused.
+    /// </summary>
+    bool IsRateLimited(StatusCode code)
     {
         if (!requiresAuthentication)
             return code == StatusCode.Unimplemented;
         if (code != StatusCode.OK)
             return !IsAuthorized || code == StatusCode.PermissionDenied;
-        // An anonymous call that manages authentication has presented a password, or --auth-setup-password.
+        // Successful calls that manage authentication are exempt even if they are anonymous, because the caller has
+        // presented a user's password or the --auth-setup-password value.
         return User.Length == 0 && !managesAuth;
     }
 
-    void Write(string stage, AuditSubject? subject, string code, string detail, bool isLimited)
+    void Write(string stage, AuditSubject? subject, string code, string detail, bool isRateLimited)
     {
-        if (isLimited && !log.Limiter.Allows(User))
+        if (isRateLimited && !log.Limiter.Allows(User))
             return;
-        var limits = isLimited ? AuditLineLimits.Unauthorized : AuditLineLimits.Authorized;
+        var limits = isRateLimited ? AuditLineLimits.Unauthorized : AuditLineLimits.Authorized;
         line ??= new();
         line.ResetWrittenCount();
         using (var json = new Utf8JsonWriter(line, MessageWriter.Options))
@@ -70,24 +88,24 @@ public sealed class AuditedCall(AuditLog log, HttpContext http, long start, bool
             json.WriteString("time", log.Now);
             json.WriteString("level", log.Level.ToString());
             json.WriteString("stage", stage);
-            json.WriteString("user", limits.Shorten(User));
+            json.WriteString("user", limits.Truncate(User));
             if (http.Features.Get<ClientCertificateName>() is { } certificate)
-                json.WriteString("certificate", limits.Shorten(certificate.CommonName));
+                json.WriteString("certificate", limits.Truncate(certificate.CommonName));
             json.WriteString("from", $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}");
             json.WriteString("via", isViaGateway ? "gateway" : http.Request.Protocol);
-            json.WriteString("method", limits.Shorten(http.Request.Path.Value ?? ""));
+            json.WriteString("method", limits.Truncate(http.Request.Path.Value ?? ""));
             if (subject is not null)
                 AuditedRequest.Write(json, subject, log.Level, limits, withNames: managesAuth);
             json.WriteString("code", code);
             if (detail.Length > 0)
-                json.WriteString("message", limits.Shorten(detail));
-            json.WriteNumber("ms", Math.Round(log.Since(start).TotalMilliseconds, 3));
+                json.WriteString("message", limits.Truncate(detail));
+            json.WriteNumber("durationMs", Math.Round(log.Since(start).TotalMilliseconds, 3));
             json.WriteEndObject();
         }
 
         line.Write("\n"u8);
         log.Add(line.WrittenSpan);
-        if (line.Capacity > AuditedRequest.BytesMax)
+        if (line.Capacity > AuditedRequest.MaxRetainedBufferBytes)
             line = null;
     }
 }

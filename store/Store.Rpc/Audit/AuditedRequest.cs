@@ -8,11 +8,13 @@ using Store.State;
 
 namespace Store.Rpc.Audit;
 
-/// <summary>What the audit log records about a request.</summary>
+/// <summary>The details of a request that the audit log records.</summary>
 /// <param name="Access">The keys and the lease that the request reads or writes.</param>
 public sealed record AuditSubject(IMessage Request, RequiredAccess? Access = null)
 {
-    /// <summary>Identifies what is changed by a request that names no key.</summary>
+    /// <summary>
+    /// The revision that the request operates on. It is recorded for requests that do not specify a key.
+    /// </summary>
     public long Revision { get; init; }
 
     public bool IsDryRun { get; init; }
@@ -21,14 +23,17 @@ public sealed record AuditSubject(IMessage Request, RequiredAccess? Access = nul
 /// <summary>Writes an <see cref="AuditSubject"/> as JSON fields. Values and passwords are never written.</summary>
 static class AuditedRequest
 {
-    /// <summary>A thread does not keep a larger line buffer.</summary>
-    public const int BytesMax = 64 << 10;
-    const int TextMax = 1 << 10;
+    /// <summary>The maximum size of the line buffer that a thread retains for reuse, in bytes.</summary>
+    public const int MaxRetainedBufferBytes = 64 << 10;
+    const int MaxKeyBytes = 1 << 10;
 
-    /// <summary>Fields that hold what clients store, or what proves who they are.</summary>
-    static readonly string[] Secret = ["value", "password", "hashedPassword"];
+    /// <summary>The names of the fields that contain stored values or credentials.</summary>
+    static readonly string[] SensitiveFields = ["value", "password", "hashedPassword"];
 
-    /// <param name="withNames">The request's string fields name users and roles.</param>
+    /// <summary>Writes the fields that describe a request.</summary>
+    /// <param name="withNames">
+    /// Whether to also write the request's string fields, which contain user and role names.
+    /// </param>
     public static void Write(
         Utf8JsonWriter json,
         AuditSubject subject,
@@ -52,22 +57,25 @@ static class AuditedRequest
             json.WriteBoolean("requestOmitted", true);
     }
 
-    static bool TryWriteRequest(Utf8JsonWriter json, IMessage redacted, int bytesMax)
+    static bool TryWriteRequest(Utf8JsonWriter json, IMessage redacted, int maxBytes)
     {
-        if (redacted.CalculateSize() > bytesMax)
+        if (redacted.CalculateSize() > maxBytes)
             return false;
         var text = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(text, MessageWriter.Options))
             MessageWriter.Write(writer, redacted);
-        if (text.WrittenCount > bytesMax)
+        if (text.WrittenCount > maxBytes)
             return false;
         json.WritePropertyName("request");
         json.WriteRawValue(text.WrittenSpan, skipInputValidation: true);
         return true;
     }
 
-    /// <summary>Written keys have limits of their own, so that other keys cannot hide them. The more keys there are,
-    /// the shorter each is truncated.</summary>
+    /// <summary>
+    /// Writes the list of keys that a request accesses. Modified keys and read-only keys have separate limits, so that
+    /// a large number of reads cannot hide the writes. The keys in each group share a size limit: the more keys there
+    /// are, the more each key is truncated.
+    /// </summary>
     static void Write(Utf8JsonWriter json, ImmutableArray<KeyAccess> keys, AuditLineLimits limits)
     {
         var written = keys.Where(key => key.Writes).Take(limits.WrittenKeys).ToList();
@@ -77,34 +85,37 @@ static class AuditedRequest
         {
             var fields = group.Count + group.Count(key => !key.RangeEnd.IsEmpty);
             foreach (var key in group)
-                Write(json, key, Math.Min(TextMax, limits.KeysBytes / fields));
+                Write(json, key, Math.Min(MaxKeyBytes, limits.KeysBytes / fields));
         }
         json.WriteEndArray();
         if (keys.Length - written.Count - read.Count is > 0 and var more)
-            json.WriteNumber("moreKeys", more);
+            json.WriteNumber("omittedKeys", more);
     }
 
-    static void Write(Utf8JsonWriter json, KeyAccess access, int bytesMax)
+    static void Write(Utf8JsonWriter json, KeyAccess access, int maxBytes)
     {
         json.WriteStartObject();
         json.WriteString("access", access.Writes ? "write" : "read");
-        Write(json, "key", access.Key, bytesMax);
+        Write(json, "key", access.Key, maxBytes);
         if (!access.RangeEnd.IsEmpty)
-            Write(json, "rangeEnd", access.RangeEnd, bytesMax);
-        if (Math.Max(access.Key.Length, access.RangeEnd.Length) > bytesMax)
+            Write(json, "rangeEnd", access.RangeEnd, maxBytes);
+        if (Math.Max(access.Key.Length, access.RangeEnd.Length) > maxBytes)
             json.WriteBoolean("truncated", true);
         json.WriteEndObject();
     }
 
-    /// <summary>Binary keys are written in base64. JSON escapes would take up to six bytes for each byte.</summary>
-    static void Write(Utf8JsonWriter json, string name, ByteString bytes, int bytesMax)
+    /// <summary>
+    /// Writes a key as text, or as base64 if the key is binary. JSON escaping of binary data would need up to six bytes
+    /// per input byte.
+    /// </summary>
+    static void Write(Utf8JsonWriter json, string name, ByteString bytes, int maxBytes)
     {
-        const int escapeBytesMax = 16;
-        var shown = bytes.Span[..Math.Min(bytes.Length, bytesMax)];
+        const int maxEscapeBytes = 16;
+        var shown = bytes.Span[..Math.Min(bytes.Length, maxBytes)];
         if (
             System.Text.Unicode.Utf8.IsValid(shown)
             && JsonEncodedText.Encode(shown, MessageWriter.Options.Encoder) is var text
-            && text.EncodedUtf8Bytes.Length <= shown.Length + escapeBytesMax
+            && text.EncodedUtf8Bytes.Length <= shown.Length + maxEscapeBytes
         )
             json.WriteString(name, text);
         else
@@ -116,13 +127,13 @@ static class AuditedRequest
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
             if (
                 field is { FieldType: FieldType.String, IsRepeated: false }
-                && !Secret.Contains(field.Name)
+                && !SensitiveFields.Contains(field.Name)
                 && field.Accessor.GetValue(message) is string { Length: > 0 } text
             )
-                json.WriteString(field.Name == "user" ? "userName" : field.Name, limits.Shorten(text));
+                json.WriteString(field.Name == "user" ? "userName" : field.Name, limits.Truncate(text));
     }
 
-    /// <summary>A copy without secrets, at any depth.</summary>
+    /// <summary>Returns a copy of the message with sensitive fields cleared at every nesting level.</summary>
     static IMessage Redact(IMessage message)
     {
         var copy = message.Descriptor.Parser.ParseFrom(message.ToByteString());
@@ -134,7 +145,7 @@ static class AuditedRequest
     {
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
         {
-            if (Secret.Contains(field.Name))
+            if (SensitiveFields.Contains(field.Name))
                 field.Accessor.Clear(message);
             else if (field.FieldType == FieldType.Message && field.IsRepeated)
                 foreach (var inner in (System.Collections.IList)field.Accessor.GetValue(message))

@@ -6,7 +6,7 @@ namespace Store.Rpc.Calls;
 /// <summary>The permission that a method requires while authentication is enabled.</summary>
 public sealed class AccessRule
 {
-    /// <summary>Anonymous clients may call the method, and tokens are ignored.</summary>
+    /// <summary>Allows anonymous clients to call the method. Tokens are ignored.</summary>
     public static readonly AccessRule Public = new();
 
     public static readonly AccessRule AnyUser = Require(RequiredAccess.Authenticated);
@@ -15,14 +15,16 @@ public sealed class AccessRule
 
     AccessRule() { }
 
-    /// <summary>Checked once per call.</summary>
-    public RequiredAccess? OfCall { get; private init; }
+    /// <summary>The permission that is checked once per call.</summary>
+    public RequiredAccess? PerCall { get; private init; }
 
-    /// <summary>Checked for each request message. Returns null for a message that needs no permission.</summary>
-    public Func<IMessage, RequiredAccess?>? OfRequest { get; private init; }
+    /// <summary>
+    /// Returns the permission to check for each request message, or <c>null</c> if the message requires no permission.
+    /// </summary>
+    public Func<IMessage, RequiredAccess?>? PerRequest { get; private init; }
 
-    public static AccessRule Require(RequiredAccess access) => new() { OfCall = access };
+    public static AccessRule Require(RequiredAccess access) => new() { PerCall = access };
 
     public static AccessRule Require<TRequest>(Func<TRequest, RequiredAccess?> access) =>
-        new() { OfRequest = request => access((TRequest)request) };
+        new() { PerRequest = request => access((TRequest)request) };
 }

@@ -6,12 +6,17 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>Further permission checks, for handlers that access keys which their request does not name.</summary>
+/// <summary>
+/// Provides additional permission checks for handlers that access keys other than those listed in the request.
+/// </summary>
 public static class CallAuthorization
 {
     extension(RpcCall call)
     {
-        /// <summary>Adopts the outcome of a permission check, and returns its error.</summary>
+        /// <summary>
+        /// Stores the caller's credentials on the call if the permission check succeeded. Otherwise, returns the error
+        /// from the check.
+        /// </summary>
         public StoreError Admit(AuthResult caller)
         {
             if (caller.Error != StoreError.None)
@@ -35,16 +40,17 @@ public static class CallAuthorization
     }
 }
 
-/// <summary>The permission checks of handlers that run several steps.</summary>
+/// <summary>Provides permission checks for handlers that run multiple steps.</summary>
 public static class StepAuthorization
 {
     extension(AccessControl access)
     {
-        /// <exception cref="RpcException">The caller lacks the permission.</exception>
+        /// <summary>Checks that the caller has a permission.</summary>
+        /// <exception cref="RpcException">The caller does not have the permission.</exception>
         public async Task RequireAsync(RpcCall call, RequiredAccess required) =>
             call.Admit(await access.AdmitAsync(call.Http, required)).ThrowIfFailed();
 
-        /// <summary>Runs one step of a handler with the same checks as a request of its own.</summary>
+        /// <summary>Runs one step of a handler and checks permissions as if the step were a separate request.</summary>
         public async ValueTask<RpcResult> RunAsync(
             RpcCall call,
             RequiredAccess required,
@@ -55,11 +61,13 @@ public static class StepAuthorization
             return error != StoreError.None ? error : access.Recheck(call, required, await step());
         }
 
-        /// <summary>Discards data that was read outside the log if users or roles have changed since the check. Writes
-        /// need no such rule, because the state machine checks them again.</summary>
+        /// <summary>
+        /// Discards the result of a read if users or roles have changed since the permission check. Reads need this
+        /// second check because they bypass the Raft log. For writes, the state machine checks the permissions again.
+        /// </summary>
         public RpcResult Recheck(RpcCall call, RequiredAccess required, RpcResult response)
         {
-            if (response.Failed || !required.OnlyReads || !access.IsOutdated(call.Credentials))
+            if (response.Failed || !required.IsReadOnly || !access.IsOutdated(call.Credentials))
                 return response;
             response.Release();
             return StoreError.AuthRevisionOld;

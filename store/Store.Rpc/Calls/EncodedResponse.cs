@@ -6,15 +6,19 @@ namespace Store.Rpc.Calls;
 /// <summary>A response that encodes itself directly into the transport's buffer, without protobuf objects.</summary>
 public abstract class EncodedResponse : IDisposable
 {
-    /// <summary>The writer waits for the client after this many bytes. It never waits for a smaller response: the call
-    /// would hold its permit meanwhile, and the client's window update may be queued behind its other requests
-    /// (<see cref="BackpressureReader"/>).</summary>
+    /// <summary>
+    /// The number of bytes after which the writer flushes and waits for the client to read. The writer never waits
+    /// during a smaller response, because a waiting call keeps its permit. The HTTP/2 window update that would unblock
+    /// the call may be queued behind the client's other requests (see <see cref="BackpressureReader"/>).
+    /// </summary>
     public const int FlushBytes = 256 << 10;
 
     public abstract long SizeBytes { get; }
 
     public abstract ValueTask WriteAsync(PipeWriter writer, SendTimeout timeout);
 
-    /// <summary>Called once, after the response was written or discarded.</summary>
+    /// <summary>
+    /// Releases the resources of the response. It is called once, after the response has been written or discarded.
+    /// </summary>
     public abstract void Dispose();
 }

@@ -6,7 +6,9 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>The metrics of one method, with the names and labels of etcd and of Go's gRPC middleware.</summary>
+/// <summary>
+/// Records the metrics of one method, using the same names and labels as etcd and Go's gRPC middleware.
+/// </summary>
 public sealed class GrpcMetrics
 {
     static readonly double[] Buckets = [.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10];
@@ -24,11 +26,17 @@ public sealed class GrpcMetrics
     readonly Counter[] handled = [.. Codes.Select(_ => new Counter())];
     readonly Histogram seconds = new(Buckets);
 
-    /// <summary>The label "type" of the request duration; null if etcd does not time the method.</summary>
+    /// <summary>
+    /// The <c>type</c> label of the request duration metric, or <c>null</c> if etcd does not record durations for the
+    /// method.
+    /// </summary>
     readonly string? kind;
 
-    /// <summary>Indexed by read-only and failed. Each series is created with its first value.</summary>
-    readonly Histogram?[] times = new Histogram?[4];
+    /// <summary>
+    /// The duration histograms, indexed by whether the call was read-only and whether it failed. Each series is created
+    /// on first use.
+    /// </summary>
+    readonly Histogram?[] durations = new Histogram?[4];
 
     static GrpcMetrics()
     {
@@ -59,9 +67,15 @@ public sealed class GrpcMetrics
             "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
             () => All.Values.SelectMany(m => m.seconds.Samples(m.labels))
         );
-        var (good, bad) = (RequestSeconds("Range", failed: false), RequestSeconds("Range", failed: true));
-        MetricRegistry.Add("etcd_server_range_duration_seconds", "histogram", "How long ranges took.", () =>
-            good.Samples("success=\"true\"").Concat(bad.Samples("success=\"false\""))
+        var (successSeconds, failureSeconds) = (
+            RequestSeconds("Range", failed: false),
+            RequestSeconds("Range", failed: true)
+        );
+        MetricRegistry.Add(
+            "etcd_server_range_duration_seconds",
+            "histogram",
+            "The latency distribution of Range requests, in seconds.",
+            () => successSeconds.Samples("success=\"true\"").Concat(failureSeconds.Samples("success=\"false\""))
         );
     }
 
@@ -79,42 +93,45 @@ public sealed class GrpcMetrics
             ("grpc_service", method.Service.FullName),
             ("grpc_method", method.Name),
         ];
-        labels = Labels.Of(names);
-        handledLabels = [.. Codes.Select(code => Labels.Of([.. names, ("grpc_code", NameInGo(code))]))];
+        labels = Labels.Format(names);
+        handledLabels = [.. Codes.Select(code => Labels.Format([.. names, ("grpc_code", GoCodeName(code))]))];
         kind = isTimed ? method.InputType.Name[..^"Request".Length] : null;
     }
 
-    public static GrpcMetrics Of(MethodDescriptor method, bool isTimed) =>
+    public static GrpcMetrics For(MethodDescriptor method, bool isTimed) =>
         All.GetOrAdd(method, _ => new(method, isTimed));
 
     public void Started() => started.Add();
 
-    /// <param name="onlyRead">The call has proposed no command.</param>
-    public void Ended(TimeSpan took, StatusCode code, bool onlyRead)
+    /// <summary>Records the completion of a call.</summary>
+    /// <param name="isReadOnly">Whether the call completed without proposing a command.</param>
+    public void Ended(TimeSpan duration, StatusCode code, bool isReadOnly)
     {
         handled[(int)code].Add();
-        seconds.Record(took.TotalSeconds);
+        seconds.Record(duration.TotalSeconds);
         if (kind is null)
             return;
         var failed = code != StatusCode.OK;
-        ref var histogram = ref times[(onlyRead ? 2 : 0) + (failed ? 1 : 0)];
-        histogram ??= RequestSeconds(onlyRead && kind == "Txn" ? "ReadonlyTxn" : kind, failed);
-        histogram.Record(took.TotalSeconds);
+        ref var histogram = ref durations[(isReadOnly ? 2 : 0) + (failed ? 1 : 0)];
+        histogram ??= RequestSeconds(isReadOnly && kind == "Txn" ? "ReadonlyTxn" : kind, failed);
+        histogram.Record(duration.TotalSeconds);
     }
 
-    /// <summary>Messages of a stream; those of unary calls follow from the calls.</summary>
+    /// <summary>
+    /// Counts a message received on a stream. The message counts of unary calls are derived from the call counts.
+    /// </summary>
     public void Received() => received.Add();
 
     public void Sent() => sent.Add();
 
     /// <summary>
-    /// Every code from the start, at zero: an alert on a rate would miss the first errors of a series that begins with
-    /// them.
+    /// Returns a sample for every status code, including those that are still zero. Otherwise, a rate-based alert would
+    /// miss the first errors of a new series.
     /// </summary>
     IEnumerable<Sample> Handled() => handled.Select((count, code) => new Sample(handledLabels[code], count.Value));
 
     static Histogram RequestSeconds(string type, bool failed) =>
-        TrafficMetrics.RequestSeconds.Of(("type", type), ("success", failed ? "false" : "true"));
+        TrafficMetrics.RequestSeconds.WithLabels(("type", type), ("success", failed ? "false" : "true"));
 
-    static string NameInGo(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
+    static string GoCodeName(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
 }

@@ -2,7 +2,7 @@ using Store.Rpc.FlowControl;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>The deadline and the memory of a request message that is still being received.</summary>
+/// <summary>Tracks the deadline and the memory reservation of a request message that is still being received.</summary>
 public sealed class IncomingMessage : IDisposable
 {
     readonly TimeSpan timeout;
@@ -18,17 +18,19 @@ public sealed class IncomingMessage : IDisposable
 
     public CancellationToken Deadline => deadline.Token;
 
-    public bool HoldsMemory { get; private set; }
+    public bool HasMemoryPermit { get; private set; }
 
-    /// <summary>Reserves memory for a large message. The deadline is suspended while the server makes the client
-    /// wait.</summary>
+    /// <summary>
+    /// Reserves memory for a large message. The deadline is suspended while the call waits for the reservation.
+    /// </summary>
     public async ValueTask ReserveAsync(Func<ValueTask<FairLimiter.Permit>> acquire)
     {
-        // Two calls that each hold memory while they wait for more could deadlock.
+        // Release the current permit first, because two calls that each hold memory while waiting for more could
+        // deadlock.
         memory.Dispose();
         memory = default;
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
-        (memory, HoldsMemory) = (await acquire(), true);
+        (memory, HasMemoryPermit) = (await acquire(), true);
         deadline.CancelAfter(timeout);
     }
 

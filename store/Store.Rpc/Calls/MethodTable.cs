@@ -4,8 +4,10 @@ using Store.Rpc.Wire;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>All RPCs that a member serves. Listeners with gRPC serve every row, and listeners with the JSON gateway
-/// serve the rows that have a route.</summary>
+/// <summary>
+/// Lists all RPCs that a member serves. gRPC listeners serve every method, and the JSON gateway serves the methods that
+/// have a route.
+/// </summary>
 public sealed class MethodTable(ImmutableArray<RpcMethod> methods)
 {
     readonly FrozenDictionary<string, RpcMethod> byPath = methods

@@ -1,58 +1,80 @@
 namespace Store.Rpc.Calls;
 
-/// <summary>The yes-or-no columns of the method table. Each flag names the stage that reads it.</summary>
+/// <summary>The Boolean properties of a method in the method table.</summary>
 [Flags]
 public enum MethodTraits
 {
     None = 0,
 
-    /// <summary>Authorization: the request may become a log entry, so --max-request-bytes applies.</summary>
+    /// <summary>
+    /// The request may be written to the Raft log, so the authorization stage enforces <c>--max-request-bytes</c>.
+    /// </summary>
     Writes = 1 << 0,
 
-    /// <summary>Preconditions: learners serve every request of the method.</summary>
+    /// <summary>The method can be called on a learner, regardless of the request.</summary>
     OnLearners = 1 << 1,
 
-    /// <summary>Preconditions: a member serves it while its corrupt state is rebuilt. It must not read keys.</summary>
+    /// <summary>
+    /// The method can be called while the member is resyncing after data corruption. Such a method must not read keys.
+    /// </summary>
     WhileRebuilding = 1 << 2,
 
-    /// <summary>Authentication and authorization: denials have the code Unknown, as in etcd's lock service.</summary>
+    /// <summary>
+    /// Authentication and authorization errors have the status code Unknown, as in etcd's lock service.
+    /// </summary>
     UntypedErrors = 1 << 3,
 
-    /// <summary>Audit: lines name the affected users and roles, and successful calls are never rate limited.</summary>
+    /// <summary>
+    /// The method manages authentication. Its audit events include the affected users and roles, and are never
+    /// rate-limited if the call succeeds.
+    /// </summary>
     ManagesAuth = 1 << 4,
 
-    /// <summary>Telemetry: recorded in etcd_server_request_duration_seconds, under the request type's name.</summary>
+    /// <summary>
+    /// Calls are recorded in <c>etcd_server_request_duration_seconds</c> under the name of the request type.
+    /// </summary>
     Timed = 1 << 5,
 
-    /// <summary>Telemetry: has a child span with the method's name in snake case, as in etcd.</summary>
+    /// <summary>Calls have a child span named after the method in snake case, as in etcd.</summary>
     Traced = 1 << 6,
 
-    /// <summary>Telemetry: not part of etcd's API, so it must not trigger alerts on the grpc_server metrics.</summary>
+    /// <summary>
+    /// The method is excluded from the <c>grpc_server</c> metrics, because it is not part of the etcd API and must not
+    /// trigger alerts that are based on those metrics.
+    /// </summary>
     Unmetered = 1 << 7,
 }
 
-/// <summary>How flow control treats a call.</summary>
+/// <summary>Specifies how flow control treats a call.</summary>
 public enum FlowClass
 {
-    /// <summary>Holds a permit of the request limiter until the response is sent.</summary>
+    /// <summary>The call holds a permit from the request limiter until its response is sent.</summary>
     Limited,
 
-    /// <summary>Takes no permit, so that a probe or a query to the backup agent does not queue behind
-    /// requests.</summary>
+    /// <summary>
+    /// The call needs no permit, so that probes and backup agent queries do not queue behind other requests.
+    /// </summary>
     Exempt,
 
-    /// <summary>Can block for hours, and the call that unblocks it must not queue behind it. It takes no permit; its
-    /// handler takes one for each piece of work.</summary>
+    /// <summary>
+    /// The call can block for hours, so it does not hold a permit. Otherwise, the request that would unblock the call
+    /// could be queued behind it. The handler acquires a permit for each unit of work instead.
+    /// </summary>
     LongRunning,
 }
 
-/// <summary>Which events of a method are written to the audit log.</summary>
+/// <summary>Specifies which events of a method are written to the audit log.</summary>
 public enum AuditPolicy
 {
-    /// <summary>The end of each call. A server stream also has a line when it is authorized.</summary>
+    /// <summary>
+    /// Records the completion of each call. For a server stream, also records when the call is authorized.
+    /// </summary>
     Call,
 
-    /// <summary>The end of each call, and each request of a duplex stream that has an audit subject.</summary>
+    /// <summary>
+    /// Records the completion of each call. For a duplex stream, also records each request that has an
+    /// audit subject.
+    /// </summary>
     EachRequest,
 
     None,

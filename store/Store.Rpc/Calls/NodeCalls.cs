@@ -8,21 +8,26 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>Proposals and linearizable reads on behalf of a call, which record their steps for the slow log.</summary>
+/// <summary>
+/// Performs proposals and linearizable reads on behalf of a call and records their steps for the slow request log.
+/// </summary>
 public static class NodeCalls
 {
     extension(INode node)
     {
-        /// <summary>Adds the caller to the command, so that the state machine checks the permission again.</summary>
+        /// <summary>
+        /// Proposes a command with the caller's identity attached, so that the state machine can check the permission
+        /// again.
+        /// </summary>
         public Task<Reply> ProposeAsync(Command command, RpcCall call)
         {
-            if (!call.Credentials.IsNobody)
+            if (!call.Credentials.IsAnonymous)
                 (command.Username, command.AuthRevision) = (call.Credentials.User, call.Credentials.Revision);
-            call.Trace?.Enter(RequestSteps.Leader);
+            call.Trace?.Enter(RequestSteps.WaitingForLeader);
             return node.ProposeAsync(command, call.Trace);
         }
 
-        /// <summary>Proposes the command, and returns the state machine's response with a complete header.</summary>
+        /// <summary>Proposes a command and returns the state machine's response with a complete header.</summary>
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         public async ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call, MemberIdentity identity)
         {
@@ -38,14 +43,17 @@ public static class NodeCalls
 
         public async ValueTask<StoreError> ReadIndexAsync(RpcCall call)
         {
-            call.Trace?.Enter(RequestSteps.Leader);
+            call.Trace?.Enter(RequestSteps.WaitingForLeader);
             var error = await node.ReadIndexAsync(call.Aborted);
             call.Trace?.Enter(RequestSteps.Working);
             return error;
         }
     }
 
-    /// <summary>Frequent responses avoid the descriptor's accessor, which uses reflection.</summary>
+    /// <summary>
+    /// Returns the header of a response. Common response types are handled directly, because the protobuf field
+    /// accessor uses reflection.
+    /// </summary>
     static ResponseHeader HeaderOf(IMessage response) =>
         response switch
         {

@@ -9,7 +9,9 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>One call of any kind, from any transport. The pipeline's stages fill it in, and handlers read it.</summary>
+/// <summary>
+/// The state of one call, for any call type and transport. The pipeline stages populate it, and handlers read it.
+/// </summary>
 public sealed class RpcCall(HttpContext http, RpcMethod method)
 {
     long chargedBytes;
@@ -18,37 +20,43 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
 
     public RpcMethod Method => method;
 
-    /// <summary>The JSON gateway has created this call, for an HTTP request of its own.</summary>
+    /// <summary>Whether the JSON gateway created this call from an HTTP request.</summary>
     public bool IsViaGateway { get; init; }
 
-    /// <summary>Null for a unary call.</summary>
+    /// <summary>The stream of a streaming call, or <c>null</c> for a unary call.</summary>
     public RpcStream? Stream { get; set; }
 
-    /// <summary>The decoded request; in a duplex stream, the current one. Null before the decoding stage.</summary>
+    /// <summary>
+    /// The decoded request, or the current request of a duplex stream. It is <c>null</c> before the decoding stage.
+    /// </summary>
     public IMessage? Request { get; set; }
 
-    /// <summary>The authenticated user. Empty while authentication is disabled, and for public methods.</summary>
+    /// <summary>The authenticated user. It is empty if authentication is disabled or the method is public.</summary>
     public Credentials Credentials { get; set; }
 
-    /// <summary>The final status, set before the stages end.</summary>
+    /// <summary>
+    /// The final status of the call. It is set before the pipeline stages are notified that the call has ended.
+    /// </summary>
     public Status Status { get; set; }
 
-    /// <summary>Canceled when the handler must stop. Kestrel creates the token on first use, so most unary handlers
-    /// avoid it.</summary>
+    /// <summary>
+    /// The token that is canceled when the handler must stop. Kestrel allocates it on first use, so most unary handlers
+    /// avoid reading it.
+    /// </summary>
     public CancellationToken Aborted => Stream?.Ended ?? http.RequestAborted;
 
     public ClientConnection? Connection { get; } = http.Features.Get<ClientConnection>();
 
-    public Client Client => Connection?.Of(http.Request.Headers) ?? Client.Anonymous;
+    public Client Client => Connection?.GetClient(http.Request.Headers) ?? Client.Anonymous;
 
-    /// <summary>Records the steps of a unary call for the slow log. Null for a stream.</summary>
+    /// <summary>Records the steps of a unary call for the slow request log. It is <c>null</c> for a stream.</summary>
     public RunningRequest? Trace { get; set; }
 
     public long StartedAt { get; set; }
 
     public RpcSpan Span { get; set; }
 
-    /// <summary>Null if the call is not audited.</summary>
+    /// <summary>The audit state of the call, or <c>null</c> if the call is not audited.</summary>
     public AuditedCall? Audit { get; set; }
 
     /// <summary>The encoded request, which stays in the transport's buffer until the decoding stage.</summary>
@@ -60,17 +68,25 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The length of the current request, after decompression.</summary>
     public long RequestBytes { get; set; }
 
-    /// <summary>Null unless the current request was compressed or did not arrive at once.</summary>
+    /// <summary>
+    /// The deadline and memory reservation of the current request. It is <c>null</c> unless the request was compressed
+    /// or arrived in several reads.
+    /// </summary>
     public IncomingMessage? Incoming { get; set; }
 
-    /// <summary>Set while the call counts as pending: any client can keep such calls open, so they are
-    /// limited.</summary>
+    /// <summary>
+    /// The registration that counts this call as pending, or <c>null</c> if the call is not pending. The number of
+    /// pending calls is limited, because any client can keep them open.
+    /// </summary>
     public ClientConnection.PartialRequest? Pending { get; set; }
 
-    /// <summary>The permit of the request limiter, if the call has taken one.</summary>
+    /// <summary>The permit from the request limiter, if the call has acquired a permit.</summary>
     public FairLimiter.Permit? Permit { get; set; }
 
-    /// <summary>Charges memory to the client until the call ends. False if the client has used up its share.</summary>
+    /// <summary>
+    /// Charges memory to the client until the call completes. Returns <c>false</c> if the client has exhausted its
+    /// share.
+    /// </summary>
     public bool TryCharge(long bytes, MemoryUse use = MemoryUse.Request)
     {
         if (Connection?.Memory.TryAdd(bytes, use) == false)
@@ -79,7 +95,7 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
         return true;
     }
 
-    /// <summary>Charges memory that is allocated already.</summary>
+    /// <summary>Charges the client for memory that is already allocated, without checking the limit.</summary>
     public void Charge(long bytes)
     {
         Connection?.Memory.Add(bytes);
@@ -88,7 +104,7 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
 
     public void ReleaseCharges() => Charge(-chargedBytes);
 
-    /// <summary>Waits for a limiter, and records the wait for the slow log.</summary>
+    /// <summary>Acquires a permit from a limiter and records the wait time for the slow request log.</summary>
     public ValueTask<FairLimiter.Permit> AcquireAsync(
         FairLimiter limiter,
         long cost = 1,
@@ -112,7 +128,7 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
         {
             var result = await respond();
             succeeded = !result.Failed;
-            return succeeded ? result.Holding(permit) : result;
+            return succeeded ? result.WithResource(permit) : result;
         }
         finally
         {

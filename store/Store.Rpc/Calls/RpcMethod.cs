@@ -9,11 +9,14 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>One row of the <see cref="MethodTable"/>: everything that the pipeline knows about an RPC.</summary>
+/// <summary>Describes an RPC to the pipeline. Each instance is one row of the <see cref="MethodTable"/>.</summary>
 public abstract class RpcMethod
 {
-    /// <param name="request">With the type, it identifies the method in the .proto file that declares it.</param>
-    /// <param name="routes">The method's paths in the JSON gateway, below /v3/.</param>
+    /// <summary>Initializes the method from its protobuf descriptor.</summary>
+    /// <param name="request">
+    /// The request type. The request type and the call type together identify the method in its .proto file.
+    /// </param>
+    /// <param name="routes">The method's paths in the JSON gateway, relative to /v3/.</param>
     protected RpcMethod(
         MessageDescriptor request,
         MethodType type,
@@ -26,14 +29,14 @@ public abstract class RpcMethod
         (Type, Access, Traits, Routes) = (type, access, traits, routes);
         Path = $"/{Descriptor.Service.FullName}/{Descriptor.Name}";
         Flow = type == MethodType.Unary ? FlowClass.Limited : FlowClass.LongRunning;
-        // Retained unknown fields would take up to 65 times their encoded length.
+        // Discard unknown fields, which would otherwise use up to 65 times their encoded size in memory.
         Parser = request.Parser.WithDiscardUnknownFields(true);
-        Metrics = Has(MethodTraits.Unmetered) ? null : GrpcMetrics.Of(Descriptor, Has(MethodTraits.Timed));
+        Metrics = Has(MethodTraits.Unmetered) ? null : GrpcMetrics.For(Descriptor, Has(MethodTraits.Timed));
     }
 
     public MethodDescriptor Descriptor { get; }
 
-    /// <summary>For example "/etcdserverpb.KV/Put".</summary>
+    /// <summary>The gRPC path of the method, such as "/etcdserverpb.KV/Put".</summary>
     public string Path { get; }
 
     public MethodType Type { get; }
@@ -50,10 +53,13 @@ public abstract class RpcMethod
 
     public AuditPolicy Audit { get; init; }
 
-    /// <summary>Checks the encoded request, for messages whose decoded form can be much larger.</summary>
+    /// <summary>
+    /// An optional check that runs before the request is decoded. It is used for messages that can be much larger in
+    /// memory than on the wire.
+    /// </summary>
     public Func<ReadOnlySequence<byte>, RpcCall, StoreError>? BeforeDecoding { get; init; }
 
-    /// <summary>Finds the key that the slow log shows.</summary>
+    /// <summary>Extracts the key that is reported in the slow request log.</summary>
     public KeyFinder? SlowLogKey { get; init; }
 
     public MessageParser Parser { get; }
@@ -62,12 +68,15 @@ public abstract class RpcMethod
 
     public bool Has(MethodTraits trait) => (Traits & trait) != MethodTraits.None;
 
-    /// <summary>Returns the permission to check for a request, or at the start of the call if that is null.</summary>
+    /// <summary>
+    /// Returns the permission to check for a request. If <paramref name="request"/> is <c>null</c>, returns the
+    /// permission to check at the start of the call.
+    /// </summary>
     public RequiredAccess? RequiredAccessOf(IMessage? request) =>
-        request is null ? (IsDuplex ? Access.OfCall : null)
-        : Access.OfRequest is { } ofRequest ? ofRequest(request)
+        request is null ? (IsDuplex ? Access.PerCall : null)
+        : Access.PerRequest is { } perRequest ? perRequest(request)
         : IsDuplex ? null
-        : Access.OfCall;
+        : Access.PerCall;
 
     public RpcResult Denial(StoreError error) =>
         Has(MethodTraits.UntypedErrors) ? ((RpcResult)error).AsUnknown() : error;
@@ -87,7 +96,8 @@ public abstract class RpcMethod
         return matches.Count == 1
             ? matches[0]
             : throw new InvalidOperationException(
-                $"exactly one {type} RPC in {request.File.Name} must take {request.Name}, but {matches.Count} do"
+                $"expected exactly one {type} RPC in {request.File.Name} with request type {request.Name}, but found"
+                    + $" {matches.Count}"
             );
     }
 
@@ -101,7 +111,7 @@ public abstract class RpcMethod
         };
 }
 
-/// <summary>The columns that depend on the request.</summary>
+/// <summary>Adds the properties of a method that depend on its request type.</summary>
 public abstract class RpcMethod<TRequest>(
     MethodType type,
     AccessRule access,
@@ -110,24 +120,29 @@ public abstract class RpcMethod<TRequest>(
 ) : RpcMethod(new TRequest().Descriptor, type, access, traits, routes)
     where TRequest : class, IMessage, new()
 {
-    /// <summary>Rejects a malformed request. As in etcd, this happens before authentication.</summary>
+    /// <summary>Rejects malformed requests. As in etcd, validation runs before authentication.</summary>
     public Func<TRequest, RpcResult>? Validate { get; init; }
 
-    /// <summary>Selects the requests that learners serve, if they do not serve all.</summary>
-    public Func<TRequest, bool>? OnLearnersIf { get; init; }
+    /// <summary>
+    /// Selects the requests that learners serve, for methods that are only partly available on learners.
+    /// </summary>
+    public Func<TRequest, bool>? LearnerFilter { get; init; }
 
-    /// <summary>What the audit log records. By default, the keys and the lease that the permission names.</summary>
+    /// <summary>
+    /// Returns the request details that the audit log records. The default is the keys and the lease that the
+    /// permission check covers.
+    /// </summary>
     public Func<TRequest, AuditSubject?>? Subject { get; init; }
 
     public override RpcResult Check(IMessage request) => Validate?.Invoke((TRequest)request) ?? default;
 
     public override bool IsServedByLearners(IMessage? request) =>
-        Has(MethodTraits.OnLearners) || (request is TRequest typed && OnLearnersIf?.Invoke(typed) == true);
+        Has(MethodTraits.OnLearners) || (request is TRequest typed && LearnerFilter?.Invoke(typed) == true);
 
     public override AuditSubject? AuditSubjectOf(IMessage request) =>
         Subject is not null ? Subject((TRequest)request)
-        : IsDuplex && Access.OfRequest is null ? null
-        : new(request, Access.OfRequest?.Invoke(request));
+        : IsDuplex && Access.PerRequest is null ? null
+        : new(request, Access.PerRequest?.Invoke(request));
 }
 
 public sealed class Unary<TRequest>(
@@ -141,8 +156,10 @@ public sealed class Unary<TRequest>(
     public override ValueTask<RpcResult> InvokeAsync(RpcCall call) => handler((TRequest)call.Request!, call);
 }
 
-/// <summary>A method with one request and many responses. Its handler writes them to <see cref="RpcCall.Stream"/>, and
-/// fails with an <see cref="RpcException"/>.</summary>
+/// <summary>
+/// A method with one request and a stream of responses. Its handler writes the responses to
+/// <see cref="RpcCall.Stream"/> and reports errors by throwing an <see cref="RpcException"/>.
+/// </summary>
 public sealed class ServerStream<TRequest>(
     Func<TRequest, RpcCall, Task> handler,
     AccessRule access,
@@ -158,7 +175,10 @@ public sealed class ServerStream<TRequest>(
     }
 }
 
-/// <summary>A method with many requests and responses. Its handler fails with an <see cref="RpcException"/>.</summary>
+/// <summary>
+/// A method with a stream of requests and a stream of responses. Its handler reports errors by throwing an
+/// <see cref="RpcException"/>.
+/// </summary>
 public sealed class Duplex<TRequest>(
     Func<RequestStream<TRequest>, RpcCall, Task> handler,
     AccessRule access,

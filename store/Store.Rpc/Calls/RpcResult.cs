@@ -5,19 +5,24 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>The outcome of a stage or a handler: an error, a response, or neither (the default value). Expected errors
-/// are values, because an exception costs more than a Put.</summary>
+/// <summary>
+/// The outcome of a stage or a handler: an error, a response, or neither (the default value). Expected errors are
+/// returned as values, because throwing an exception costs more than a Put.
+/// </summary>
 public readonly struct RpcResult
 {
     /// <summary>An <see cref="IMessage"/>, an <see cref="EncodedResponse"/> or a <see
     /// cref="Grpc.Core.Status"/>.</summary>
     readonly object? value;
-    readonly IDisposable? held;
+    readonly IDisposable? ownedResource;
 
-    RpcResult(StoreError error, object? value, IDisposable? held = null) =>
-        (Error, this.value, this.held) = (error, value, held);
+    RpcResult(StoreError error, object? value, IDisposable? ownedResource = null) =>
+        (Error, this.value, this.ownedResource) = (error, value, ownedResource);
 
-    /// <summary>None also for a failure that has its own status.</summary>
+    /// <summary>
+    /// The store error. It is <see cref="StoreError.None"/> if the operation succeeded or if the failure is described
+    /// by a gRPC status instead.
+    /// </summary>
     public StoreError Error { get; }
 
     public bool Failed => Error != StoreError.None || value is Status;
@@ -32,22 +37,28 @@ public readonly struct RpcResult
 
     public static RpcResult Of(EncodedResponse response) => new(StoreError.None, response, response);
 
-    /// <summary>A failure with the code Unknown, which etcd uses for all errors without a code of their own.</summary>
+    /// <summary>
+    /// Creates a failure with the status code Unknown, which etcd uses for all errors that have no specific code.
+    /// </summary>
     public static RpcResult Unknown(string text) => new Status(StatusCode.Unknown, text);
 
     public static implicit operator RpcResult(StoreError error) => new(error, null);
 
     public static implicit operator RpcResult(Status error) => new(StoreError.None, error);
 
-    /// <summary>Returns the same failure with the code Unknown.</summary>
+    /// <summary>Returns the same failure with the status code Unknown.</summary>
     public RpcResult AsUnknown() => Unknown(Status.Detail);
 
-    /// <summary>Returns the same message, which holds the resource until <see cref="Release"/>.</summary>
-    public RpcResult Holding(IDisposable resource) => new(Error, value, resource);
+    /// <summary>Returns a copy of this result that owns the resource until <see cref="Release"/> is called.</summary>
+    public RpcResult WithResource(IDisposable resource) => new(Error, value, resource);
 
-    /// <summary>Returns another message, which takes over this result's resource.</summary>
-    public RpcResult With(IMessage message) => new(Error, message, held);
+    /// <summary>
+    /// Returns a new result with a different message. The new result takes ownership of this result's resource.
+    /// </summary>
+    public RpcResult WithMessage(IMessage message) => new(Error, message, ownedResource);
 
-    /// <summary>Called once, after the response was written or discarded.</summary>
-    public void Release() => held?.Dispose();
+    /// <summary>
+    /// Releases the resource of this result. It is called once, after the response has been written or discarded.
+    /// </summary>
+    public void Release() => ownedResource?.Dispose();
 }

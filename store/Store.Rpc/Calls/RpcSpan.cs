@@ -8,8 +8,9 @@ using Store.Telemetry.Tracing;
 namespace Store.Rpc.Calls;
 
 /// <summary>
-/// The trace spans of one call: "etcdserverpb.KV/Range", and within it etcd's "range". They continue the client's W3C
-/// trace. Without a listener, a call costs one comparison.
+/// Holds the trace spans of one call. As in etcd, a call has a span such as "etcdserverpb.KV/Range" and a child span
+/// such as "range". The spans continue the client's W3C trace context. When tracing is disabled, the overhead is one
+/// comparison per call.
 /// </summary>
 public readonly struct RpcSpan(Activity? rpc, Activity? work)
 {
@@ -29,7 +30,8 @@ public readonly struct RpcSpan(Activity? rpc, Activity? work)
         return new(rpc, isTraced ? Source.StartActivity(JsonNamingPolicy.SnakeCaseLower.ConvertName(name)) : null);
     }
 
-    /// <param name="request">Null for a stream, whose steps are not recorded.</param>
+    /// <summary>Completes the spans.</summary>
+    /// <param name="request">The recorded steps, or <c>null</c> for a stream, whose steps are not recorded.</param>
     public void End(StatusCode code, RunningRequest? request)
     {
         if (rpc is null)
@@ -43,11 +45,13 @@ public readonly struct RpcSpan(Activity? rpc, Activity? work)
         rpc.Dispose();
     }
 
-    /// <summary>Adds a span for each step in retrospect, because the steps are known only at the end.</summary>
+    /// <summary>
+    /// Adds a span for each step retroactively, because the steps are known only when the call completes.
+    /// </summary>
     static void AddSteps(Activity parent, RunningRequest request)
     {
         var (now, end) = (DateTimeOffset.UtcNow, Stopwatch.GetTimestamp());
-        foreach (var step in RequestSteps.Of(request, end))
+        foreach (var step in RequestSteps.Build(request, end))
         {
             using var span = Source.StartActivity(
                 step.Name,

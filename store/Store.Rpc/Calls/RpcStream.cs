@@ -6,18 +6,22 @@ using Store.State;
 
 namespace Store.Rpc.Calls;
 
-/// <summary>The response side and the lifetime of a streaming call.</summary>
+/// <summary>Writes the responses of a streaming call and manages its lifetime.</summary>
 public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 {
     readonly IServerStreamWriter<IMessage> responses;
     readonly GrpcMetrics? metrics;
     readonly Func<CancellationToken, ValueTask<RpcResult>> receive;
     readonly CancellationTokenSource ended;
-    readonly List<(StoreError Reason, CancellationTokenRegistration Registration, CancellationToken Token)> endings =
-    [];
+    readonly List<(
+        StoreError Reason,
+        CancellationTokenRegistration Registration,
+        CancellationToken Token
+    )> terminationConditions = [];
     readonly SemaphoreSlim receiving = new(1);
 
-    /// <param name="receive">Reads the next request into the call, and runs the pipeline's stages on it.</param>
+    /// <summary>Creates the stream of a call.</summary>
+    /// <param name="receive">Reads the next request into the call and runs the pipeline stages on it.</param>
     public RpcStream(
         ServerCallContext context,
         IServerStreamWriter<IMessage> responses,
@@ -32,21 +36,25 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     public ServerCallContext Context { get; }
 
-    /// <summary>Everything that the pipeline has granted to this stream. Null for a public method.</summary>
+    /// <summary>
+    /// The permissions that the pipeline has granted to this stream, or <c>null</c> for a public method.
+    /// </summary>
     public StreamAuthorization? Authorization { get; set; }
 
     public bool IsAuthorized => Authorization?.IsValid != false;
 
     public CancellationToken Ended { get; }
 
-    /// <summary>Why the stream has ended. Null if it is still open, or if its handler has ended it.</summary>
+    /// <summary>
+    /// The reason why the stream was terminated, or <c>null</c> if it is still open or was closed by its handler.
+    /// </summary>
     public StoreError? EndReason
     {
         get
         {
             if (Context.CancellationToken.IsCancellationRequested)
                 return Context.Deadline <= DateTime.UtcNow ? StoreError.DeadlineExceeded : StoreError.RequestCanceled;
-            foreach (var ending in endings)
+            foreach (var ending in terminationConditions)
                 if (ending.Token.IsCancellationRequested)
                     return ending.Reason;
             return IsAuthorized ? null : StoreError.AuthorizationRevoked;
@@ -59,23 +67,28 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
         set => responses.WriteOptions = value;
     }
 
-    /// <summary>Ends the stream with this error when the token is canceled. Earlier reasons take precedence.</summary>
+    /// <summary>
+    /// Terminates the stream with the given error when the token is canceled. If several tokens are canceled, the error
+    /// that was registered first is reported.
+    /// </summary>
     public void EndWhen(StoreError reason, CancellationToken token) =>
-        endings.Add((reason, token.Register(ended.Cancel), token));
+        terminationConditions.Add((reason, token.Register(ended.Cancel), token));
 
     public Task EndAsync() => ended.CancelAsync();
 
-    /// <summary>Handlers call this after they have read data and before they send it.</summary>
+    /// <summary>
+    /// Checks that the stream is still authorized. Handlers call this method after reading data and before sending it.
+    /// </summary>
     /// <exception cref="RpcException">The caller has lost a permission since the stream was authorized.</exception>
-    public void ThrowIfRevoked() => Authorization?.Require();
+    public void ThrowIfRevoked() => Authorization?.ThrowIfRevoked();
 
     public async ValueTask<RpcResult> ReceiveAsync(CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
-        await receiving.WaitAsync(either.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(Ended, cancellationToken);
+        await receiving.WaitAsync(linked.Token);
         try
         {
-            return await receive(either.Token);
+            return await receive(linked.Token);
         }
         finally
         {
@@ -92,13 +105,15 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
         return responses.WriteAsync(message, cancellationToken);
     }
 
-    /// <summary>Waits for a read that is still running. Kestrel reuses the request body's reader for the connection's
-    /// next call, so such a read would consume that call's data.</summary>
+    /// <summary>
+    /// Closes the stream and waits for any read in progress. Kestrel reuses the request body reader for the next call
+    /// on the connection, so an outstanding read would consume that call's data.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         await EndAsync();
         await receiving.WaitAsync();
-        foreach (var ending in endings)
+        foreach (var ending in terminationConditions)
             await ending.Registration.DisposeAsync();
         Authorization?.Dispose();
         receiving.Dispose();

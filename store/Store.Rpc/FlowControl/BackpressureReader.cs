@@ -5,51 +5,62 @@ using Microsoft.AspNetCore.Connections;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Reads an HTTP/2 connection no faster than its client's requests are processed, so the excess stays in the client's
-/// memory. Thousands of open streams would otherwise lengthen every garbage collection.
+/// Applies backpressure to an HTTP/2 connection. The connection is read only as fast as the client's requests are
+/// processed, so excess requests stay in the client's memory. Without backpressure, thousands of open streams would
+/// lengthen every garbage collection.
 /// </summary>
 /// <remarks>
-/// The input is held up, never stopped: it also brings the frames by which a client takes its answers. (1) All of a
-/// client's requests have their answers lying there;
-/// (2) its next bytes say that it has room for them; (3) held for ever, neither side would go on.
+/// Reading is delayed but never stopped, because the connection also carries the client's flow control frames. All
+/// requests of a client may be waiting for a window update before they can send their responses. If the server never
+/// read that update, the client and the server would deadlock.
 /// </remarks>
 sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairLimiter requests) : PipeReader
 {
-    /// <summary>So many may wait for their turn: enough that a client's share is never idle between two
-    /// looks.</summary>
-    const int WaitingMax = 64;
-    const int HoldsMax = 200;
+    /// <summary>
+    /// The number of requests that may wait in the limiter's queue. The value is large enough to keep the client's
+    /// permits in use between two polls.
+    /// </summary>
+    const int MaxQueuedRequests = 64;
+    const int MaxPolls = 200;
 
-    /// <summary>So many requests may have begun without their message. Each takes some kilobytes. A connection that has
-    /// more by itself, and still a second later, is ended.</summary>
-    public const int PartialRequestsMax = 1000;
-    static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(5);
+    /// <summary>
+    /// The maximum number of requests whose message has been only partially received. Each such request uses a few
+    /// kilobytes. If a single connection exceeds this limit for one second, it is closed.
+    /// </summary>
+    public const int MaxPartialRequests = 1000;
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
     readonly Http2RequestCounter counter = new();
 
-    /// <summary>What the reader has seen and not consumed: its requests are counted.</summary>
+    /// <summary>
+    /// The number of bytes that were returned to Kestrel but not yet consumed. The requests in these bytes have already
+    /// been counted.
+    /// </summary>
     long unconsumed;
 
-    /// <summary>It goes on with that. Kestrel takes 4 KiB at a time.</summary>
-    bool isEnough;
+    /// <summary>
+    /// Whether Kestrel has yet to examine some of the bytes that were returned to it. Kestrel processes 4 KiB at a
+    /// time.
+    /// </summary>
+    bool hasUnexaminedData;
     ReadOnlySequence<byte> current;
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (!isEnough && Room <= 0)
-            return HoldAsync(cancellationToken);
+        if (!hasUnexaminedData && AvailableSlots <= 0)
+            return ThrottleAsync(cancellationToken);
         var read = inner.ReadAsync(cancellationToken);
-        return read.IsCompletedSuccessfully ? new(Piece(read.Result)) : WaitAsync(read);
+        return read.IsCompletedSuccessfully ? new(LimitResult(read.Result)) : WaitAsync(read);
     }
 
     public override bool TryRead(out ReadResult result)
     {
-        if ((!isEnough && Room <= 0) || !inner.TryRead(out result))
+        if ((!hasUnexaminedData && AvailableSlots <= 0) || !inner.TryRead(out result))
         {
             result = default;
             return false;
         }
-        result = Piece(result);
+        result = LimitResult(result);
         return true;
     }
 
@@ -58,7 +69,7 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
         unconsumed = current.Slice(consumed).Length;
-        isEnough = current.Slice(examined).Length > 0;
+        hasUnexaminedData = current.Slice(examined).Length > 0;
         current = default;
         inner.AdvanceTo(consumed, examined);
     }
@@ -71,34 +82,35 @@ sealed class BackpressureReader(PipeReader inner, ClientConnection client, FairL
         inner.Complete(exception);
     }
 
-    int Room =>
-        requests.Available(client.Last, client.Last.Unstarted)
-        + WaitingMax
-        - Math.Max(0, client.Last.Partial - PartialRequestsMax);
+    int AvailableSlots =>
+        requests.Available(client.CurrentClient, client.CurrentClient.Unstarted)
+        + MaxQueuedRequests
+        - Math.Max(0, client.CurrentClient.Partial - MaxPartialRequests);
 
-    async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read) => Piece(await read);
+    async ValueTask<ReadResult> WaitAsync(ValueTask<ReadResult> read) => LimitResult(await read);
 
-    async ValueTask<ReadResult> HoldAsync(CancellationToken cancellationToken)
+    async ValueTask<ReadResult> ThrottleAsync(CancellationToken cancellationToken)
     {
-        var holds = 0;
-        for (; Room <= 0 && holds < HoldsMax; holds++)
-            await Task.Delay(Hold, cancellationToken);
-        if (client.Use.Arriving > PartialRequestsMax)
-            throw new ConnectionAbortedException("thousands of requests have begun without their message");
-        // Some may never begin, such as those that Kestrel refuses.
-        if (holds == HoldsMax)
+        var polls = 0;
+        for (; AvailableSlots <= 0 && polls < MaxPolls; polls++)
+            await Task.Delay(PollInterval, cancellationToken);
+        if (client.Activity.PartialRequests > MaxPartialRequests)
+            throw new ConnectionAbortedException("the client has too many partially sent requests");
+        // Reset the count after the maximum wait, because some counted requests never start, for example if Kestrel
+        // rejects them.
+        if (polls == MaxPolls)
             client.ClearUnstarted();
-        return Piece(await inner.ReadAsync(cancellationToken));
+        return LimitResult(await inner.ReadAsync(cancellationToken));
     }
 
-    ReadResult Piece(ReadResult result)
+    ReadResult LimitResult(ReadResult result)
     {
         current = result.Buffer;
         var bytes = unconsumed;
-        if (!isEnough && current.Length > bytes)
+        if (!hasUnexaminedData && current.Length > bytes)
         {
-            var (more, begun) = counter.Take(current.Slice(bytes), Math.Max(1, Room));
-            client.AddUnstarted(begun);
+            var (more, started) = counter.Scan(current.Slice(bytes), Math.Max(1, AvailableSlots));
+            client.AddUnstarted(started);
             bytes += more;
         }
         if (bytes == current.Length)

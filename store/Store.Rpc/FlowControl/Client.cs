@@ -3,36 +3,40 @@ using System.Collections.Concurrent;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// The identity that all limits apply to: the authenticated user, else the name in a verified certificate, else the IP
-/// address.
+/// The client identity to which all flow control limits apply. In order of preference, a client is identified by the
+/// authenticated user, the name in a verified client certificate, or the IP address.
 /// </summary>
 public sealed class Client(string name)
 {
-    public static readonly Client Anonymous = new("nobody");
+    public static readonly Client Anonymous = new("anonymous");
 
     readonly ConcurrentDictionary<FairLimiter, FairShare> shares = new(concurrencyLevel: 1, capacity: 3);
     int unstarted;
     int partialRequests;
-    long heldBytes;
+    long chargedBytes;
 
-    /// <summary>"user alice", "certificate api", "address 10.0.0.7".</summary>
+    /// <summary>The name of the client, such as "user alice", "certificate api", or "address 10.0.0.7".</summary>
     public string Name => name;
 
-    /// <summary>Requests that were read from connections and still wait for a thread.</summary>
+    /// <summary>
+    /// The number of requests that have been read from connections and are still waiting for a thread.
+    /// </summary>
     public int Unstarted => Volatile.Read(ref unstarted);
 
-    /// <summary>Requests that have started, but whose message is incomplete.</summary>
+    /// <summary>The number of requests that have started but whose message is incomplete.</summary>
     public int Partial => Volatile.Read(ref partialRequests);
 
-    /// <summary>What <see cref="ClientMemory"/> counts for all of its connections.</summary>
-    public long HeldBytes
+    /// <summary>
+    /// The memory that <see cref="ClientMemory"/> has charged to all connections of this client, in bytes.
+    /// </summary>
+    public long ChargedBytes
     {
-        get => Volatile.Read(ref heldBytes);
-        set => Volatile.Write(ref heldBytes, value);
+        get => Volatile.Read(ref chargedBytes);
+        set => Volatile.Write(ref chargedBytes, value);
     }
 
-    /// <summary>When the client was last looked up.</summary>
-    public long SeenAt { get; set; }
+    /// <summary>The timestamp of the most recent lookup of this client.</summary>
+    public long LastSeenTimestamp { get; set; }
 
     public FairShare ShareOf(FairLimiter limiter) => shares.GetOrAdd(limiter, static _ => new());
 

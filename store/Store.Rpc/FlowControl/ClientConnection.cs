@@ -9,35 +9,44 @@ using Store.Rpc.Wire;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Determines the <see cref="Client"/> of the requests on one connection. Each request has it as a feature.
+/// Determines the <see cref="Client"/> for the requests on one connection. It is available as a feature of each
+/// request.
 /// </summary>
 public sealed class ClientConnection(ConnectionContext connection, ClientRegistry clients)
 {
-    /// <summary>An attacker has all addresses of such a network.</summary>
-    const int NetworkBytesOfIPv6 = 8;
+    /// <summary>
+    /// The prefix length that identifies an IPv6 client, in bytes. An attacker typically controls a whole /64 network.
+    /// </summary>
+    const int IPv6PrefixBytes = 8;
 
     readonly Lock gate = new();
     Client? peer;
     KnownToken? known;
 
-    /// <summary>The unstarted requests of this connection, and the client that they are counted for.</summary>
+    /// <summary>
+    /// The number of requests on this connection that are still waiting for a thread, and the client to which they are
+    /// attributed.
+    /// </summary>
     (Client Client, int Requests) unstarted = (Client.Anonymous, 0);
 
-    public ConnectionActivity Use { get; } = connection.Features.Get<ConnectionSlot>()?.Use ?? new();
+    public ConnectionActivity Activity { get; } = connection.Features.Get<ConnectionSlot>()?.Activity ?? new();
 
-    public ConnectionMemory Memory => field ??= new(clients.Memory, () => Last, connection.Abort);
+    public ConnectionMemory Memory => field ??= new(clients.Memory, () => CurrentClient, connection.Abort);
 
-    /// <summary>As far as the connection and its last login tell.</summary>
-    public Client Last => known?.User ?? Peer;
+    /// <summary>
+    /// The client that currently owns this connection. This is the most recently authenticated user, or the remote peer
+    /// if no user has authenticated.
+    /// </summary>
+    public Client CurrentClient => known?.User ?? Peer;
 
     Client Peer => peer ??= clients.GetOrAdd(NameOf(connection));
 
-    /// <summary>Counts requests whose headers were passed to Kestrel.</summary>
+    /// <summary>Counts requests whose headers have been passed to Kestrel.</summary>
     public void AddUnstarted(int requests)
     {
         if (requests == 0)
             return;
-        var client = Last;
+        var client = CurrentClient;
         lock (gate)
         {
             if (unstarted.Client != client)
@@ -47,8 +56,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         }
     }
 
-    /// <summary>Marks one of those requests as started.</summary>
-    public void Begin()
+    /// <summary>Records that a request has started to run and is no longer waiting for a thread.</summary>
+    public void MarkStarted()
     {
         lock (gate)
         {
@@ -68,11 +77,13 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         }
     }
 
-    /// <summary>Who makes a request; all whose connection says nothing are one client.</summary>
-    public static Client Of(HttpContext http) =>
-        http.Features.Get<ClientConnection>()?.Of(http.Request.Headers) ?? Client.Anonymous;
+    /// <summary>
+    /// Returns the client that sent a request. All requests without connection information share one anonymous client.
+    /// </summary>
+    public static Client GetClient(HttpContext http) =>
+        http.Features.Get<ClientConnection>()?.GetClient(http.Request.Headers) ?? Client.Anonymous;
 
-    /// <summary>Counts a request as partial until the result is disposed.</summary>
+    /// <summary>Counts a request as partially received until the returned object is disposed.</summary>
     public static PartialRequest BeginPartialRequest(HttpContext http) =>
         http.Features.Get<ClientConnection>() is { } connected ? new(connected) : default;
 
@@ -83,8 +94,8 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
         public PartialRequest(ClientConnection connected)
         {
-            (this.connected, client) = (connected, connected.Last);
-            connected.Use.Arrive(1);
+            (this.connected, client) = (connected, connected.CurrentClient);
+            connected.Activity.AddPartialRequests(1);
             client.AddPartial(1);
         }
 
@@ -92,17 +103,19 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         {
             if (connected is null)
                 return;
-            connected.Use.Arrive(-1);
+            connected.Activity.AddPartialRequests(-1);
             client!.AddPartial(-1);
         }
     }
 
-    /// <summary>The user is known once a request with the same token was let in on this connection: before, a token is
-    /// only a claim.</summary>
-    public Client Of(IHeaderDictionary headers) =>
+    /// <summary>
+    /// Returns the client for a request's headers. A token identifies a user only after a request with the same token
+    /// has been authenticated on this connection. Until then, the token is unverified.
+    /// </summary>
+    public Client GetClient(IHeaderDictionary headers) =>
         known is { } login && GrpcHeaders.TokenOf(headers) == login.Token ? login.User : Peer;
 
-    public void Identified(string token, string user)
+    public void SetAuthenticatedUser(string token, string user)
     {
         if (known?.Token != token)
             known = new(token, clients.GetOrAdd("user " + user));
@@ -117,7 +130,7 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
         if (address.IsIPv4MappedToIPv6)
             address = address.MapToIPv4();
         return address.AddressFamily == AddressFamily.InterNetworkV6
-            ? "network " + Convert.ToHexString(address.GetAddressBytes().AsSpan(0, NetworkBytesOfIPv6))
+            ? "network " + Convert.ToHexString(address.GetAddressBytes().AsSpan(0, IPv6PrefixBytes))
             : "address " + address;
     }
 

@@ -1,88 +1,96 @@
 namespace Store.Rpc.FlowControl;
 
-/// <summary>What a client needs memory for. The value is how many times the free memory it may hold already.</summary>
+/// <summary>
+/// The purpose of a memory allocation. The numeric value sets the threshold: a client can allocate only while its usage
+/// is less than the free memory multiplied by this value.
+/// </summary>
 public enum MemoryUse
 {
-    /// <summary>A stream, a watcher, or a call that waits for other clients. It lasts as long as the client
-    /// likes.</summary>
+    /// <summary>
+    /// Memory for a stream, a watcher, or a call that waits for other clients. The client controls how long this memory
+    /// stays allocated.
+    /// </summary>
     LongLived = 1,
     Request = 3,
 
-    /// <summary>Comes last, so that requests that were admitted can finish.</summary>
+    /// <summary>Memory for a response. It has the highest threshold, so that admitted requests can complete.</summary>
     Response = 6,
 }
 
 /// <summary>
-/// Accounts for the memory that all clients hold: requests, streams, watchers, and the HTTP/2 buffers of request
-/// bodies and of responses that were not read yet.
+/// Tracks the memory that all clients use for requests, streams, watchers, and HTTP/2 buffers. The buffers contain
+/// request bodies and unread responses.
 /// </summary>
 /// <remarks>
-/// A client gets more only while it holds less than a multiple of what is still free (dynamic thresholds, as in the
-/// shared buffers of network switches). One client alone can use most of the memory, any number of them leave some
-/// free, and a modest client is always served. Flow control lets clients send data without asking, so the total can
-/// still exceed the limit. Then the largest connections of the largest clients are closed.
+/// A client can allocate more only while its usage is below a multiple of the free memory. Network switches use the
+/// same dynamic thresholds for their shared buffers. With this scheme, a single client can use most of the memory, but
+/// some memory stays free regardless of the number of clients. A client with low usage is always served. The total can
+/// still exceed the limit, because HTTP/2 flow control lets clients send some data in advance. In that case,
+/// connections are closed, starting with the largest connection of the client that uses the most memory.
 /// </remarks>
-public sealed class ClientMemory(long bytesMax)
+public sealed class ClientMemory(long maxBytes)
 {
-    /// <summary>A client that holds less is never limited.</summary>
+    /// <summary>The memory that every client can use without being limited, in bytes.</summary>
     const long GuaranteedBytes = 256 << 10;
 
     readonly Lock gate = new();
-    readonly Dictionary<ConnectionMemory, Holding> holdings = [];
+    readonly Dictionary<ConnectionMemory, Usage> usages = [];
     long bytes;
 
-    /// <summary>The part that closing connections can release.</summary>
+    /// <summary>The memory held by open connections, which can be reclaimed by closing them.</summary>
     long openBytes;
 
     public long Bytes => Volatile.Read(ref bytes);
 
-    public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(bytesMax / 8, 32 << 20));
+    public StreamBufferPool Blocks { get; } = new(retainedBytes: Math.Min(maxBytes / 8, 32 << 20));
 
-    public bool HasRoom(Client client, MemoryUse use) =>
-        client.HeldBytes is var held && (held < GuaranteedBytes || held < (int)use * (bytesMax / 8 * 7 - Bytes));
+    public bool HasCapacity(Client client, MemoryUse use) =>
+        client.ChargedBytes is var held && (held < GuaranteedBytes || held < (int)use * (maxBytes / 8 * 7 - Bytes));
 
-    /// <summary>Takes over the connection's current balance.</summary>
+    /// <summary>
+    /// Records the current memory usage of a connection and closes connections if the total exceeds the limit.
+    /// </summary>
     public void Update(ConnectionMemory connection)
     {
         lock (gate)
         {
-            Settle(connection);
-            if (openBytes > bytesMax)
+            Refresh(connection);
+            if (openBytes > maxBytes)
                 Shed();
         }
     }
 
-    void Settle(ConnectionMemory connection)
+    void Refresh(ConnectionMemory connection)
     {
-        if (holdings.Remove(connection, out var old))
+        if (usages.Remove(connection, out var old))
             Add(old, -old.Bytes);
         var (balance, isClosed) = connection.Report();
-        var holding = new Holding(connection.Client, balance, isClosed);
-        if (holding.Bytes <= 0)
+        var usage = new Usage(connection.Client, balance, isClosed);
+        if (usage.Bytes <= 0)
             return;
-        holdings.Add(connection, holding);
-        Add(holding, balance);
+        usages.Add(connection, usage);
+        Add(usage, balance);
     }
 
-    void Add(Holding holding, long added)
+    void Add(Usage usage, long added)
     {
-        holding.Client.HeldBytes += added;
-        openBytes += holding.IsClosed ? 0 : added;
+        usage.Client.ChargedBytes += added;
+        openBytes += usage.IsClosed ? 0 : added;
         Volatile.Write(ref bytes, bytes + added);
     }
 
     void Shed()
     {
-        while (openBytes > bytesMax / 8 * 7)
+        while (openBytes > maxBytes / 8 * 7)
         {
-            var largest = holdings
-                .MaxBy(each => (!each.Value.IsClosed, each.Value.Client.HeldBytes, each.Value.Bytes))
+            var largest = usages
+                .MaxBy(each => (!each.Value.IsClosed, each.Value.Client.ChargedBytes, each.Value.Bytes))
                 .Key;
             largest.Abort();
-            Settle(largest);
+            Refresh(largest);
             FlowControlMetrics.ConnectionsShed.Add();
         }
     }
 
-    readonly record struct Holding(Client Client, long Bytes, bool IsClosed);
+    readonly record struct Usage(Client Client, long Bytes, bool IsClosed);
 }

@@ -10,12 +10,15 @@ namespace Store.Rpc.FlowControl;
 /// <summary>Maps names to <see cref="Client"/> objects, so that all connections of a client share its limits.</summary>
 public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, TimeProvider time)
 {
-    /// <summary>Above this number, idle clients are evicted, and lose their history in the limiters.</summary>
-    const int CountMax = 4096;
+    /// <summary>
+    /// The number of clients above which idle clients are evicted. Eviction discards the client's usage history in the
+    /// limiters.
+    /// </summary>
+    const int EvictionThreshold = 4096;
     static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
     static readonly TimeSpan EvictionPeriod = TimeSpan.FromSeconds(1);
 
-    readonly ConcurrentDictionary<string, Client> all = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, Client> clients = new(StringComparer.Ordinal);
     long evictedAt;
 
     public ClientMemory Memory => memory;
@@ -23,13 +26,14 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
     public Client GetOrAdd(string name)
     {
         EvictIfDue();
-        var client = all.GetOrAdd(name, static name => new(name));
-        client.SeenAt = time.GetTimestamp();
+        var client = clients.GetOrAdd(name, static name => new(name));
+        client.LastSeenTimestamp = time.GetTimestamp();
         return client;
     }
 
-    /// <summary>Connection middleware: from here on the connection's requests have a
-    /// <see cref="ClientConnection"/>.</summary>
+    /// <summary>
+    /// Adds connection middleware that attaches a <see cref="ClientConnection"/> to each connection and its requests.
+    /// </summary>
     public void Use(ListenOptions listen) =>
         listen.Use(next =>
             async connection =>
@@ -44,24 +48,30 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
             }
         );
 
-    /// <summary>On a plaintext port, the connection preface has selected the protocol already.</summary>
+    /// <summary>
+    /// Returns whether a connection uses HTTP/2. On a plaintext port, the connection preface has already selected the
+    /// protocol.
+    /// </summary>
     static bool UsesHttp2(ListenOptions listen, ConnectionContext connection) =>
         connection.Features.Get<ISslStreamFeature>()?.SslStream is { } ssl
             ? ssl.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
             : listen.Protocols == HttpProtocols.Http2;
 
-    /// <summary>At most once per period: a burst of new clients must not scan the others for each of them.</summary>
+    /// <summary>
+    /// Evicts idle clients if a scan is due. Scans run at most once per period, so that a burst of new clients does not
+    /// trigger one scan per client.
+    /// </summary>
     void EvictIfDue()
     {
         var last = Volatile.Read(ref evictedAt);
         if (
             time.GetElapsedTime(last) < EvictionPeriod
             || Interlocked.CompareExchange(ref evictedAt, time.GetTimestamp(), last) != last
-            || all.Count <= CountMax
+            || clients.Count <= EvictionThreshold
         )
             return;
-        foreach (var (name, client) in all)
-            if (time.GetElapsedTime(client.SeenAt) > IdleTimeout)
-                all.TryRemove(name, out _);
+        foreach (var (name, client) in clients)
+            if (time.GetElapsedTime(client.LastSeenTimestamp) > IdleTimeout)
+                clients.TryRemove(name, out _);
     }
 }

@@ -5,21 +5,30 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.FlowControl;
 
-/// <summary>One connection's account in <see cref="ClientMemory"/>. It is also the pool from which Kestrel takes the
-/// buffers of the connection's streams. Thread-safe.</summary>
-/// <param name="client">Returns the client that the connection belongs to; it changes with authentication.</param>
+/// <summary>
+/// Tracks the memory usage of one connection and reports it to <see cref="ClientMemory"/>. This class is also the pool
+/// from which Kestrel rents the buffers for the connection's streams. It is thread-safe.
+/// </summary>
+/// <param name="client">
+/// Returns the client that owns the connection. The owner changes when a user authenticates.
+/// </param>
 /// <param name="abort">Closes the connection.</param>
-public sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Action<ConnectionAbortedException> abort)
-    : MemoryPool<byte>,
-        IMemoryPoolFeature
+public sealed class ConnectionMemory(
+    ClientMemory clientMemory,
+    Func<Client> client,
+    Action<ConnectionAbortedException> abort
+) : MemoryPool<byte>, IMemoryPoolFeature
 {
-    /// <summary>The objects of one call, in Kestrel and here.</summary>
+    /// <summary>The estimated memory that one call allocates, including Kestrel's objects, in bytes.</summary>
     public const int CallBytes = 8 << 10;
 
-    /// <summary>Smaller changes are not reported, so that a steady flow of small requests takes no lock.</summary>
-    const int StepBytes = 32 << 10;
+    /// <summary>
+    /// The smallest change that is reported to <see cref="ClientMemory"/>, so that a steady flow of small requests
+    /// needs no locking.
+    /// </summary>
+    const int ReportThresholdBytes = 32 << 10;
 
-    static readonly Backoff Polls = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromSeconds(1), Jitter: 0);
+    static readonly Backoff PollBackoff = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromSeconds(1), Jitter: 0);
 
     long objectBytes;
     long bufferBytes;
@@ -32,18 +41,24 @@ public sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Acti
 
     public MemoryPool<byte> MemoryPool => this;
 
-    /// <summary>A pipe would take larger buffers from elsewhere, where they are not counted.</summary>
+    /// <summary>
+    /// The maximum buffer size, which is unlimited. With a limit, pipes would allocate larger buffers outside this
+    /// pool, where they are not tracked.
+    /// </summary>
     public override int MaxBufferSize => int.MaxValue;
 
-    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => all.Blocks.Rent(minBufferSize, this);
+    public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => clientMemory.Blocks.Rent(minBufferSize, this);
 
-    public bool HasRoom(MemoryUse use) => all.HasRoom(Client, use);
+    public bool HasCapacity(MemoryUse use) => clientMemory.HasCapacity(Client, use);
 
-    /// <returns>False if the client holds its share already. Otherwise the caller gives the bytes back with
-    /// <see cref="Add"/>.</returns>
+    /// <summary>
+    /// Charges memory to the connection if the client has not exhausted its share. To release the memory, call
+    /// <see cref="Add"/> with a negative value.
+    /// </summary>
+    /// <returns><c>false</c> if the client has already exhausted its share.</returns>
     public bool TryAdd(long added, MemoryUse use)
     {
-        if (!HasRoom(use))
+        if (!HasCapacity(use))
         {
             FlowControlMetrics.RejectedForMemory.Add();
             return false;
@@ -52,14 +67,15 @@ public sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Acti
         return true;
     }
 
-    /// <param name="added">Negative for memory that is released.</param>
+    /// <summary>Charges the connection for memory that is used by objects, as opposed to buffers.</summary>
+    /// <param name="added">The number of bytes. A negative value releases memory.</param>
     public void Add(long added)
     {
         Interlocked.Add(ref objectBytes, added);
         ReportIfChanged();
     }
 
-    /// <summary>The same for buffers.</summary>
+    /// <summary>Charges the connection for memory that is used by buffers. A negative value releases memory.</summary>
     public void AddBuffer(long added)
     {
         Interlocked.Add(ref bufferBytes, added);
@@ -68,34 +84,43 @@ public sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Acti
 
     void ReportIfChanged()
     {
-        if (isClosed || Math.Abs(Bytes - Volatile.Read(ref reported)) >= StepBytes)
-            all.Update(this);
+        if (isClosed || Math.Abs(Bytes - Volatile.Read(ref reported)) >= ReportThresholdBytes)
+            clientMemory.Update(this);
     }
 
-    /// <summary>A connection whose client reads its responses always makes progress.</summary>
-    bool MayRespond => Volatile.Read(ref bufferBytes) < StepBytes || HasRoom(MemoryUse.Response);
+    /// <summary>
+    /// Whether another response may be produced. A connection whose client reads its responses always makes progress.
+    /// </summary>
+    bool CanRespond => Volatile.Read(ref bufferBytes) < ReportThresholdBytes || HasCapacity(MemoryUse.Response);
 
-    /// <summary>Waits until the client has read enough of its responses for another one to be produced.</summary>
-    /// <returns>False after the timeout, or when the connection is closed.</returns>
-    public ValueTask<bool> WaitForRoomAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
-        MayRespond ? new(true) : new(PollAsync(timeout, cancellationToken));
+    /// <summary>
+    /// Waits until the client has read enough of its responses that another response can be produced.
+    /// </summary>
+    /// <returns><c>false</c> if the timeout expires or the connection is closed.</returns>
+    public ValueTask<bool> WaitForCapacityAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        CanRespond ? new(true) : new(PollAsync(timeout, cancellationToken));
 
-    /// <summary>Room appears when any client releases memory. Polling keeps that path free of notifications.</summary>
+    /// <summary>
+    /// Polls until memory is available. Polling is used because any client can release memory, and notifying waiters
+    /// would add overhead to every release.
+    /// </summary>
     async Task<bool> PollAsync(TimeSpan left, CancellationToken cancellationToken)
     {
-        for (var poll = 0; !MayRespond; poll++)
+        for (var poll = 0; !CanRespond; poll++)
         {
             if (isClosed || left <= TimeSpan.Zero)
                 return false;
-            var pause = Polls.Delay(poll);
+            var pause = PollBackoff.Delay(poll);
             await Task.Delay(pause, cancellationToken);
             left -= pause;
         }
         return true;
     }
 
-    /// <summary>The balance that <see cref="ClientMemory"/> counts from now on. A call that waits for the log outlives
-    /// its connection, so its objects count until it ends.</summary>
+    /// <summary>
+    /// Returns the usage that <see cref="ClientMemory"/> records for this connection. A call that is waiting for the
+    /// Raft log can outlive its connection, so the call's memory remains charged until the call completes.
+    /// </summary>
     internal (long Bytes, bool IsClosed) Report()
     {
         var closed = isClosed;
@@ -104,17 +129,20 @@ public sealed class ConnectionMemory(ClientMemory all, Func<Client> client, Acti
         return (balance, closed);
     }
 
-    /// <summary>Closes the connection on another thread: the caller may hold Kestrel's locks.</summary>
+    /// <summary>Closes the connection on another thread, because the caller may hold Kestrel's locks.</summary>
     internal void Abort()
     {
         isClosed = true;
-        ThreadPool.QueueUserWorkItem(_ => abort(new("the client holds too much of the member's memory")));
+        ThreadPool.QueueUserWorkItem(_ => abort(new("the client exceeded its share of the member's memory")));
     }
 
-    /// <summary>The connection has ended. Buffers that Kestrel never returns must not count forever.</summary>
+    /// <summary>
+    /// Marks the connection as closed and stops charging the client for its buffers. Kestrel does not always return
+    /// every buffer.
+    /// </summary>
     protected override void Dispose(bool disposing)
     {
         isClosed = true;
-        all.Update(this);
+        clientMemory.Update(this);
     }
 }

@@ -3,17 +3,17 @@ using Microsoft.AspNetCore.Http;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// A weighted concurrency limiter that divides its capacity fairly between clients. It is the thread-safe,
-/// asynchronous shell around a <see cref="FairQueue"/>.
+/// A weighted concurrency limiter that divides its capacity fairly among clients. It is a thread-safe, asynchronous
+/// wrapper around a <see cref="FairQueue"/>.
 /// </summary>
 public sealed class FairLimiter(FairLimits limits, TimeProvider time)
 {
-    const int QueueLengthMax = 4096;
+    const int MaxQueueLength = 4096;
 
     readonly Lock gate = new();
     readonly FairQueue queue = new(limits);
 
-    /// <summary>The most that one client can hold.</summary>
+    /// <summary>The maximum capacity that one client can hold.</summary>
     public long Budget => limits.PerClient;
 
     public int Waiting
@@ -26,24 +26,28 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     }
 
     /// <summary>Binds the limiter to the client that sent a request.</summary>
-    public ClientLimiter For(HttpContext http) => new(this, ClientConnection.Of(http));
+    public ClientLimiter For(HttpContext http) => new(this, ClientConnection.GetClient(http));
 
-    /// <summary>Returns true if the caller should reject the client's request instead of queueing it.</summary>
-    public bool IsQueueFull(Client client) => client.ShareOf(this).Waiting >= QueueLengthMax;
+    /// <summary>Returns whether the client's next request should be rejected instead of queued.</summary>
+    public bool IsQueueFull(Client client) => client.ShareOf(this).Waiting >= MaxQueueLength;
 
-    /// <summary>Returns how many more requests the client could start at once. Negative if some have to wait.</summary>
-    /// <param name="pending">Requests that were read from a connection and have not reached the limiter yet.</param>
+    /// <summary>
+    /// Returns how many more requests the client can start immediately. The result is negative if requests must wait.
+    /// </summary>
+    /// <param name="pending">
+    /// The number of requests that have been read from a connection but have not reached the limiter.
+    /// </param>
     public int Available(Client client, int pending)
     {
         var share = client.ShareOf(this);
-        var used = share.Held + share.Waiting + pending;
+        var used = share.InUse + share.Waiting + pending;
         if (used < limits.PerClientContended)
             return (int)(limits.PerClientContended - used);
         lock (gate)
             return (int)(queue.LimitOf(share, time.GetTimestamp()) - used);
     }
 
-    /// <summary>Returns false if the client would have to wait.</summary>
+    /// <summary>Acquires a permit without waiting. Returns <c>false</c> if the client would have to wait.</summary>
     public bool TryAcquire(Client client, long cost, out Permit permit)
     {
         var share = client.ShareOf(this);
@@ -56,8 +60,11 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         }
     }
 
-    /// <param name="cost">A cost above the budget counts as the budget, so it is granted once the client holds nothing
-    /// else.</param>
+    /// <summary>Acquires a permit, waiting if necessary.</summary>
+    /// <param name="cost">
+    /// The capacity to acquire. A cost above <see cref="Budget"/> is reduced to that value, so an oversized request is
+    /// granted as soon as the client holds no other permits.
+    /// </param>
     public ValueTask<Permit> AcquireAsync(Client client, long cost, CancellationToken cancellationToken) =>
         TryAcquire(client, cost, out var permit)
             ? new(permit)
@@ -71,7 +78,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
             node = queue.Enqueue(waiter);
             GrantWaiting();
         }
-        FlowControlMetrics.Waited.Add();
+        FlowControlMetrics.RequestsQueued.Add();
         await using var registration = cancellationToken.UnsafeRegister(_ => Cancel(node, cancellationToken), null);
         await waiter.Granted.Task;
         return new(this, waiter.Share, waiter.Cost);
@@ -82,7 +89,7 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
         lock (gate)
         {
             if (!queue.Cancel(node))
-                return; // The permit was granted first, and the call will receive it.
+                return; // The permit was already granted, and the caller will receive it.
             GrantWaiting();
         }
 
@@ -104,8 +111,10 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
             next.Granted.SetResult();
     }
 
-    /// <summary>Holds part of the capacity until it is disposed, which must happen once. The default holds
-    /// nothing.</summary>
+    /// <summary>
+    /// Holds part of the capacity until it is disposed. It must be disposed exactly once. The default value holds no
+    /// capacity.
+    /// </summary>
     public readonly struct Permit(FairLimiter limiter, FairShare share, long cost) : IDisposable
     {
         public void Dispose()
@@ -121,7 +130,9 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     }
 }
 
-/// <summary>A limiter that is bound to one client, for the lifetime of a stream. The default never waits.</summary>
+/// <summary>
+/// A limiter that is bound to one client for the lifetime of a stream. The default value never waits.
+/// </summary>
 public readonly record struct ClientLimiter(FairLimiter? Limiter, Client? Client)
 {
     public ValueTask<FairLimiter.Permit> AcquireAsync(CancellationToken cancellationToken, long cost = 1) =>

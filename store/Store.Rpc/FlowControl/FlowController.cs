@@ -3,17 +3,20 @@ using Store.Node.Memory;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Divides a member's capacity between its clients with three limiters: <see cref="Requests"/>, <see cref="Bytes"/>
-/// and <see cref="Work"/>. All are keyed by <see cref="Client"/>, which <see cref="ClientConnection"/> determines.
+/// Divides a member's capacity among its clients with three limiters: <see cref="Requests"/>, <see cref="Bytes"/>, and
+/// <see cref="Work"/>. Each limiter tracks usage per <see cref="Client"/>, as identified by
+/// <see cref="ClientConnection"/>.
 /// </summary>
 public sealed class FlowController
 {
-    /// <summary>A request costs one permit, plus one for every so many bytes of its message.</summary>
+    /// <summary>
+    /// The number of message bytes that cost one additional permit. Every request costs at least one permit.
+    /// </summary>
     const int RequestUnitBytes = 16 << 10;
 
     public FlowController(FlowControlOptions options, MemoryBudget budget, long responseBytes, TimeProvider time)
     {
-        // Two clients contend if both have sent a request within 200 ms.
+        // Two clients are considered to be competing if both have sent a request in the last 200 ms.
         var window = time.TimestampFrequency / 5;
         var requests = Math.Min(4L * options.RequestsPerClient, budget.Proposals / RequestUnitBytes);
         var perClient = Math.Min(options.RequestsPerClient, requests / 2);
@@ -42,24 +45,29 @@ public sealed class FlowController
         SnapshotBufferBytes = budget.SnapshotBuffer;
         SendTimeout = new(options.ClientIoTimeout, time);
 
-        // One client may hold the whole budget, and half as much again remains for the others.
+        // One client can hold the whole budget, and an additional 50% remains available to other clients.
         FairLimiter ShortLived(long bytes) => new(new(bytes, bytes / 16, bytes + bytes / 2, window), time);
 
-        // An unread message blocks no other stream of its client until the client's budget is used up.
+        // An unread message does not block the client's other streams until the client's budget is exhausted.
         FairLimiter Streamed(long bytes) => new(new(bytes, bytes, 2 * bytes, 0), time);
 
         // Under contention, each client runs one operation at a time.
-        FairLimiter Exclusive(int alone, int total) => new(new(alone, 1, total, window), time);
+        FairLimiter Exclusive(int perClient, int total) => new(new(perClient, 1, total, window), time);
     }
 
-    /// <summary>Requests in progress, and batches of work for streams.</summary>
+    /// <summary>
+    /// The concurrency limiter for requests. Streams also acquire a permit from it for each batch of work.
+    /// </summary>
     public FairLimiter Requests { get; }
 
     public ByteLimiter Bytes { get; }
 
     public WorkLimiter Work { get; }
 
-    /// <summary>Accounts for the small allocations that never wait: calls, streams, watchers and buffers.</summary>
+    /// <summary>
+    /// The memory accounting for calls, streams, watchers, and buffers. These allocations are small and never wait for
+    /// a permit.
+    /// </summary>
     public ClientMemory Memory { get; }
 
     public PinnedViewLimit PinnedViews { get; }
@@ -69,36 +77,43 @@ public sealed class FlowController
 
     public SendTimeout SendTimeout { get; }
 
-    public SendTimeout EventSendTimeout => SendTimeout with { Held = Bytes.Events };
+    public SendTimeout EventSendTimeout => SendTimeout with { Limiter = Bytes.Events };
 
-    internal SendTimeout JsonSendTimeout => SendTimeout with { Held = Bytes.Json };
+    internal SendTimeout JsonSendTimeout => SendTimeout with { Limiter = Bytes.Json };
 
-    public SendTimeout SnapshotSendTimeout => SendTimeout with { Held = Work.Snapshots };
+    public SendTimeout SnapshotSendTimeout => SendTimeout with { Limiter = Work.Snapshots };
 
-    /// <summary>Returns the cost of a request in <see cref="Requests"/>.</summary>
+    /// <summary>Returns the number of permits that a request needs from the <see cref="Requests"/> limiter.</summary>
     internal static long RequestCost(long messageBytes) => 1 + messageBytes / RequestUnitBytes;
 }
 
 /// <summary>
-/// Limits the memory of large messages. A call holds the bytes of one stage while it waits for those of a later one,
-/// so each stage has its own partition. In a single pool, such calls would deadlock.
+/// Limits the memory used by large messages. Each processing stage has its own limiter, because a call keeps the memory
+/// of one stage while it waits for the memory of a later stage. With a single shared limiter, such calls would
+/// deadlock.
 /// </summary>
-/// <param name="Requests">Requests that are being received, or that wait for the request limiter.</param>
-/// <param name="Responses">Responses, until the client has read them.</param>
-/// <param name="Events">Watch events. A paused watcher must not block its client's reads.</param>
-/// <param name="Json">Responses and events that the gateway converts to JSON.</param>
+/// <param name="Requests">
+/// The limiter for requests that are being received or are waiting for a concurrency permit.
+/// </param>
+/// <param name="Responses">The limiter for responses that the client has not read yet.</param>
+/// <param name="Events">
+/// The limiter for watch events. It is separate so that a stalled watcher cannot block reads by the same client.
+/// </param>
+/// <param name="Json">The limiter for responses and events that the gateway converts to JSON.</param>
 public sealed record ByteLimiter(FairLimiter Requests, FairLimiter Responses, FairLimiter Events, FairLimiter Json);
 
 /// <summary>
-/// Limits expensive operations. Their durations range from milliseconds to hours and permits cannot be preempted, so
-/// each kind has its own partition.
+/// Limits the concurrency of expensive operations. Each kind of operation has its own limiter, because durations range
+/// from milliseconds to hours and permits cannot be preempted.
 /// </summary>
-/// <param name="Passwords">bcrypt, which unauthenticated clients can cause.</param>
-/// <param name="Scans">Range requests that visit very many keys.</param>
-/// <param name="Hashes">Hashes of the whole state.</param>
-/// <param name="PastEvents">Batches of watch events that are read from disk.</param>
-/// <param name="Snapshots">Snapshot downloads. A client may run several: its backups must not wait for a slow
-/// one.</param>
+/// <param name="Passwords">The limiter for bcrypt hashing, which unauthenticated clients can trigger.</param>
+/// <param name="Scans">The limiter for range requests that scan a large number of keys.</param>
+/// <param name="Hashes">The limiter for computing hashes of the whole state.</param>
+/// <param name="PastEvents">The limiter for reading batches of watch events from disk.</param>
+/// <param name="Snapshots">
+/// The limiter for snapshot downloads. A client can run several downloads at once, so that one slow download does not
+/// delay its other backups.
+/// </param>
 public sealed record WorkLimiter(
     FairLimiter Passwords,
     FairLimiter Scans,

@@ -5,7 +5,7 @@ using Store.Net.Listeners;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Counts the requests in the bytes of an HTTP/2 connection by their HEADERS frames, across buffer boundaries.
+/// Counts the requests in an HTTP/2 byte stream by their HEADERS frames, even if a frame spans several buffers.
 /// </summary>
 sealed class Http2RequestCounter
 {
@@ -15,33 +15,36 @@ sealed class Http2RequestCounter
     readonly byte[] header = new byte[HeaderBytes];
     int headerLength;
 
-    /// <summary>Until the next frame begins.</summary>
-    long ahead = ProtocolPreface.Http2.Length;
+    /// <summary>The number of bytes until the next frame header.</summary>
+    long bytesToSkip = ProtocolPreface.Http2.Length;
 
-    /// <summary>Goes on behind what was taken before.</summary>
-    /// <returns>How many bytes hold no more than so many requests, and how many begin there.</returns>
-    public (long Bytes, int Requests) Take(in ReadOnlySequence<byte> bytes, int requestsMax)
+    /// <summary>Scans the next bytes of the stream, continuing where the previous call stopped.</summary>
+    /// <returns>
+    /// The length of the longest prefix that contains at most <paramref name="maxRequests"/> requests, and the number
+    /// of requests that start in that prefix.
+    /// </returns>
+    public (long Bytes, int Requests) Scan(in ReadOnlySequence<byte> bytes, int maxRequests)
     {
         var requests = 0;
-        var place = 0L;
+        var position = 0L;
         while (true)
         {
-            var skipped = Math.Min(ahead, bytes.Length - place);
-            (place, ahead) = (place + skipped, ahead - skipped);
-            var read = (int)Math.Min(HeaderBytes - headerLength, bytes.Length - place);
-            if (ahead > 0 || read == 0)
-                return (place, requests);
-            bytes.Slice(place, read).CopyTo(header.AsSpan(headerLength));
+            var skipped = Math.Min(bytesToSkip, bytes.Length - position);
+            (position, bytesToSkip) = (position + skipped, bytesToSkip - skipped);
+            var read = (int)Math.Min(HeaderBytes - headerLength, bytes.Length - position);
+            if (bytesToSkip > 0 || read == 0)
+                return (position, requests);
+            bytes.Slice(position, read).CopyTo(header.AsSpan(headerLength));
             if (headerLength + read == HeaderBytes && header[3] == HeadersFrame)
             {
-                if (requests == requestsMax)
-                    return (place, requests);
+                if (requests == maxRequests)
+                    return (position, requests);
                 requests++;
             }
-            (place, headerLength) = (place + read, headerLength + read);
+            (position, headerLength) = (position + read, headerLength + read);
             if (headerLength < HeaderBytes)
-                return (place, requests);
-            (ahead, headerLength) = (BinaryPrimitives.ReadUInt32BigEndian(header) >> 8, 0);
+                return (position, requests);
+            (bytesToSkip, headerLength) = (BinaryPrimitives.ReadUInt32BigEndian(header) >> 8, 0);
         }
     }
 }

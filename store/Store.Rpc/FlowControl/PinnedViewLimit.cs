@@ -5,21 +5,29 @@ using Store.State;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Bounds the old versions of the key index that are kept alive by reads at their clients' pace. A version costs
-/// nothing until writes replace its leaves, and at most one copy of the index.
+/// Limits the memory that in-progress reads retain by pinning old versions of the key index. A slow client can keep a
+/// version pinned for a long time. A pinned version uses no extra memory until writes replace its leaf nodes, and it
+/// never uses more than one full copy of the index.
 /// </summary>
-/// <remarks>Only a new read adds a version, so the bound is checked then. The oldest read is never aborted: a backup
-/// has to be able to finish, and one copy always fits.</remarks>
-public sealed class PinnedViewLimit(long bytesMax)
+/// <remarks>
+/// The limit is checked when a read starts, because only a new read can pin an additional version. The oldest read is
+/// never aborted, because a backup must be able to finish and the limit always allows one copy of the index.
+/// </remarks>
+public sealed class PinnedViewLimit(long maxBytes)
 {
-    /// <summary>Each change replaces its own leaf, and makes the index repack others.</summary>
+    /// <summary>
+    /// The estimated memory that each write adds to a pinned version, in bytes. A write replaces the index leaf that
+    /// contains its key and also causes other leaves to be repacked.
+    /// </summary>
     const long BytesPerChange = 1 << 10;
 
     readonly Lock gate = new();
     readonly List<Read> reads = [];
 
-    /// <summary>Pins the newest view for the request. The caller disposes of it before the request ends.</summary>
-    public PinnedView Pin(INode loop, HttpContext http)
+    /// <summary>
+    /// Pins the latest view for a request. The caller must dispose of the view before the request completes.
+    /// </summary>
+    public PinnedView Pin(INode node, HttpContext http)
     {
         PinnedView? view = null;
         http.Response.RegisterForDispose(Add(PinNewest, http.Abort));
@@ -27,13 +35,18 @@ public sealed class PinnedViewLimit(long bytesMax)
 
         (long, long) PinNewest()
         {
-            view = loop.View.Pin();
+            view = node.View.Pin();
             return (view.View.RowsIndexed, view.View.ResidentBytes);
         }
     }
 
-    /// <param name="pin">Is called under the lock, so that reads are listed in the order of their versions.</param>
-    /// <param name="abort">Is not called once the result has been disposed of.</param>
+    /// <summary>Registers a read and aborts other reads if the limit is exceeded.</summary>
+    /// <param name="pin">
+    /// A callback that pins the view. It is called under the lock, so that reads are listed in version order.
+    /// </param>
+    /// <param name="abort">
+    /// A callback that aborts the read. It is not called after the returned object has been disposed.
+    /// </param>
     internal IDisposable Add(Func<(long Changes, long ResidentBytes)> pin, Action abort)
     {
         lock (gate)
@@ -41,7 +54,7 @@ public sealed class PinnedViewLimit(long bytesMax)
             var (changes, residentBytes) = pin();
             var read = new Read(this, changes, residentBytes, abort);
             reads.Add(read);
-            while (reads.Count > 2 && reads.Zip(reads.Skip(1), Retained).Sum() > bytesMax)
+            while (reads.Count > 2 && reads.Zip(reads.Skip(1), Retained).Sum() > maxBytes)
             {
                 var aborted = reads[1];
                 reads.RemoveAt(1);
@@ -52,15 +65,17 @@ public sealed class PinnedViewLimit(long bytesMax)
         }
     }
 
-    /// <summary>What the older version does not share with the next. The count of changes restarts with a
-    /// snapshot.</summary>
+    /// <summary>
+    /// Estimates the number of bytes that the older index version does not share with the next version. The change
+    /// counter can decrease between versions, because it restarts when a snapshot is installed.
+    /// </summary>
     static long Retained(Read older, Read next)
     {
         var changed = next.Changes < older.Changes ? older.Bytes : (next.Changes - older.Changes) * BytesPerChange;
         return Math.Min(older.Bytes, changed + Math.Max(0, older.Bytes - next.Bytes));
     }
 
-    sealed class Read(PinnedViewLimit all, long changes, long bytes, Action abort) : IDisposable
+    sealed class Read(PinnedViewLimit owner, long changes, long bytes, Action abort) : IDisposable
     {
         public long Changes => changes;
 
@@ -70,8 +85,8 @@ public sealed class PinnedViewLimit(long bytesMax)
 
         public void Dispose()
         {
-            lock (all.gate)
-                all.reads.Remove(this);
+            lock (owner.gate)
+                owner.reads.Remove(this);
         }
     }
 }

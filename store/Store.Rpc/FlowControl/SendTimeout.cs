@@ -3,46 +3,50 @@ using System.IO.Pipelines;
 namespace Store.Rpc.FlowControl;
 
 /// <summary>
-/// Limits how long a client may take to read the next part of a response, which holds memory and a view of the state
-/// meanwhile.
+/// Limits how long a client may take to read the next part of a response. An unread response retains memory and a view
+/// of the state.
 /// </summary>
 public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
 {
-    const int PieceBytes = 64 << 10;
+    const int ChunkBytes = 64 << 10;
 
-    /// <summary>What the answer holds a part of. While nobody waits for that its client may pause for as long as it
-    /// likes. Null: it may not.</summary>
-    public FairLimiter? Held { get; init; }
+    /// <summary>
+    /// The limiter that issued the response's permit. If a limiter is set, the timeout applies only while other
+    /// requests are waiting for that limiter. If this property is <c>null</c>, the timeout always applies.
+    /// </summary>
+    public FairLimiter? Limiter { get; init; }
 
-    /// <summary>False when the client is gone.</summary>
-    /// <exception cref="SendTimeoutException">It did not take the answer in time.</exception>
+    /// <summary>Flushes the writer. Returns <c>false</c> if the client has disconnected.</summary>
+    /// <exception cref="SendTimeoutException">The client did not read the data in time.</exception>
     public ValueTask<bool> FlushAsync(PipeWriter writer, CancellationToken cancellationToken = default) =>
-        TakenAsync(writer.FlushAsync(cancellationToken));
+        CompleteFlushAsync(writer.FlushAsync(cancellationToken));
 
-    /// <summary>Writes all of it in pieces: a slow client shows with each that it still reads. False when the client is
-    /// gone.</summary>
-    /// <exception cref="SendTimeoutException">It did not take a piece in time.</exception>
+    /// <summary>
+    /// Writes the data in chunks and restarts the timeout for each chunk, so that a slow client that is still reading
+    /// does not time out. Returns <c>false</c> if the client has disconnected.
+    /// </summary>
+    /// <exception cref="SendTimeoutException">The client did not read a chunk in time.</exception>
     public async ValueTask<bool> WriteAsync(
         PipeWriter writer,
         ReadOnlyMemory<byte> bytes,
         CancellationToken cancellationToken
     )
     {
-        for (; bytes.Length > PieceBytes; bytes = bytes[PieceBytes..])
-            if (!await TakenAsync(writer.WriteAsync(bytes[..PieceBytes], cancellationToken)))
+        for (; bytes.Length > ChunkBytes; bytes = bytes[ChunkBytes..])
+            if (!await CompleteFlushAsync(writer.WriteAsync(bytes[..ChunkBytes], cancellationToken)))
                 return false;
-        return await TakenAsync(writer.WriteAsync(bytes, cancellationToken));
+        return await CompleteFlushAsync(writer.WriteAsync(bytes, cancellationToken));
     }
 
-    /// <summary>Of a message on a stream.</summary>
-    /// <exception cref="SendTimeoutException">The client did not take it in time.</exception>
+    /// <summary>Waits for the write of a stream message to complete.</summary>
+    /// <exception cref="SendTimeoutException">The client did not read the message in time.</exception>
     public async Task SendAsync(Task write)
     {
         if (!write.IsCompletedSuccessfully)
             await WaitAsync(write);
     }
 
-    ValueTask<bool> TakenAsync(ValueTask<FlushResult> flush) =>
+    ValueTask<bool> CompleteFlushAsync(ValueTask<FlushResult> flush) =>
         flush.IsCompletedSuccessfully ? new(!flush.Result.IsCompleted) : WaitAsync(flush);
 
     async ValueTask<bool> WaitAsync(ValueTask<FlushResult> flush)
@@ -52,29 +56,30 @@ public readonly record struct SendTimeout(TimeSpan Time, TimeProvider Clock)
         return !(await task).IsCompleted;
     }
 
-    async Task WaitAsync(Task taken)
+    async Task WaitAsync(Task write)
     {
         while (true)
         {
             try
             {
-                await taken.WaitAsync(Time, Clock);
+                await write.WaitAsync(Time, Clock);
                 return;
             }
-            catch (TimeoutException) when (Held is { Waiting: 0 })
+            catch (TimeoutException) when (Limiter is { Waiting: 0 })
             {
-                // Nobody needs it.
+                // No other request is waiting for the limiter, so keep waiting.
             }
             catch (TimeoutException)
             {
                 FlowControlMetrics.ResponsesAborted.Add();
-                throw new SendTimeoutException($"the client has not taken its answer for {Time.TotalSeconds} s");
+                throw new SendTimeoutException($"the client did not read the response within {Time.TotalSeconds} s");
             }
         }
     }
 }
 
 /// <summary>
-/// The client did not read a response in time. The handler must abort the stream to free the buffered data.
+/// The exception that is thrown when a client does not read a response in time. The handler must abort the stream to
+/// free the buffered data.
 /// </summary>
 public sealed class SendTimeoutException(string message) : OperationCanceledException(message);

@@ -3,12 +3,14 @@ using Microsoft.Extensions.ObjectPool;
 
 namespace Store.Rpc.FlowControl;
 
-/// <summary>Buffers for HTTP streams, charged to a connection while they are in use. Unlike Kestrel's pool, this one
-/// retains a bounded amount after a burst.</summary>
+/// <summary>
+/// Pools buffers for HTTP streams and charges them to a connection while they are in use. Unlike Kestrel's pool, it
+/// retains only a bounded amount of memory after a burst.
+/// </summary>
 public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block>
 {
     const int SmallBytes = 4 << 10;
-    const int PooledBytesMax = 128 << 10;
+    const int MaxPooledBytes = 128 << 10;
 
     readonly DefaultObjectPool<Block> blocks;
     readonly ArrayPool<byte> large;
@@ -16,10 +18,10 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
     public StreamBufferPool(long retainedBytes)
     {
         blocks = new(this, (int)Math.Max(1, retainedBytes / 2 / SmallBytes));
-        large = ArrayPool<byte>.Create(PooledBytesMax, (int)Math.Max(1, retainedBytes / 4 / PooledBytesMax));
+        large = ArrayPool<byte>.Create(MaxPooledBytes, (int)Math.Max(1, retainedBytes / 4 / MaxPooledBytes));
     }
 
-    public IMemoryOwner<byte> Rent(int bytesMin, ConnectionMemory account) => blocks.Get().Open(bytesMin, account);
+    public IMemoryOwner<byte> Rent(int minBytes, ConnectionMemory account) => blocks.Get().Open(minBytes, account);
 
     public override Block Create() => new(this);
 
@@ -35,9 +37,9 @@ public sealed class StreamBufferPool : PooledObjectPolicy<StreamBufferPool.Block
 
         int Bytes => SmallBytes + (larger?.Length ?? 0);
 
-        public Block Open(int bytesMin, ConnectionMemory charged)
+        public Block Open(int minBytes, ConnectionMemory charged)
         {
-            larger = bytesMin > SmallBytes ? pool.large.Rent(bytesMin) : null;
+            larger = minBytes > SmallBytes ? pool.large.Rent(minBytes) : null;
             account = charged;
             charged.AddBuffer(Bytes);
             return this;

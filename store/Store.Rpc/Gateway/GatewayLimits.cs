@@ -4,19 +4,21 @@ using Store.Rpc.FlowControl;
 
 namespace Store.Rpc.Gateway;
 
-/// <summary>What a request through the gateway may take, before anybody has said who sends it.</summary>
-/// <param name="MessageBytes">As gRPC bounds it; in JSON, where bytes are base64, a request may be twice as
-/// long.</param>
-/// <param name="Parts">Elements of all its arrays.</param>
-public sealed record GatewayLimits(int MessageBytes, long Parts, FlowController Flow)
+/// <summary>The limits on a gateway request, which apply before the client is authenticated.</summary>
+/// <param name="MessageBytes">
+/// The maximum size of the gRPC message, in bytes. The JSON request may be twice as large, because binary fields are
+/// base64-encoded.
+/// </param>
+/// <param name="MaxElements">The maximum total number of elements in all arrays of the request.</param>
+public sealed record GatewayLimits(int MessageBytes, long MaxElements, FlowController Flow)
 {
-    static readonly TimeSpan ArrivalTimeMax = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan ReceiveTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>What the client sends.</summary>
-    public JsonValueReader ValuesOf(HttpContext http, PipeReader body)
+    /// <summary>Creates a reader for the JSON values in a request body.</summary>
+    public JsonValueReader CreateReader(HttpContext http, PipeReader body)
     {
-        var bytesMax = Math.Min(2L * MessageBytes, http.Request.ContentLength ?? long.MaxValue);
-        return new(body, new(bytesMax, ArrivalTimeMax), TimeProvider.System)
+        var maxBytes = Math.Min(2L * MessageBytes, http.Request.ContentLength ?? long.MaxValue);
+        return new(body, new(maxBytes, ReceiveTimeout), TimeProvider.System)
         {
             Limiter = Flow.Bytes.Requests.For(http),
         };

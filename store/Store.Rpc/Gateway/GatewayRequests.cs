@@ -7,16 +7,18 @@ using Store.Rpc.Json;
 
 namespace Store.Rpc.Gateway;
 
-/// <summary>What the client sends, as messages.</summary>
-sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, GatewayLimits bounds)
+/// <summary>Converts the JSON body of a gateway request to protobuf messages.</summary>
+sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, GatewayLimits limits)
 {
-    /// <summary>Nothing at all is an empty message, if the method wants one.</summary>
-    public async ValueTask<(IMessage? Request, Status? Problem)> FirstAsync(HttpContext http)
+    /// <summary>
+    /// Reads the first request. For a method without client streaming, an empty body is treated as an empty message.
+    /// </summary>
+    public async ValueTask<(IMessage? Request, Status? Problem)> ReadFirstAsync(HttpContext http)
     {
-        using var arrival = ClientConnection.BeginPartialRequest(http);
+        using var partialRequest = ClientConnection.BeginPartialRequest(http);
         try
         {
-            var (request, problem) = await NextAsync(http.RequestAborted);
+            var (request, problem) = await ReadNextAsync(http.RequestAborted);
             if (request is null && problem is null && !method.IsClientStreaming)
                 request = method.InputType.Parser.ParseFrom(ByteString.Empty);
             return (request, problem);
@@ -30,16 +32,19 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, Ga
         }
     }
 
-    /// <summary>The first, and of a stream each further one as it comes. OK at the end, or what was wrong.</summary>
+    /// <summary>
+    /// Forwards the first request to the call and, for a client stream, each subsequent request as it arrives. Returns
+    /// OK at the end of the input, or the error that occurred.
+    /// </summary>
     public async ValueTask<Status> SendAsync(InProcessCall call, IMessage? first, CancellationToken cancellationToken)
     {
         for (var request = first; request is not null; )
         {
             await call.WriteAsync(request);
-            // Whatever stands after the one request of a unary call is passed over, as in etcd.
+            // As in etcd, ignore any data after the single request of a unary call.
             if (!method.IsClientStreaming)
                 break;
-            (request, var problem) = await NextAsync(cancellationToken);
+            (request, var problem) = await ReadNextAsync(cancellationToken);
             if (problem is { } status)
                 return status;
         }
@@ -48,19 +53,21 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, Ga
         return Status.DefaultSuccess;
     }
 
-    /// <summary>Neither of them at the end.</summary>
-    async ValueTask<(IMessage? Request, Status? Problem)> NextAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Reads the next request. At the end of the input, both the request and the error are <c>null</c>.
+    /// </summary>
+    async ValueTask<(IMessage? Request, Status? Problem)> ReadNextAsync(CancellationToken cancellationToken)
     {
         try
         {
             using var value = await values.NextAsync(cancellationToken);
             if (value is null)
                 return (null, null);
-            var request = MessageReader.Read(method.InputType, value.RootElement, bounds.Parts);
+            var request = MessageReader.Read(method.InputType, value.RootElement, limits.MaxElements);
             var size = request.CalculateSize();
-            return size <= bounds.MessageBytes
+            return size <= limits.MessageBytes
                 ? (request, null)
-                : (null, TooLarge($"({size} vs. {bounds.MessageBytes})"));
+                : (null, TooLarge($"({size} vs. {limits.MessageBytes})"));
         }
         catch (FormatException exception)
         {
@@ -68,7 +75,7 @@ sealed class GatewayRequests(MethodDescriptor method, JsonValueReader values, Ga
         }
         catch (MessageTooLargeException)
         {
-            return (null, TooLarge($"({bounds.MessageBytes})"));
+            return (null, TooLarge($"({limits.MessageBytes})"));
         }
         catch (TimeoutException exception)
         {

@@ -4,11 +4,13 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Store.Rpc.Gateway;
 
-/// <summary>gRPC's status as the gateway tells it: with the fields of etcd 3.6, and with those of 3.4 and 3.5, which
-/// Patroni and APISIX read.</summary>
+/// <summary>
+/// Formats a gRPC status for the gateway. The output includes the fields of etcd 3.6 as well as those of etcd 3.4 and
+/// 3.5, which Patroni and APISIX read.
+/// </summary>
 static class GatewayStatus
 {
-    /// <summary>grpc-gateway's table.</summary>
+    /// <summary>Maps a gRPC status code to an HTTP status code in the same way as grpc-gateway.</summary>
     public static int HttpCode(StatusCode code) =>
         code switch
         {
@@ -35,8 +37,8 @@ static class GatewayStatus
         json.WriteEndObject();
     }
 
-    /// <summary>What a stream has under "error".</summary>
-    public static void WriteOfStream(Utf8JsonWriter json, Status status)
+    /// <summary>Writes the value of the <c>error</c> field in a streaming response.</summary>
+    public static void WriteStreamError(Utf8JsonWriter json, Status status)
     {
         var httpCode = HttpCode(status.StatusCode);
         json.WriteStartObject();

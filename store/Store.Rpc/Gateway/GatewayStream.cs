@@ -10,59 +10,70 @@ using Store.Rpc.Transports;
 
 namespace Store.Rpc.Gateway;
 
-/// <summary>One stream through the gateway: JSON values in, lines of JSON out.</summary>
-sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits bounds)
+/// <summary>
+/// Serves one streaming call through the gateway. It reads requests as JSON values and writes responses as
+/// newline-delimited JSON.
+/// </summary>
+sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits limits)
 {
-    /// <summary>A larger message takes memory of its client's until that has taken it.</summary>
+    /// <summary>
+    /// The maximum size of a message that can be sent without a memory permit, in bytes. For a larger message, a permit
+    /// is held until the client has read the message.
+    /// </summary>
     const int SmallBytes = 64 << 10;
 
-    /// <summary>The message, its JSON, and what lies there for the client.</summary>
-    const int JsonCost = 5;
+    /// <summary>
+    /// The number of bytes of memory to reserve per byte of a message. The factor covers the message itself, its JSON
+    /// form, and the transport's buffer.
+    /// </summary>
+    const int MemoryFactor = 5;
 
     ArrayBufferWriter<byte> line = new();
 
     /// <summary>
-    /// Until the stream or its client ends. An error is told as a line of its own, but for a first request that cannot
-    /// be read, which is told in the result alone.
+    /// Runs the stream until it completes or the client disconnects. An error is sent to the client as a separate line.
+    /// If the first request cannot be read, no line is sent and the error is only returned.
     /// </summary>
-    /// <param name="sendLine">Gets the status that the line tells of, too.</param>
+    /// <param name="sendLine">
+    /// A callback that sends one line. It also receives the status that the line represents.
+    /// </param>
     public async Task<Status> RunAsync(
         HttpContext http,
         PipeReader body,
         Func<ReadOnlyMemory<byte>, Status, Task> sendLine
     )
     {
-        using var values = bounds.ValuesOf(http, body);
-        var requests = new GatewayRequests(method.Descriptor, values, bounds);
-        var (first, problem) = await requests.FirstAsync(http);
-        if (problem is { } wrong)
-            return wrong;
+        using var values = limits.CreateReader(http, body);
+        var requests = new GatewayRequests(method.Descriptor, values, limits);
+        var (first, problem) = await requests.ReadFirstAsync(http);
+        if (problem is { } error)
+            return error;
 
         await using var call = new InProcessCall(http, grpc, method);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var sending = SendAsync(http, call, requests, first, ended.Token);
-        while (await call.SizeAsync() is { } bytes && await PassAsync(http, call, bytes, sendLine)) { }
+        while (await call.PeekSizeAsync() is { } bytes && await ForwardResponseAsync(http, call, bytes, sendLine)) { }
         await ended.CancelAsync();
         var status = await sending;
         if (status.StatusCode == StatusCode.OK)
-            status = await call.StatusAsync();
+            status = await call.GetStatusAsync();
         if (status.StatusCode != StatusCode.OK && !http.RequestAborted.IsCancellationRequested)
-            await sendLine(Line("error", json => GatewayStatus.WriteOfStream(json, status)), status);
+            await sendLine(Line("error", json => GatewayStatus.WriteStreamError(json, status)), status);
         return status;
     }
 
-    /// <summary>False when the message has broken off.</summary>
-    async Task<bool> PassAsync(
+    /// <summary>Forwards one response to the client. Returns <c>false</c> if the message was truncated.</summary>
+    async Task<bool> ForwardResponseAsync(
         HttpContext http,
         InProcessCall call,
         long bytes,
         Func<ReadOnlyMemory<byte>, Status, Task> sendLine
     )
     {
-        var flow = bounds.Flow;
+        var flow = limits.Flow;
         var isLarge = bytes > SmallBytes;
-        using var held = isLarge
-            ? await flow.Bytes.Json.For(http).AcquireAsync(http.RequestAborted, JsonCost * bytes)
+        using var permit = isLarge
+            ? await flow.Bytes.Json.For(http).AcquireAsync(http.RequestAborted, MemoryFactor * bytes)
             : default;
         if (await call.ReadAsync() is not { } message)
             return false;
@@ -73,7 +84,7 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits bo
         return true;
     }
 
-    /// <summary>Whoever sends nonsense ends the stream.</summary>
+    /// <summary>Forwards the client's requests to the call. A malformed request aborts the stream.</summary>
     static async Task<Status> SendAsync(
         HttpContext http,
         InProcessCall call,
@@ -91,11 +102,11 @@ sealed class GatewayStream(GrpcEndpoint grpc, RpcMethod method, GatewayLimits bo
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
-            return Status.DefaultSuccess; // The call has ended first.
+            return Status.DefaultSuccess; // The call completed first.
         }
         catch (IOException exception)
         {
-            // The HTTP framing of the body is broken, so Kestrel must not read another request from the connection.
+            // The HTTP framing of the body is malformed, so Kestrel must not read another request from the connection.
             http.Abort();
             call.Abort();
             return new(StatusCode.Cancelled, exception.Message);

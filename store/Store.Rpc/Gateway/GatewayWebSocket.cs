@@ -8,12 +8,12 @@ using Microsoft.AspNetCore.Http;
 namespace Store.Rpc.Gateway;
 
 /// <summary>
-/// Streams over a WebSocket, for browsers: each text message is a request, each response is a text
-/// message. A browser cannot set headers, so the token may come as the sub-protocol "Bearer, TOKEN".
+/// Serves streaming calls over a WebSocket for browsers. Each request and each response is one text message. Browsers
+/// cannot set headers on a WebSocket, so the token can be passed as the subprotocol "Bearer, TOKEN".
 /// </summary>
 static class GatewayWebSocket
 {
-    static readonly TimeSpan AnswerMost = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     public static async Task ServeAsync(HttpContext http, GatewayStream stream)
     {
@@ -29,20 +29,21 @@ static class GatewayWebSocket
         var status = await stream.RunAsync(http, incoming.Reader, (line, _) => SendAsync(socket, line, closed.Token));
         await incoming.Reader.CompleteAsync();
         await CloseAsync(socket, status);
-        // The client answers that. If its connection ended before, it might not get the reason.
-        await receiving.WaitAsync(AnswerMost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Wait for the client's close frame. If the connection were closed earlier, the client might not receive the
+        // close reason.
+        await receiving.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await closed.CancelAsync();
         await receiving;
     }
 
     static async Task SendAsync(WebSocket socket, ReadOnlyMemory<byte> line, CancellationToken cancellationToken)
     {
-        // Without the line's end.
+        // Omit the trailing newline.
         if (socket.State == WebSocketState.Open)
             await socket.SendAsync(line[..^1], WebSocketMessageType.Text, endOfMessage: true, cancellationToken);
     }
 
-    /// <summary>Until the client closes, which ends the call.</summary>
+    /// <summary>Receives messages until the client closes the WebSocket, and then cancels the call.</summary>
     static async Task ReceiveAsync(WebSocket socket, PipeWriter requests, CancellationTokenSource closed)
     {
         try
@@ -59,7 +60,7 @@ static class GatewayWebSocket
         }
         catch (Exception exception) when (exception is OperationCanceledException or WebSocketException)
         {
-            // Gone without a word.
+            // The client disconnected without a close frame, or the call was canceled.
         }
 
         await requests.CompleteAsync();
@@ -75,19 +76,19 @@ static class GatewayWebSocket
         try
         {
             if (socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
-                await socket.CloseOutputAsync(code, Cut(status.Detail), CancellationToken.None);
+                await socket.CloseOutputAsync(code, TruncateReason(status.Detail), CancellationToken.None);
         }
         catch (WebSocketException)
         {
-            // Gone meanwhile.
+            // The client has already disconnected.
         }
     }
 
-    /// <summary>To the whole characters for which a close frame has room.</summary>
-    static string Cut(string reason)
+    /// <summary>Truncates the reason at a character boundary so that it fits in a close frame.</summary>
+    static string TruncateReason(string reason)
     {
-        const int BytesMax = 123;
-        Span<byte> bytes = stackalloc byte[BytesMax];
+        const int MaxBytes = 123;
+        Span<byte> bytes = stackalloc byte[MaxBytes];
         _ = Utf8.FromUtf16(reason, bytes, out _, out var length);
         return Encoding.UTF8.GetString(bytes[..length]);
     }

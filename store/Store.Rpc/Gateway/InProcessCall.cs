@@ -13,8 +13,9 @@ using Store.Rpc.Wire;
 namespace Store.Rpc.Gateway;
 
 /// <summary>
-/// A gRPC call from the gateway to this process, on a synthetic HTTP request whose bodies are two pipes. It takes the
-/// same transport and pipeline as a call from the network, so the gateway cannot bypass a stage.
+/// Represents an in-process gRPC call that the gateway makes. The call is a synthetic HTTP request that uses pipes for
+/// the request and response bodies. It passes through the same transport and pipeline as a network call, so the gateway
+/// cannot bypass any stage.
 /// </summary>
 sealed class InProcessCall
     : IHttpResponseBodyFeature,
@@ -27,7 +28,8 @@ sealed class InProcessCall
     readonly InnerResponse response = new();
     readonly CancellationTokenSource aborted;
 
-    // Both wait for their readers. A message that is larger than their bounds goes in whole: the next one waits then.
+    // Both pipes apply backpressure. A message that exceeds a pipe's threshold is written in full, and the next write
+    // waits.
     readonly Pipe requests = new(new PipeOptions(useSynchronizationContext: false));
     readonly Pipe responses = new(new PipeOptions(useSynchronizationContext: false));
     readonly Task running;
@@ -36,9 +38,9 @@ sealed class InProcessCall
     public InProcessCall(HttpContext outer, GrpcEndpoint grpc, RpcMethod method)
     {
         aborted = CancellationTokenSource.CreateLinkedTokenSource(outer.RequestAborted);
-        call = new(new DefaultHttpContext(Features(outer)), method) { IsViaGateway = true };
-        AuditedCall.Of(outer)?.IsPassedOn = true;
-        Address(call.Http.Request, outer.Request);
+        call = new(new DefaultHttpContext(CreateFeatures(outer)), method) { IsViaGateway = true };
+        AuditedCall.From(outer)?.IsForwarded = true;
+        PopulateRequest(call.Http.Request, outer.Request);
         running = RunAsync(grpc);
     }
 
@@ -52,7 +54,10 @@ sealed class InProcessCall
 
     public ValueTask EndRequestsAsync() => requests.Writer.CompleteAsync();
 
-    /// <summary>Null when no more comes; then <see cref="StatusAsync"/> says why.</summary>
+    /// <summary>
+    /// Reads the next response. Returns <c>null</c> at the end of the call, after which <see cref="GetStatusAsync"/>
+    /// returns the outcome.
+    /// </summary>
     public async ValueTask<IMessage?> ReadAsync()
     {
         while (true)
@@ -73,8 +78,10 @@ sealed class InProcessCall
         }
     }
 
-    /// <summary>The bytes of the next message; null when no more comes.</summary>
-    public async ValueTask<long?> SizeAsync()
+    /// <summary>
+    /// Returns the size of the next response in bytes without consuming it, or <c>null</c> at the end of the call.
+    /// </summary>
+    public async ValueTask<long?> PeekSizeAsync()
     {
         while (true)
         {
@@ -86,7 +93,10 @@ sealed class InProcessCall
         }
     }
 
-    /// <summary>Hands the next message on while it comes. False when the service has broken off.</summary>
+    /// <summary>
+    /// Forwards the next response incrementally as it arrives. Returns <c>false</c> if the service stopped in the
+    /// middle of the message.
+    /// </summary>
     public async ValueTask<bool> CopyAsync(LargeResponse response, CancellationToken cancellationToken)
     {
         var read = await responses.Reader.ReadAsync(cancellationToken);
@@ -95,7 +105,7 @@ sealed class InProcessCall
         while (!response.IsComplete)
         {
             read = await responses.Reader.ReadAsync(cancellationToken);
-            var rest = await response.TakeAsync(read.Buffer, cancellationToken);
+            var rest = await response.ConvertAsync(read.Buffer, cancellationToken);
             responses.Reader.AdvanceTo(rest.Start, read.Buffer.End);
             if (read.IsCompleted && !response.IsComplete)
                 return false;
@@ -105,14 +115,14 @@ sealed class InProcessCall
         return true;
     }
 
-    /// <summary>When the call has ended.</summary>
-    public async Task<Status> StatusAsync()
+    /// <summary>Waits for the call to complete and returns its status.</summary>
+    public async Task<Status> GetStatusAsync()
     {
         await running;
         return call.Status;
     }
 
-    /// <summary>As a client that has gone.</summary>
+    /// <summary>Aborts the call as if the client had disconnected.</summary>
     public void Abort() => aborted.Cancel();
 
     public async ValueTask DisposeAsync()
@@ -125,7 +135,7 @@ sealed class InProcessCall
         aborted.Dispose();
     }
 
-    /// <summary>Complete when whoever made the call has passed the answer on.</summary>
+    /// <summary>Defers the completion callbacks until the gateway has forwarded the response to its client.</summary>
     sealed class InnerResponse : HttpResponseFeature
     {
         readonly List<(Func<object, Task> Callback, object State)> callbacks = [];
@@ -147,7 +157,7 @@ sealed class InProcessCall
         }
         catch (Exception) when (aborted.IsCancellationRequested)
         {
-            // Whoever asked has gone.
+            // The caller has aborted the call.
         }
         finally
         {
@@ -156,7 +166,7 @@ sealed class InProcessCall
         }
     }
 
-    FeatureCollection Features(HttpContext outer)
+    FeatureCollection CreateFeatures(HttpContext outer)
     {
         var features = new FeatureCollection();
         features.Set<IHttpRequestFeature>(new HttpRequestFeature());
@@ -172,10 +182,11 @@ sealed class InProcessCall
     }
 
     /// <summary>
-    /// Metadata comes from headers as grpc-gateway takes them: `Authorization` by its name and whatever starts with
-    /// `Grpc-Metadata-`. A certificate does not come along: to etcd the gateway is nobody's certificate either.
+    /// Populates the gRPC request. As in grpc-gateway, the metadata consists of the <c>Authorization</c> header and all
+    /// headers that start with <c>Grpc-Metadata-</c>. As in etcd, the client certificate does not identify a user for
+    /// gateway calls.
     /// </summary>
-    void Address(HttpRequest request, HttpRequest outer)
+    void PopulateRequest(HttpRequest request, HttpRequest outer)
     {
         const string Metadata = "Grpc-Metadata-";
         request.Method = HttpMethods.Post;
@@ -189,10 +200,11 @@ sealed class InProcessCall
                 request.Headers[name[Metadata.Length..].ToLowerInvariant()] = value;
         }
 
-        // Also an empty one: to etcd that is a token, and a wrong one.
+        // Forward an empty header too, because etcd treats it as an invalid token.
         if (outer.Headers.Authorization is [var token, ..])
             request.Headers.Authorization = token ?? "";
-        // Last: whatever the headers say, this is a call of gRPC, and checked and told as one.
+        // Set these headers last, so that a forwarded header cannot overwrite them. The request must always be checked
+        // and audited as a gRPC call.
         request.ContentType = GrpcHeaders.ContentType;
         request.Headers.TE = "trailers";
     }
@@ -208,7 +220,10 @@ sealed class InProcessCall
     CancellationToken IHttpRequestLifetimeFeature.RequestAborted
     {
         get => aborted.Token;
-        set => throw new NotSupportedException("a call inside the process ends with the request that it is made for");
+        set =>
+            throw new NotSupportedException(
+                "the cancellation token of an in-process call is bound to its HTTP request and cannot be replaced"
+            );
     }
 
     void IHttpResponseBodyFeature.DisableBuffering() { }
@@ -222,5 +237,5 @@ sealed class InProcessCall
         long offset,
         long? count,
         CancellationToken cancellationToken
-    ) => throw new NotSupportedException("gRPC sends no files");
+    ) => throw new NotSupportedException("gRPC responses do not support sending files");
 }

@@ -12,16 +12,18 @@ using Store.Rpc.Wire;
 namespace Store.Rpc.Gateway;
 
 /// <summary>
-/// etcd's JSON gateway: POST a request as JSON to `/v3/...`, get the response as JSON; of a stream, a
-/// line for each. Patroni, APISIX and shell scripts know nothing else. A call goes into the gRPC endpoint of this
-/// process (<see cref="InProcessCall"/>), not over a socket as in etcd.
+/// Implements etcd's JSON gateway, which Patroni, APISIX, and shell scripts depend on. A client posts a JSON request to
+/// <c>/v3/...</c> and receives a JSON response, or one line per response for a stream. Unlike in etcd, calls reach the
+/// gRPC endpoint in-process (see <see cref="InProcessCall"/>) instead of through a socket.
 /// </summary>
-public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayLimits bounds)
+public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayLimits limits)
 {
-    /// <summary>Responses above this size are never held whole.</summary>
-    const int WholeBytesMax = 1 << 20;
+    /// <summary>
+    /// The maximum size of a response that is buffered in full, in bytes. Larger responses are streamed.
+    /// </summary>
+    const int MaxBufferedResponseBytes = 1 << 20;
 
-    readonly SendTimeout sendTimeout = bounds.Flow.SendTimeout;
+    readonly SendTimeout sendTimeout = limits.Flow.SendTimeout;
 
     public async Task ServeAsync(HttpContext http)
     {
@@ -36,11 +38,12 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
         catch (Exception exception)
             when (http.RequestAborted.IsCancellationRequested && exception is OperationCanceledException or IOException)
         {
-            // The client is gone.
+            // The client has disconnected.
         }
         finally
         {
-            // Kestrel would otherwise read a next request while its read of this body is still open, and fail.
+            // Close the HTTP/1.1 connection after an aborted request. A read of the request body may still be pending,
+            // which would make Kestrel fail when it reads the next request.
             if (HttpProtocol.IsHttp11(http.Request.Protocol) && http.RequestAborted.IsCancellationRequested)
                 http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         }
@@ -49,33 +52,34 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
     Task RouteAsync(HttpContext http)
     {
         if (methods.FindRoute(http.Request.Path.Value!) is not { } method)
-            return RefuseAsync(http, new(StatusCode.NotFound, "Not Found"));
+            return WriteErrorAsync(http, new(StatusCode.NotFound, "Not Found"));
         if (http.WebSockets.IsWebSocketRequest && method.Type != MethodType.Unary)
-            return GatewayWebSocket.ServeAsync(http, new(grpc, method, bounds));
+            return GatewayWebSocket.ServeAsync(http, new(grpc, method, limits));
         if (!HttpMethods.IsPost(http.Request.Method))
-            return RefuseAsync(http, new(StatusCode.Unimplemented, "Method Not Allowed"));
+            return WriteErrorAsync(http, new(StatusCode.Unimplemented, "Method Not Allowed"));
         return method.Type != MethodType.Unary ? StreamAsync(http, method) : CallAsync(http, method);
     }
 
     async Task CallAsync(HttpContext http, RpcMethod method)
     {
-        using var values = bounds.ValuesOf(http, http.Request.BodyReader);
-        var requests = new GatewayRequests(method.Descriptor, values, bounds);
-        var (request, problem) = await requests.FirstAsync(http);
-        if (problem is { } wrong)
+        using var values = limits.CreateReader(http, http.Request.BodyReader);
+        var requests = new GatewayRequests(method.Descriptor, values, limits);
+        var (request, problem) = await requests.ReadFirstAsync(http);
+        if (problem is { } error)
         {
-            await RefuseAsync(http, wrong);
+            await WriteErrorAsync(http, error);
             return;
         }
 
         await using var call = new InProcessCall(http, grpc, method);
         await requests.SendAsync(call, request, http.RequestAborted);
-        var measured = await call.SizeAsync();
-        using var held = await HoldAsync(http, measured);
-        if (measured is > WholeBytesMax and var size)
+        var measured = await call.PeekSizeAsync();
+        using var permit = await ReserveMemoryAsync(http, measured);
+        if (measured is > MaxBufferedResponseBytes and var size)
         {
-            Begin(http);
-            // What broke off cannot be told any more, but by the missing end.
+            SetResponseHeaders(http);
+            // After the response has started, a failure can be signaled only by aborting the response before it is
+            // complete.
             using var large = new LargeResponse(
                 method.Descriptor.OutputType,
                 size,
@@ -83,17 +87,17 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
                 sendTimeout
             );
             if (await call.CopyAsync(large, http.RequestAborted))
-                await call.StatusAsync();
+                await call.GetStatusAsync();
             else
                 http.Abort();
             return;
         }
 
         var response = await call.ReadAsync();
-        var status = await call.StatusAsync();
+        var status = await call.GetStatusAsync();
         if (status.StatusCode != StatusCode.OK || response is null)
         {
-            await RefuseAsync(http, status);
+            await WriteErrorAsync(http, status);
             return;
         }
 
@@ -101,39 +105,41 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
         await WriteAsync(http, StatusCodes.Status200OK, json => MessageWriter.Write(json, response));
     }
 
-    /// <summary>Memory for the message, or for its largest row, and for the same as JSON until the client has read
-    /// it.</summary>
-    ValueTask<FairLimiter.Permit> HoldAsync(HttpContext http, long? bytes) =>
+    /// <summary>
+    /// Reserves memory for a response and its JSON form until the client has read the response. For a streamed
+    /// response, the reservation covers only the largest row.
+    /// </summary>
+    ValueTask<FairLimiter.Permit> ReserveMemoryAsync(HttpContext http, long? bytes) =>
         bytes is > GrpcFrame.SmallMessageBytes and var size
-            ? bounds
+            ? limits
                 .Flow.Bytes.Json.For(http)
-                .AcquireAsync(http.RequestAborted, 3 * Math.Min(size, WholeBytesMax * 3 / 2))
+                .AcquireAsync(http.RequestAborted, 3 * Math.Min(size, MaxBufferedResponseBytes * 3 / 2))
             : default;
 
     async Task StreamAsync(HttpContext http, RpcMethod method)
     {
-        var stream = new GatewayStream(grpc, method, bounds);
-        var status = await stream.RunAsync(http, http.Request.BodyReader, async (line, told) =>
+        var stream = new GatewayStream(grpc, method, limits);
+        var status = await stream.RunAsync(http, http.Request.BodyReader, async (line, lineStatus) =>
         {
-            if (!http.Response.HasStarted && told.StatusCode != StatusCode.OK)
+            if (!http.Response.HasStarted && lineStatus.StatusCode != StatusCode.OK)
             {
-                // The call has ended without headers of its own.
-                http.Response.StatusCode = GatewayStatus.HttpCode(told.StatusCode);
+                // The call failed before any response headers were sent.
+                http.Response.StatusCode = GatewayStatus.HttpCode(lineStatus.StatusCode);
                 http.Response.ContentType = "application/json";
             }
             else
-                Begin(http);
+                SetResponseHeaders(http);
             await http.Response.BodyWriter.WriteAsync(line, http.RequestAborted);
         });
-        var refused =
+        var rejected =
             status.StatusCode != StatusCode.OK
             && !http.Response.HasStarted
             && !http.RequestAborted.IsCancellationRequested;
-        if (refused)
-            await RefuseAsync(http, status);
+        if (rejected)
+            await WriteErrorAsync(http, status);
     }
 
-    static void Begin(HttpContext http)
+    static void SetResponseHeaders(HttpContext http)
     {
         if (http.Response.HasStarted)
             return;
@@ -141,9 +147,10 @@ public sealed class JsonGateway(MethodTable methods, GrpcEndpoint grpc, GatewayL
         http.Response.Headers["Grpc-Metadata-Content-Type"] = "application/grpc";
     }
 
-    Task RefuseAsync(HttpContext http, Status status)
+    Task WriteErrorAsync(HttpContext http, Status status)
     {
-        // As grpc-gateway has it. It names no scheme, so that no browser asks for a password of its own.
+        // Set WWW-Authenticate as grpc-gateway does. The value is not a known authentication scheme, so browsers do not
+        // prompt for a password.
         if (status.StatusCode == StatusCode.Unauthenticated)
             http.Response.Headers.WWWAuthenticate = status.Detail;
         return WriteAsync(http, GatewayStatus.HttpCode(status.StatusCode), json => GatewayStatus.Write(json, status));

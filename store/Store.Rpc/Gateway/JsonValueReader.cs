@@ -8,13 +8,17 @@ using Store.Rpc.Wire;
 
 namespace Store.Rpc.Gateway;
 
-/// <param name="Bytes">Of one value.</param>
-/// <param name="Time">For the first value since the request came, for each further one since its first byte.</param>
+/// <summary>The limits on each JSON value in a request body.</summary>
+/// <param name="Bytes">The maximum size of one value, in bytes.</param>
+/// <param name="Time">
+/// The time allowed for receiving a value. It is measured from the start of the request for the first value, and from
+/// the value's first byte for later values.
+/// </param>
 public readonly record struct JsonLimits(long Bytes, TimeSpan Time);
 
 /// <summary>
-/// JSON values, one after the other, as a client sends them; each is read when it is there, and no further. The cost is
-/// linear in the bytes, in however small pieces they come.
+/// Reads a sequence of JSON values from a client. Each value is returned as soon as it is complete, without reading
+/// ahead. The cost is linear in the input size, even if the input arrives in very small chunks.
 /// </summary>
 public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProvider time) : IDisposable
 {
@@ -23,17 +27,19 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
     bool isFirst = true;
     FairLimiter.Permit memory;
 
-    /// <summary>Where a long value waits for memory, which it has until the next one is asked for.</summary>
+    /// <summary>
+    /// The limiter that reserves memory for a large value. The permit is held until the next value is requested.
+    /// </summary>
     public ClientLimiter Limiter { get; init; }
 
-    /// <summary>Null at the end.</summary>
-    /// <exception cref="FormatException">What comes next is no JSON.</exception>
-    /// <exception cref="MessageTooLargeException">It is too long.</exception>
-    /// <exception cref="TimeoutException">It does not come to its end.</exception>
+    /// <summary>Reads the next value, or returns <c>null</c> at the end of the input.</summary>
+    /// <exception cref="FormatException">The input is not valid JSON.</exception>
+    /// <exception cref="MessageTooLargeException">The value exceeds the size limit.</exception>
+    /// <exception cref="TimeoutException">The value was not received completely within the time limit.</exception>
     public async ValueTask<JsonDocument?> NextAsync(CancellationToken cancellationToken)
     {
         Dispose();
-        var isHeld = false;
+        var hasPermit = false;
         var progress = new Progress();
         var started = 0L;
         ITimer? timer = null;
@@ -42,24 +48,25 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
             while (true)
             {
                 var reading = body.ReadAsync(cancellationToken);
-                if (!reading.IsCompleted && timer is null && (isFirst || progress.Seen > 0))
+                if (!reading.IsCompleted && timer is null && (isFirst || progress.ScannedBytes > 0))
                 {
                     started = time.GetTimestamp();
                     timer = time.CreateTimer(CancelRead, body, limits.Time, Timeout.InfiniteTimeSpan);
                 }
                 var read = await reading;
-                if (Take(read, ref progress, out var value))
+                if (TryConsume(read, ref progress, out var value))
                 {
                     isFirst = false;
                     return value;
                 }
-                // A timer of the value before may have come too late.
+                // Check the elapsed time, because the timer of the previous value may have fired late and canceled this
+                // read.
                 if (read.IsCanceled && timer is not null && time.GetElapsedTime(started) >= limits.Time)
                     throw new TimeoutException($"the request did not arrive within {limits.Time.TotalSeconds} s");
-                if (isHeld || progress.Seen <= GrpcFrame.SmallMessageBytes)
+                if (hasPermit || progress.ScannedBytes <= GrpcFrame.SmallMessageBytes)
                     continue;
-                (memory, isHeld) = (await Limiter.AcquireAsync(cancellationToken, limits.Bytes), true);
-                // The client could not hurry meanwhile.
+                (memory, hasPermit) = (await Limiter.AcquireAsync(cancellationToken, limits.Bytes), true);
+                // Restart the timeout, because the client is not responsible for the time spent waiting for memory.
                 started = time.GetTimestamp();
                 timer?.Change(limits.Time, Timeout.InfiniteTimeSpan);
             }
@@ -79,16 +86,20 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
 
     static void CancelRead(object? body) => ((PipeReader)body!).CancelPendingRead();
 
-    /// <summary>True with the next value, or with null when there is none.</summary>
-    bool Take(ReadResult read, ref Progress progress, out JsonDocument? value)
+    /// <summary>
+    /// Returns <c>true</c> if a complete value was parsed or the input has ended. At the end of the input,
+    /// <paramref name="value"/> is <c>null</c>.
+    /// </summary>
+    bool TryConsume(ReadResult read, ref Progress progress, out JsonDocument? value)
     {
         var rest = read.Buffer;
-        // Set before anything may throw: a reader that is left in the middle of a read costs the client its connection.
+        // Set the examined position before running any code that can throw. A pipe read that is never completed would
+        // break the client's connection.
         var examined = rest.End;
         value = null;
         try
         {
-            if ((progress.IsWorthParsing(rest) || read.IsCompleted) && TryRead(ref rest, read.IsCompleted, out value))
+            if ((progress.ShouldParse(rest) || read.IsCompleted) && TryRead(ref rest, read.IsCompleted, out value))
             {
                 examined = rest.Start;
                 return true;
@@ -124,14 +135,15 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
 
         if (reader.BytesConsumed > limits.Bytes)
             throw new MessageTooLargeException();
-        // The reader looks at syntax alone, and texts that are none would fail where they are read.
+        // Utf8JsonReader validates only the syntax, so an invalid UTF-8 string would otherwise fail later, when it is
+        // read.
         if (!Utf8.IsValid(JsonMarshal.GetRawUtf8Value(value.RootElement)))
             throw new FormatException("proto: syntax error: invalid UTF-8 in a string");
         buffer = buffer.Slice(reader.Position);
         return true;
     }
 
-    /// <summary>Not only blanks.</summary>
+    /// <summary>Returns whether the buffer contains anything other than whitespace.</summary>
     static bool HasValue(ReadOnlySequence<byte> buffer)
     {
         var rest = new SequenceReader<byte>(buffer);
@@ -139,33 +151,33 @@ public sealed class JsonValueReader(PipeReader body, JsonLimits limits, TimeProv
         return !rest.End;
     }
 
-    /// <summary>How much of the value that is on its way was looked at.</summary>
+    /// <summary>Tracks how much of a partially received value has been scanned.</summary>
     struct Progress
     {
-        JsonValueScanner end;
+        JsonValueScanner scanner;
         long parsedAt;
 
-        public long Seen { get; private set; }
+        public long ScannedBytes { get; private set; }
 
         /// <summary>
-        /// When the value is complete; and each time that twice as much is there as the last time, so that whoever
-        /// sends nonsense hears of it although it has no end. All these attempts together read no more than twice the
-        /// value.
+        /// Returns whether to try parsing the buffer. Parsing is attempted when the value is complete, and also each
+        /// time the buffer doubles in size. The early attempts detect malformed input that never terminates. All
+        /// attempts together read at most twice the size of the value.
         /// </summary>
-        public bool IsWorthParsing(in ReadOnlySequence<byte> buffer)
+        public bool ShouldParse(in ReadOnlySequence<byte> buffer)
         {
             var isComplete = false;
-            foreach (var piece in buffer.Slice(Seen))
-                if (isComplete = end.Passes(piece.Span))
+            foreach (var piece in buffer.Slice(ScannedBytes))
+                if (isComplete = scanner.Scan(piece.Span))
                     break;
-            Seen = buffer.Length;
-            if (!isComplete && Seen < 2 * parsedAt)
+            ScannedBytes = buffer.Length;
+            if (!isComplete && ScannedBytes < 2 * parsedAt)
                 return false;
-            parsedAt = Seen;
-            return Seen > 0;
+            parsedAt = ScannedBytes;
+            return ScannedBytes > 0;
         }
     }
 }
 
-/// <summary>More than a request may have.</summary>
+/// <summary>The exception that is thrown when a request exceeds the size limit.</summary>
 sealed class MessageTooLargeException : Exception;

@@ -3,15 +3,15 @@ using System.Buffers;
 namespace Store.Rpc.Gateway;
 
 /// <summary>
-/// Finds where a JSON value ends while its bytes come in, and looks at each of them once. It does not judge the value:
-/// what it takes for one may be no JSON.
+/// Finds the end of a JSON value incrementally, examining each byte once. It does not validate the value, so the result
+/// may not be valid JSON.
 /// </summary>
 struct JsonValueScanner
 {
-    static readonly SearchValues<byte> Blanks = SearchValues.Create(" \t\r\n"u8);
-    static readonly SearchValues<byte> Marks = SearchValues.Create("\"{}[]"u8);
-    static readonly SearchValues<byte> TextMarks = SearchValues.Create("\"\\"u8);
-    static readonly SearchValues<byte> WordEnds = SearchValues.Create(" \t\r\n,:{}[]\""u8);
+    static readonly SearchValues<byte> Whitespace = SearchValues.Create(" \t\r\n"u8);
+    static readonly SearchValues<byte> StructuralCharacters = SearchValues.Create("\"{}[]"u8);
+    static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\"u8);
+    static readonly SearchValues<byte> LiteralDelimiters = SearchValues.Create(" \t\r\n,:{}[]\""u8);
 
     int depth;
     bool isEscaped;
@@ -20,39 +20,39 @@ struct JsonValueScanner
     enum State : byte
     {
         Before,
-        InText,
-        InWord,
+        InString,
+        InLiteral,
         Between,
     }
 
-    /// <summary>Takes the next bytes. True when the value has ended in them.</summary>
-    public bool Passes(ReadOnlySpan<byte> bytes)
+    /// <summary>Scans the next bytes and returns <c>true</c> if they contain the end of the value.</summary>
+    public bool Scan(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
-            var at = state switch
+            var index = state switch
             {
-                State.Before => bytes.IndexOfAnyExcept(Blanks),
-                State.InText => isEscaped ? 0 : bytes.IndexOfAny(TextMarks),
-                State.InWord => bytes.IndexOfAny(WordEnds),
-                _ => bytes.IndexOfAny(Marks),
+                State.Before => bytes.IndexOfAnyExcept(Whitespace),
+                State.InString => isEscaped ? 0 : bytes.IndexOfAny(StringDelimiters),
+                State.InLiteral => bytes.IndexOfAny(LiteralDelimiters),
+                _ => bytes.IndexOfAny(StructuralCharacters),
             };
-            if (at < 0)
+            if (index < 0)
                 return false;
-            if (Ends(bytes[at]))
+            if (IsEndOfValue(bytes[index]))
                 return true;
-            bytes = bytes[(at + 1)..];
+            bytes = bytes[(index + 1)..];
         }
         return false;
     }
 
-    bool Ends(byte mark)
+    bool IsEndOfValue(byte character)
     {
-        if (state == State.InWord)
+        if (state == State.InLiteral)
             return true;
-        if (state == State.InText)
+        if (state == State.InString)
         {
-            if (isEscaped || mark == '\\')
+            if (isEscaped || character == '\\')
             {
                 isEscaped = !isEscaped;
                 return false;
@@ -60,10 +60,10 @@ struct JsonValueScanner
             state = State.Between;
             return depth == 0;
         }
-        switch (mark)
+        switch (character)
         {
             case (byte)'"':
-                state = State.InText;
+                state = State.InString;
                 return false;
             case (byte)'{' or (byte)'[':
                 depth++;
@@ -72,7 +72,7 @@ struct JsonValueScanner
             case (byte)'}' or (byte)']':
                 return --depth <= 0;
             default:
-                state = State.InWord;
+                state = State.InLiteral;
                 return false;
         }
     }

@@ -10,26 +10,30 @@ using static Google.Protobuf.WireFormat;
 namespace Store.Rpc.Gateway;
 
 /// <summary>
-/// A response too large to be held, from protobuf to JSON while it comes: its repeated messages, the rows of a range,
-/// one by one; all its other fields, which are few and small, are collected until the next row or the end.
+/// Converts a large response from protobuf to JSON incrementally, without buffering the whole response. The elements of
+/// repeated fields, such as the rows of a range, are converted one at a time. The few remaining fields are small and
+/// are buffered until the next row or the end of the message.
 /// </summary>
-/// <param name="bytes">Of the message.</param>
+/// <param name="bytes">The size of the protobuf message, in bytes.</param>
 sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output, SendTimeout sendTimeout) : IDisposable
 {
     const int FlushBytes = 64 * 1024;
 
     readonly Utf8JsonWriter json = new(output, MessageWriter.Options);
     readonly ArrayBufferWriter<byte> collected = new();
-    FieldDescriptor? open;
-    long left = bytes;
+    FieldDescriptor? openArray;
+    long remainingBytes = bytes;
     long flushed;
 
-    public bool IsComplete => left == 0;
+    public bool IsComplete => remainingBytes == 0;
 
     public void Begin() => json.WriteStartObject();
 
-    /// <summary>Takes the fields that are there in full, and gives them back to the client as it reads.</summary>
-    public async ValueTask<ReadOnlySequence<byte>> TakeAsync(
+    /// <summary>
+    /// Converts the complete fields in the buffer to JSON and writes them as fast as the client reads them. Returns the
+    /// unconsumed bytes.
+    /// </summary>
+    public async ValueTask<ReadOnlySequence<byte>> ConvertAsync(
         ReadOnlySequence<byte> buffer,
         CancellationToken cancellationToken
     )
@@ -37,8 +41,8 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
         while (!IsComplete && TryReadField(buffer, out var field))
         {
             Write(field);
-            left -= field.Whole.Length;
-            buffer = buffer.Slice(field.Whole.Length);
+            remainingBytes -= field.Encoded.Length;
+            buffer = buffer.Slice(field.Encoded.Length);
             if (json.BytesCommitted + json.BytesPending - flushed < FlushBytes)
                 continue;
             json.Flush();
@@ -51,7 +55,7 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
 
     public async ValueTask EndAsync(CancellationToken cancellationToken)
     {
-        Close();
+        CloseArray();
         WriteCollected();
         json.WriteEndObject();
         json.Flush();
@@ -64,27 +68,27 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
     {
         if (type.FindFieldByNumber(field.Number) is not { IsRepeated: true, FieldType: FieldType.Message } repeated)
         {
-            foreach (var piece in field.Whole)
+            foreach (var piece in field.Encoded)
                 collected.Write(piece.Span);
             return;
         }
 
-        if (open != repeated)
+        if (openArray != repeated)
         {
-            Close();
+            CloseArray();
             WriteCollected();
             json.WriteStartArray(repeated.Name);
-            open = repeated;
+            openArray = repeated;
         }
 
         MessageWriter.Write(json, repeated.MessageType.Parser.ParseFrom(field.Content));
     }
 
-    void Close()
+    void CloseArray()
     {
-        if (open is not null)
+        if (openArray is not null)
             json.WriteEndArray();
-        open = null;
+        openArray = null;
     }
 
     void WriteCollected()
@@ -93,9 +97,10 @@ sealed class LargeResponse(MessageDescriptor type, long bytes, PipeWriter output
         collected.ResetWrittenCount();
     }
 
-    /// <param name="Whole">With its tag.</param>
-    /// <param name="Content">Of a field with a length.</param>
-    readonly record struct Field(int Number, ReadOnlySequence<byte> Whole, ReadOnlySequence<byte> Content);
+    /// <summary>One encoded protobuf field.</summary>
+    /// <param name="Encoded">The whole field, including its tag.</param>
+    /// <param name="Content">The payload of a length-delimited field.</param>
+    readonly record struct Field(int Number, ReadOnlySequence<byte> Encoded, ReadOnlySequence<byte> Content);
 
     static bool TryReadField(ReadOnlySequence<byte> buffer, out Field field)
     {

@@ -4,34 +4,35 @@ using System.Threading.RateLimiting;
 namespace Store.Rpc.Http;
 
 /// <summary>
-/// Renders an expensive page once for all requests that are waiting for it. Hundreds of concurrent renderings would
-/// starve the Raft loop and cost the leader its leadership.
+/// Renders an expensive page once for all requests that are waiting for it. Rendering it hundreds of times concurrently
+/// would starve the Raft loop and cause the leader to lose leadership.
 /// </summary>
 [SuppressMessage(
     "Design",
     "CA1001",
-    Justification = "The limiter holds no resource, and lives as long as the process."
+    Justification = "The limiter holds no resources and lives as long as the process."
 )]
-sealed class CoalescedPage(Func<ReadOnlyMemory<byte>> make)
+sealed class CoalescedPage(Func<ReadOnlyMemory<byte>> render)
 {
-    readonly ConcurrencyLimiter turns = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
+    readonly ConcurrencyLimiter limiter = new(new() { PermitLimit = 1, QueueLimit = int.MaxValue });
     ReadOnlyMemory<byte>? last;
 
-    /// <summary>How many pages were begun.</summary>
-    long begun;
+    /// <summary>The number of renders that have started.</summary>
+    long rendersStarted;
 
     public async Task<ReadOnlyMemory<byte>> GetAsync(CancellationToken cancellationToken)
     {
-        var before = Volatile.Read(ref begun);
-        using var turn = await turns.AcquireAsync(1, cancellationToken);
-        // Begun after this caller had asked: nothing on it is older than the question.
-        if (begun > before && last is { } page)
+        var before = Volatile.Read(ref rendersStarted);
+        using var lease = await limiter.AcquireAsync(1, cancellationToken);
+        // Reuse the page if rendering started after this request arrived, because the page then contains no data that
+        // is older than the request.
+        if (rendersStarted > before && last is { } page)
             return page;
-        Volatile.Write(ref begun, begun + 1);
-        // Not beside the next one.
+        Volatile.Write(ref rendersStarted, rendersStarted + 1);
+        // Release the previous page so that two pages are not in memory at the same time.
         last = null;
-        var made = make();
-        last = made;
-        return made;
+        var rendered = render();
+        last = rendered;
+        return rendered;
     }
 }

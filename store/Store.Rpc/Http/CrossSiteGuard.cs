@@ -6,13 +6,14 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Store.Rpc.Http;
 
 /// <summary>
-/// Keeps pages of other sites from a store that their visitor can reach. A browser tells where a page is from
-/// (Sec-Fetch-Site, or Origin over plain HTTP); no other client sends these headers.
+/// Prevents pages on other sites from accessing a store that the user's browser can reach. Browsers report the origin
+/// of a page in Sec-Fetch-Site, or in Origin over plain HTTP. Other clients do not send these headers.
 /// </summary>
 /// <remarks>
-/// Example: an administrator has a tunnel to a store at localhost:2379 and visits evil.example. (1) Its page sends a
-/// request to localhost:2379: the browser calls that cross-site. (2) It has its own name lead to 127.0.0.1 and sends
-/// the request there: now the site is the same, but the store has never been called evil.example.
+/// For example, an administrator has a tunnel to a store at localhost:2379 and visits evil.example. If the page sends a
+/// request to localhost:2379, the browser marks the request as cross-site. If the page instead resolves its own host
+/// name to 127.0.0.1 (DNS rebinding), the request is same-origin, but it is rejected because evil.example is not one of
+/// the store's host names.
 /// </remarks>
 public sealed class CrossSiteGuard(HttpOptions options, IEnumerable<Uri> ownUrls)
 {
@@ -24,34 +25,40 @@ public sealed class CrossSiteGuard(HttpOptions options, IEnumerable<Uri> ownUrls
         .Append("localhost")
         .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Why the request is refused; null when it may pass.</summary>
-    public string? Refusal(HttpContext http)
+    /// <summary>Returns the reason for rejecting a request, or <c>null</c> if the request is allowed.</summary>
+    public string? GetRejectionReason(HttpContext http)
     {
         var (site, origin) = (http.Request.Headers[Site].ToString(), http.Request.Headers.Origin.ToString());
         if (site.Length == 0 && origin.Length == 0)
             return null;
-        if (IsForeign(site, origin, HostOf(http.Request)) && !IsAllowed(origin))
-            return "pages of other sites may not use this store; name them in --cors\n";
+        if (IsCrossOrigin(site, origin, HostOf(http.Request)) && !IsAllowed(origin))
+            return "cross-site requests are not allowed; to allow an origin, add it to --cors\n";
         var host = HostOf(http.Request).Host;
-        // With TLS the certificate has said who is called.
-        if (options.HostsAreGiven || http.Features.Get<ITlsConnectionFeature>() is not null || IsOwn(host))
+        // With TLS, the browser has already verified the host name against the certificate.
+        if (options.HasExplicitHosts || http.Features.Get<ITlsConnectionFeature>() is not null || IsKnownHost(host))
             return null;
-        return $"this store is not known as {host}; if it is, name it in --host-whitelist or --advertise-client-urls\n";
+        return $"unrecognized host name {host}; to allow it, add it to --host-whitelist or --advertise-client-urls\n";
     }
 
-    /// <summary>The Host header as sent. HttpRequest.Host decodes Punycode, and throws if that is malformed.</summary>
+    /// <summary>
+    /// Returns the Host header exactly as it was sent. <c>HttpRequest.Host</c> decodes Punycode and throws if it is
+    /// malformed.
+    /// </summary>
     public static HostString HostOf(HttpRequest request) => new(request.Headers.Host.ToString());
 
-    public static bool IsOwnPage(HttpRequest request) => request.Headers[Site] == "same-origin";
+    public static bool IsSameOrigin(HttpRequest request) => request.Headers[Site] == "same-origin";
 
-    bool IsAllowed(string origin) => options.OriginsAreGiven && (origins.Contains("*") || origins.Contains(origin));
+    bool IsAllowed(string origin) => options.HasExplicitOrigins && (origins.Contains("*") || origins.Contains(origin));
 
-    /// <summary>What listens at another port of the same host ("same-site") is somebody else, too.</summary>
-    static bool IsForeign(string site, string origin, HostString called) =>
+    /// <summary>
+    /// Returns whether a request is from another origin. This includes "same-site" requests, because another port on
+    /// the same host can belong to a different service.
+    /// </summary>
+    static bool IsCrossOrigin(string site, string origin, HostString requestHost) =>
         site.Length > 0
             ? site is "cross-site" or "same-site"
             : !Uri.TryCreate(origin, UriKind.Absolute, out var from)
-                || !from.Authority.Equals(called.Value, StringComparison.OrdinalIgnoreCase);
+                || !from.Authority.Equals(requestHost.Value, StringComparison.OrdinalIgnoreCase);
 
-    bool IsOwn(string host) => names.Contains(host) || IPAddress.TryParse(host.Trim('[', ']'), out _);
+    bool IsKnownHost(string host) => names.Contains(host) || IPAddress.TryParse(host.Trim('[', ']'), out _);
 }

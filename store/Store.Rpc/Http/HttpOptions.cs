@@ -7,15 +7,18 @@ public sealed record HttpOptions
 {
     public bool Gateway { get; init; } = true;
 
-    /// <summary>"*" allows all.</summary>
+    /// <summary>The origins that CORS allows. "*" allows all origins.</summary>
     public ImmutableArray<string> Origins { get; init; } = ["*"];
 
-    /// <summary>--cors is set. Otherwise cross-site pages may not use the gateway, although etcd allows them.</summary>
-    public bool OriginsAreGiven { get; init; }
+    /// <summary>
+    /// Whether <c>--cors</c> is set. Without the flag, cross-site pages cannot use the gateway. This differs from etcd,
+    /// which allows them by default.
+    /// </summary>
+    public bool HasExplicitOrigins { get; init; }
 
-    /// <summary>"*" or an empty list allows all.</summary>
+    /// <summary>The allowed host names. "*" or an empty list allows all hosts.</summary>
     public ImmutableArray<string> Hosts { get; init; } = ["*"];
 
-    /// <summary>--host-whitelist is set.</summary>
-    public bool HostsAreGiven { get; init; }
+    /// <summary>Whether <c>--host-whitelist</c> is set.</summary>
+    public bool HasExplicitHosts { get; init; }
 }

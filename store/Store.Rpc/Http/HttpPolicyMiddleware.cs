@@ -8,8 +8,9 @@ using Store.State;
 namespace Store.Rpc.Http;
 
 /// <summary>
-/// Applies etcd's policies to plain HTTP requests: --host-whitelist, --cors, OPTIONS, and the rejection of named client
-/// certificates at the gateway. Unlike etcd, it also blocks cross-site requests (<see cref="CrossSiteGuard"/>).
+/// Applies etcd's policies to plain HTTP requests: <c>--host-whitelist</c>, <c>--cors</c>, OPTIONS handling, and the
+/// rejection of gateway requests whose client certificate has a common name. Unlike etcd, it also blocks cross-site
+/// requests (see <see cref="CrossSiteGuard"/>).
 /// </summary>
 public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard guard, AccessControl access)
 {
@@ -18,7 +19,10 @@ public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard gua
     readonly FrozenSet<string> origins = options.Origins.ToFrozenSet(StringComparer.Ordinal);
     readonly FrozenSet<string> hosts = options.Hosts.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Responds with 401 or 403 unless the caller is root or the member serves anonymous clients.</summary>
+    /// <summary>
+    /// Passes the request on if the caller has the root role or the member serves anonymous clients. Otherwise,
+    /// responds with 401 or 403.
+    /// </summary>
     public async Task RequireRootAsync(HttpContext http, RequestDelegate next)
     {
         var error = access.SetupRejection(http) is not null
@@ -36,50 +40,56 @@ public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard gua
             http,
             isDenied ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized,
             PlainResponse.Text,
-            $"{StatusMapping.ToStatus(error).Detail}: this path requires the role root. Send a token from"
-                + " /v3/auth/authenticate in the Authorization header, or run `store debug` on the member's host\n"
+            $"{StatusMapping.ToStatus(error).Detail}: this path requires the root role. Send a token from"
+                + $" /v3/auth/authenticate in the Authorization header, or run 'store debug' on the member's host\n"
         );
     }
 
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
-        if (!IsHere(http))
+        if (!IsHostAllowed(http))
             return PlainResponse.WriteAsync(
                 http,
                 StatusCodes.Status421MisdirectedRequest,
                 PlainResponse.Text,
-                $"the host name {CrossSiteGuard.HostOf(http.Request).Host} is none of --host-whitelist\n"
+                $"the host name {CrossSiteGuard.HostOf(http.Request).Host} is not listed in --host-whitelist\n"
             );
 
         if (GatewayPaths.Contains(http.Request.Path.Value!))
         {
-            if (guard.Refusal(http) is { } reason)
+            if (guard.GetRejectionReason(http) is { } reason)
                 return PlainResponse.WriteAsync(http, StatusCodes.Status403Forbidden, PlainResponse.Text, reason);
-            // The console authenticates with a password. Its certificate only satisfies --client-cert-auth.
-            if (access.IsNamedByCertificate(http) && !CrossSiteGuard.IsOwnPage(http.Request))
-                return RefuseNamedAsync(http);
+            // The web console is exempt, because it authenticates with a password. It presents a client certificate
+            // only to satisfy --client-cert-auth.
+            if (access.IsIdentifiedByCertificate(http) && !CrossSiteGuard.IsSameOrigin(http.Request))
+                return RejectCommonNameAsync(http);
         }
 
         var origin = origins.Contains(Any) ? Any : http.Request.Headers.Origin.ToString();
-        if (options.OriginsAreGiven && origins.Contains(origin))
+        if (options.HasExplicitOrigins && origins.Contains(origin))
             Allow(http.Response.Headers, origin);
         if (HttpMethods.IsOptions(http.Request.Method))
             return Task.CompletedTask;
         return next(http);
     }
 
-    /// <summary>A page of somebody else whose name was made to lead here (DNS rebinding) says that name; TLS would not
-    /// have let it in.</summary>
-    bool IsHere(HttpContext http) =>
+    /// <summary>
+    /// Returns whether the Host header is allowed. A DNS rebinding attack sends the attacker's host name in this
+    /// header. TLS connections are exempt, because certificate verification already prevents the attack.
+    /// </summary>
+    bool IsHostAllowed(HttpContext http) =>
         hosts.Count == 0
         || hosts.Contains(Any)
         || http.Features.Get<ITlsConnectionFeature>() is not null
-        // No page of a browser comes over a Unix socket.
+        // Browsers cannot connect over a Unix socket.
         || http.Connection.RemoteIpAddress is null
         || hosts.Contains(CrossSiteGuard.HostOf(http.Request).Host);
 
-    /// <summary>In etcd's words. Whoever counts on the name would otherwise be nobody, and not know why.</summary>
-    static Task RefuseNamedAsync(HttpContext http)
+    /// <summary>
+    /// Rejects a gateway request whose client certificate has a common name, using etcd's error message. Otherwise, a
+    /// client that expects to be identified by that name would silently be treated as anonymous.
+    /// </summary>
+    static Task RejectCommonNameAsync(HttpContext http)
     {
         http.Response.Headers.XContentTypeOptions = "nosniff";
         return PlainResponse.WriteAsync(

@@ -8,27 +8,34 @@ public enum Endpoints
 {
     None = 0,
 
-    /// <summary>All rows of the <see cref="MethodTable"/>.</summary>
+    /// <summary>All methods in the <see cref="MethodTable"/>.</summary>
     Rpcs = 1 << 0,
 
-    /// <summary>The JSON gateway and the web console. Public, because the pipeline authorizes each call.</summary>
+    /// <summary>
+    /// The JSON gateway and the web console. These endpoints need no token at the HTTP level, because the pipeline
+    /// authorizes each call.
+    /// </summary>
     Web = 1 << 1,
 
-    /// <summary>Health checks, the version and metrics. Public, because kubelets and Prometheus have no
-    /// token.</summary>
+    /// <summary>
+    /// The health, version, and metrics endpoints. They are public, because kubelets and Prometheus do not have a
+    /// token.
+    /// </summary>
     Probes = 1 << 2,
 
-    /// <summary>/debug/vars.</summary>
+    /// <summary>The /debug/vars endpoint.</summary>
     Variables = 1 << 3,
 
-    /// <summary>The pages of --enable-pprof, which name keys and are expensive.</summary>
+    /// <summary>
+    /// The endpoints enabled by <c>--enable-pprof</c>, which can reveal key names and are expensive to serve.
+    /// </summary>
     Profiles = 1 << 4,
 }
 
-/// <summary>A path of plain HTTP. It requires the role root unless its group is public.</summary>
+/// <summary>A plain HTTP route. It requires the root role unless its group is public.</summary>
 public sealed record HttpRoute(string Path, Endpoints Group, RequestDelegate Handler)
 {
-    /// <summary>The route also matches every path that starts with <see cref="Path"/>.</summary>
+    /// <summary>Whether the route also matches every path that starts with <see cref="Path"/>.</summary>
     public bool IsPrefix { get; init; }
 
     public bool IsPublic => Group is Endpoints.Web or Endpoints.Probes;
@@ -36,7 +43,10 @@ public sealed record HttpRoute(string Path, Endpoints Group, RequestDelegate Han
     public bool Matches(string path) => IsPrefix ? path.StartsWith(Path, StringComparison.Ordinal) : path == Path;
 }
 
-/// <summary>A kind of port, and what it serves. Each connection has its listener as a feature.</summary>
+/// <summary>
+/// Describes a type of port and the endpoint groups that the port serves. The listener of a connection is available as
+/// a connection feature.
+/// </summary>
 /// <param name="Flag">The flag that configures the port.</param>
 public sealed record Listener(string Flag, Endpoints Groups)
 {
@@ -44,15 +54,19 @@ public sealed record Listener(string Flag, Endpoints Groups)
 
     public static readonly Listener Clients = new("listen-client-urls", Endpoints.Rpcs | ClientPages);
 
-    /// <summary>The client port if --listen-client-http-urls is set. Deployments rely on a firewall between the
-    /// two.</summary>
+    /// <summary>
+    /// The gRPC-only client port that is used when <c>--listen-client-http-urls</c> is set. Deployments rely on this
+    /// separation to apply different firewall rules to the two ports.
+    /// </summary>
     public static readonly Listener GrpcClients = new("listen-client-urls", Endpoints.Rpcs);
 
     public static readonly Listener HttpClients = new("listen-client-http-urls", ClientPages);
 
     public static readonly Listener Metrics = new("listen-metrics-urls", Endpoints.Probes);
 
-    /// <summary>The debug socket. It needs no token, because the data directory's permissions protect it.</summary>
+    /// <summary>
+    /// The debug socket. It does not require a token, because it is protected by the permissions of the data directory.
+    /// </summary>
     public static readonly Listener Debug = new(
         "data-dir",
         Endpoints.Probes | Endpoints.Variables | Endpoints.Profiles
@@ -60,7 +74,7 @@ public sealed record Listener(string Flag, Endpoints Groups)
 
     public bool Serves(Endpoints group) => (Groups & group) != Endpoints.None;
 
-    /// <summary>Adds the pages of --enable-pprof, if the listener serves plain HTTP.</summary>
+    /// <summary>Adds the <c>--enable-pprof</c> endpoints if the listener serves plain HTTP.</summary>
     public Listener WithProfiles() =>
         Serves(Endpoints.Probes) ? this with { Groups = Groups | Endpoints.Profiles } : this;
 }

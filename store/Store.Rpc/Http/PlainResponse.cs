@@ -7,8 +7,8 @@ using Store.Rpc.FlowControl;
 namespace Store.Rpc.Http;
 
 /// <summary>
-/// Answers of plain HTTP that are known as a whole. They say how long they are: of a chunked one a Go client that gives
-/// up its context once it has the headers loses the body.
+/// Writes fully buffered plain HTTP responses with a Content-Length header. With chunked encoding, a Go client would
+/// lose the body if it canceled its context after receiving the headers.
 /// </summary>
 public static class PlainResponse
 {
@@ -25,7 +25,7 @@ public static class PlainResponse
         http.Response.ContentLength = body.Length;
         if (HttpMethods.IsHead(http.Request.Method))
             return;
-        // On the ports of metrics and of members Kestrel itself ends whoever is too slow.
+        // On the metrics and peer ports, Kestrel itself disconnects slow clients.
         if (http.RequestServices.GetService<FlowController>() is not { } flow)
         {
             await http.Response.Body.WriteAsync(body, http.RequestAborted);
@@ -37,7 +37,7 @@ public static class PlainResponse
         }
         catch (SendTimeoutException)
         {
-            // All of it: over HTTP/2 thousands of other answers may wait there.
+            // Abort the whole connection, because thousands of other HTTP/2 responses may be waiting on it.
             http.Features.Get<IConnectionLifetimeFeature>()?.Abort();
         }
     }
@@ -45,7 +45,10 @@ public static class PlainResponse
     public static Task NotFoundAsync(HttpContext http) =>
         WriteAsync(http, StatusCodes.Status404NotFound, Text, "404 page not found\n");
 
-    /// <summary>False: another method was answered, as etcd does.</summary>
+    /// <summary>
+    /// Returns <c>true</c> for a GET request. For any other method, responds with 405 as etcd does and returns
+    /// <c>false</c>.
+    /// </summary>
     public static async ValueTask<bool> AcceptGetAsync(HttpContext http)
     {
         if (HttpMethods.IsGet(http.Request.Method))

@@ -11,8 +11,10 @@ using Store.Rpc.Wire;
 
 namespace Store.Rpc.Http;
 
-/// <summary>The entry point for all requests on client and metrics ports. It finds the method or the HTTP route, and
-/// rejects whatever the connection's <see cref="Listener"/> does not serve.</summary>
+/// <summary>
+/// The entry point for all requests on the client and metrics ports. It resolves the gRPC method or HTTP route, and
+/// rejects requests that the connection's <see cref="Listener"/> does not serve.
+/// </summary>
 public sealed class RequestRouter(
     MethodTable methods,
     GrpcEndpoint grpc,
@@ -23,24 +25,24 @@ public sealed class RequestRouter(
 {
     public Task InvokeAsync(HttpContext http)
     {
-        http.Features.Get<ClientConnection>()?.Begin();
+        http.Features.Get<ClientConnection>()?.MarkStarted();
         var listener = http.Features.GetRequiredFeature<Listener>();
         if (!GrpcHeaders.IsGrpc(http.Request))
             return ServeHttpAsync(http, listener);
         if (listener.Serves(Endpoints.Rpcs) && methods.Find(http.Request.Path.Value!) is { } method)
             return grpc.ServeAsync(new(http, method));
 
-        var status = new Status(StatusCode.Unimplemented, WhyUnimplemented(http.Request.Path.Value!, listener));
+        var status = new Status(StatusCode.Unimplemented, UnimplementedMessage(http.Request.Path.Value!, listener));
         GrpcHeaders.WriteError(http, status);
         audit?.Begin(http).WriteCompleted(status);
         return Task.CompletedTask;
     }
 
-    /// <summary>Uses the wording of grpc-go.</summary>
-    string WhyUnimplemented(string path, Listener listener)
+    /// <summary>Returns the error message for an unimplemented method, using the same wording as grpc-go.</summary>
+    string UnimplementedMessage(string path, Listener listener)
     {
         if (!listener.Serves(Endpoints.Rpcs))
-            return $"no gRPC is served at --{listener.Flag}; see --{Listener.GrpcClients.Flag}";
+            return $"gRPC is not served on --{listener.Flag}; use --{Listener.GrpcClients.Flag}";
         var (service, name) = path.Split('/') is [_, var first, var second] ? (first, second) : (path, "");
         return methods.Methods.Any(method => method.Descriptor.Service.FullName == service)
             ? $"unknown method {name} for service {service}"
@@ -61,7 +63,7 @@ public sealed class RequestRouter(
                     http,
                     StatusCodes.Status404NotFound,
                     PlainResponse.Text,
-                    $"only gRPC is served here; see --{Listener.HttpClients.Flag}\n"
+                    $"this port serves only gRPC; for HTTP, use --{Listener.HttpClients.Flag}\n"
                 );
             else
                 await policy.InvokeAsync(http, PlainResponse.NotFoundAsync);
@@ -75,7 +77,7 @@ public sealed class RequestRouter(
     Task ServeRouteAsync(HttpContext http, Listener listener, HttpRoute route)
     {
         RequestDelegate serve = http => policy.InvokeAsync(http, route.Handler);
-        var activity = http.Features.GetRequiredFeature<ConnectionSlot>().Use;
+        var activity = http.Features.GetRequiredFeature<ConnectionSlot>().Activity;
         return route.IsPublic || listener == Listener.Debug
             ? activity.ServeAsync(http, serve)
             : activity.ServeAsync(http, http => policy.RequireRootAsync(http, serve));

@@ -10,39 +10,44 @@ using Store.State;
 namespace Store.Rpc.Json;
 
 /// <summary>
-/// Messages from JSON as etcd's gateway takes it: names as in the .proto files or in lowerCamel,
-/// numbers of 64 bits as numbers or strings, base64 of either alphabet with or without padding; unknown fields and
-/// unknown names of enumerations are passed over. <see cref="JsonParser"/> reads numbers as doubles, which loses the
-/// end of a lease id.
+/// Parses protobuf messages from JSON with the same rules as etcd's gateway. Field names can be in .proto or
+/// lowerCamelCase form, 64-bit integers can be numbers or strings, and base64 can use either alphabet with optional
+/// padding. Unknown fields and enum names are ignored. <see cref="JsonParser"/> is not used, because it reads numbers
+/// as doubles and would lose the low digits of a lease ID.
 /// </summary>
 static class MessageReader
 {
-    /// <param name="partsMax">Elements of all arrays together: of three bytes, each makes an object of a
-    /// hundred.</param>
-    /// <exception cref="FormatException">The JSON is no such message; says where.</exception>
-    public static IMessage Read(MessageDescriptor type, JsonElement json, long partsMax) =>
-        Read(type, json, ref partsMax);
+    /// <summary>Parses a message of the given type.</summary>
+    /// <param name="maxElements">
+    /// The maximum total number of array elements. The limit is needed because three bytes of JSON can produce an
+    /// object of about 100 bytes.
+    /// </param>
+    /// <exception cref="FormatException">
+    /// The JSON is not a valid message of this type. The error message identifies the location.
+    /// </exception>
+    public static IMessage Read(MessageDescriptor type, JsonElement json, long maxElements) =>
+        Read(type, json, ref maxElements);
 
-    static IMessage Read(MessageDescriptor type, JsonElement json, ref long partsLeft)
+    static IMessage Read(MessageDescriptor type, JsonElement json, ref long remainingElements)
     {
         if (json.ValueKind != JsonValueKind.Object)
             throw new FormatException(
-                $"proto: syntax error: unexpected token {Shown(json)}, an object is wanted for {type.FullName}"
+                $"proto: syntax error: unexpected token {Excerpt(json)}, expected an object for {type.FullName}"
             );
         var message = type.Parser.ParseFrom(ByteString.Empty);
         var seen = new HashSet<FieldDescriptor>();
         foreach (var property in json.EnumerateObject())
         {
             var name = NameOf(property);
-            if (FieldNamed(type, name) is not { } field)
+            if (FindField(type, name) is not { } field)
                 continue;
             if (!seen.Add(field))
                 throw new FormatException($"proto: duplicate field \"{name}\"");
             if (property.Value.ValueKind == JsonValueKind.Null)
                 continue;
-            if (field.RealContainingOneof is { } choice && choice.Accessor.GetCaseFieldDescriptor(message) is not null)
-                throw new FormatException($"proto: error parsing \"{name}\", oneof {choice.FullName} is already set");
-            Set(message, field, property.Value, ref partsLeft);
+            if (field.RealContainingOneof is { } oneof && oneof.Accessor.GetCaseFieldDescriptor(message) is not null)
+                throw new FormatException($"proto: error parsing \"{name}\", oneof {oneof.FullName} is already set");
+            Set(message, field, property.Value, ref remainingElements);
         }
 
         return message;
@@ -56,11 +61,11 @@ static class MessageReader
         }
         catch (InvalidOperationException)
         {
-            throw new FormatException("proto: syntax error: the name of a field has half of a surrogate pair");
+            throw new FormatException("proto: syntax error: a field name contains an unpaired surrogate");
         }
     }
 
-    static FieldDescriptor? FieldNamed(MessageDescriptor type, string name)
+    static FieldDescriptor? FindField(MessageDescriptor type, string name)
     {
         foreach (var field in type.Fields.InDeclarationOrder())
             if (field.Name == name || field.JsonName == name)
@@ -68,11 +73,11 @@ static class MessageReader
         return null;
     }
 
-    static void Set(IMessage message, FieldDescriptor field, JsonElement json, ref long partsLeft)
+    static void Set(IMessage message, FieldDescriptor field, JsonElement json, ref long remainingElements)
     {
         if (!field.IsRepeated)
         {
-            if (Value(field, json, ref partsLeft) is { } value)
+            if (Value(field, json, ref remainingElements) is { } value)
                 field.Accessor.SetValue(message, value);
             return;
         }
@@ -82,19 +87,19 @@ static class MessageReader
         var values = (IList)field.Accessor.GetValue(message);
         foreach (var element in json.EnumerateArray())
         {
-            // Transactions alone have long ones.
-            if (--partsLeft < 0)
+            // Only transactions have long arrays, so report the transaction limit error.
+            if (--remainingElements < 0)
                 throw new FormatException(StatusMapping.ToStatus(StoreError.TooManyOperations).Detail);
-            if (Value(field, element, ref partsLeft) is { } value)
+            if (Value(field, element, ref remainingElements) is { } value)
                 values.Add(value);
         }
     }
 
-    /// <summary>Null for the name of an enumeration that nobody knows.</summary>
-    static object? Value(FieldDescriptor field, JsonElement json, ref long partsLeft) =>
+    /// <summary>Converts a JSON value to a field value. Returns <c>null</c> for an unknown enum name.</summary>
+    static object? Value(FieldDescriptor field, JsonElement json, ref long remainingElements) =>
         field.FieldType switch
         {
-            FieldType.Message => Read(field.MessageType, json, ref partsLeft),
+            FieldType.Message => Read(field.MessageType, json, ref remainingElements),
             FieldType.Bytes => Bytes(field, json),
             FieldType.String => Text(json) ?? throw Invalid(field, json),
             FieldType.Bool => json.ValueKind is JsonValueKind.True or JsonValueKind.False
@@ -104,11 +109,11 @@ static class MessageReader
             FieldType.UInt64 => (ulong)Number(field, json, ulong.MinValue, ulong.MaxValue),
             FieldType.Int32 => (int)Number(field, json, int.MinValue, int.MaxValue),
             FieldType.UInt32 => (uint)Number(field, json, uint.MinValue, uint.MaxValue),
-            FieldType.Enum => Named(field, json),
-            _ => throw new InvalidOperationException($"{field.FullName}: etcd's messages have no {field.FieldType}"),
+            FieldType.Enum => ReadEnum(field, json),
+            _ => throw new InvalidOperationException($"{field.FullName}: unsupported field type {field.FieldType}"),
         };
 
-    static decimal Number(FieldDescriptor field, JsonElement json, decimal least, decimal most)
+    static decimal Number(FieldDescriptor field, JsonElement json, decimal min, decimal max)
     {
         var text = json.ValueKind == JsonValueKind.Number ? json.GetRawText() : Text(json);
         const NumberStyles Json =
@@ -116,13 +121,13 @@ static class MessageReader
         return
             decimal.TryParse(text, Json, CultureInfo.InvariantCulture, out var number)
             && decimal.IsInteger(number)
-            && number >= least
-            && number <= most
+            && number >= min
+            && number <= max
             ? number
             : throw Invalid(field, json);
     }
 
-    static object? Named(FieldDescriptor field, JsonElement json)
+    static object? ReadEnum(FieldDescriptor field, JsonElement json)
     {
         if (json.ValueKind == JsonValueKind.Number)
             return Enum.ToObject(field.EnumType.ClrType, (int)Number(field, json, int.MinValue, int.MaxValue));
@@ -140,7 +145,7 @@ static class MessageReader
             : throw Invalid(field, json);
     }
 
-    /// <summary>Null for what is no string, or none that has characters.</summary>
+    /// <summary>Returns the string value, or <c>null</c> if the element is not a valid Unicode string.</summary>
     static string? Text(JsonElement json)
     {
         try
@@ -149,20 +154,20 @@ static class MessageReader
         }
         catch (InvalidOperationException)
         {
-            return null; // Half of a surrogate pair.
+            return null; // The string contains an unpaired surrogate.
         }
     }
 
     static FormatException Invalid(FieldDescriptor field, JsonElement json) =>
         new(
             $"proto: invalid value for {field.FieldType.ToString().ToLowerInvariant()} field {field.Name}:"
-                + $" {Shown(json)}"
+                + $" {Excerpt(json)}"
         );
 
-    static string Shown(JsonElement json)
+    static string Excerpt(JsonElement json)
     {
-        const int CharactersMax = 100;
+        const int MaxCharacters = 100;
         var text = json.GetRawText();
-        return text.Length <= CharactersMax ? text : text[..CharactersMax] + "...";
+        return text.Length <= MaxCharacters ? text : text[..MaxCharacters] + "...";
     }
 }

@@ -9,13 +9,15 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.Rpc.Json;
 
 /// <summary>
-/// Messages as etcd's gateway prints them: names as in the .proto files, defaults left out, 64-bit
-/// numbers and enumerations as strings, bytes in base64. <see cref="JsonFormatter"/> would put blanks that etcd does
-/// not, where scripts compare text.
+/// Writes protobuf messages as JSON in the format of etcd's gateway. Field names match the .proto files, default values
+/// are omitted, 64-bit integers and enums are strings, and bytes are base64-encoded. <see cref="JsonFormatter"/> is not
+/// used, because it adds whitespace that would break scripts that compare the output as text.
 /// </summary>
 public static class MessageWriter
 {
-    /// <summary>Go's does not escape what is legal in a JSON string.</summary>
+    /// <summary>
+    /// The JSON writer options. As with Go's encoder, characters that are valid in a JSON string are not escaped.
+    /// </summary>
     public static JsonWriterOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void Write(Utf8JsonWriter json, IMessage message)
@@ -29,7 +31,7 @@ public static class MessageWriter
     {
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
         {
-            if (IsNew(field))
+            if (IsOmittedHeader(field))
                 continue;
             var value = field.Accessor.GetValue(message);
             if (field.IsRepeated)
@@ -43,10 +45,11 @@ public static class MessageWriter
     }
 
     /// <summary>
-    /// Their header is new in etcd 3.8, and the first two have nothing else: scripts compare the answer with "{}".
-    /// Clients of gRPC pass over what they do not know.
+    /// Returns whether a field is a response header that was added in etcd 3.8. The gateway omits these headers,
+    /// because scripts expect the Defragment and MoveLeader responses to be exactly "{}". gRPC clients are not
+    /// affected, because they ignore unknown fields.
     /// </summary>
-    static bool IsNew(FieldDescriptor field) =>
+    static bool IsOmittedHeader(FieldDescriptor field) =>
         field.FieldNumber == 1
         && (
             field.ContainingType == DefragmentResponse.Descriptor
@@ -65,8 +68,8 @@ public static class MessageWriter
     }
 
     static bool IsSet(IMessage message, FieldDescriptor field, object? value) =>
-        field.RealContainingOneof is { } choice
-            ? choice.Accessor.GetCaseFieldDescriptor(message) == field
+        field.RealContainingOneof is { } oneof
+            ? oneof.Accessor.GetCaseFieldDescriptor(message) == field
             : value switch
             {
                 null => false,
@@ -103,11 +106,13 @@ public static class MessageWriter
                 WriteEnum(json, field.EnumType, Convert.ToInt32(name, CultureInfo.InvariantCulture));
                 break;
             default:
-                throw new InvalidOperationException($"{field.FullName}: etcd's messages have no {field.FieldType}");
+                throw new InvalidOperationException($"{field.FullName}: unsupported field type {field.FieldType}");
         }
     }
 
-    /// <summary>A number that this version has no name for is told as it is.</summary>
+    /// <summary>
+    /// Writes the name of an enum value, or its number if this version does not define a name for it.
+    /// </summary>
     static void WriteEnum(Utf8JsonWriter json, EnumDescriptor type, int number)
     {
         if (type.FindValueByNumber(number) is { } named)

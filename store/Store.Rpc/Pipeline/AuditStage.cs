@@ -3,8 +3,8 @@ using Store.Rpc.Calls;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Writes the audit log's lines for a call, including one that a later stage rejects.</summary>
-/// <param name="log">Null if auditing is disabled.</param>
+/// <summary>Writes the audit events of a call, even if a later stage rejects it.</summary>
+/// <param name="log">The audit log, or <c>null</c> if auditing is disabled.</param>
 sealed class AuditStage(AuditLog? log) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
@@ -25,7 +25,8 @@ sealed class AuditStage(AuditLog? log) : RpcStage
             audit.WriteStarted(subject, result.Status);
             return;
         }
-        // A duplex stream is recorded with its last request: a line for each lease renewal would flood the log.
+        // Only the last request of a duplex stream is recorded, because an event for each lease renewal would flood the
+        // audit log.
         audit.Subject = subject;
         // The client decides how long a server stream lasts, so its start is recorded as well.
         if (call.Stream is not null && !method.IsDuplex && !result.Failed)
@@ -34,7 +35,8 @@ sealed class AuditStage(AuditLog? log) : RpcStage
 
     public override void OnEnd(RpcCall call)
     {
-        // A client that resets its call during the checks must not hide what it requested.
+        // Record the request even if the client resets the call during the checks, so that a client cannot avoid
+        // auditing by resetting its calls.
         if (call is { Audit: { Subject: null } audit, Request: { } request, Method.Audit: AuditPolicy.Call })
             audit.Subject = call.Method.AuditSubjectOf(request);
         call.Audit?.WriteCompleted(call.Status);

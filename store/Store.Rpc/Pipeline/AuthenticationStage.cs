@@ -12,7 +12,7 @@ sealed class AuthenticationStage(AccessControl access) : RpcStage
         access.SetupRejection(call.Http) is { } rejection ? new(rejection) : OnRequestAsync(call);
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call) =>
-        access.IsOff || !NeedsCaller(call) ? default : AuthenticateAsync(call);
+        access.IsAuthDisabled || !NeedsCaller(call) ? default : AuthenticateAsync(call);
 
     static bool NeedsCaller(RpcCall call) =>
         call.Method.IsDuplex

@@ -4,8 +4,10 @@ using Store.State;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Checks the permission of the method's row. A stream ends when its caller loses a permission.</summary>
-sealed class AuthorizationStage(AccessControl access, int requestBytesMax) : RpcStage
+/// <summary>
+/// Checks the permission that the method requires. A stream is terminated when its caller loses a permission.
+/// </summary>
+sealed class AuthorizationStage(AccessControl access, int maxRequestBytes) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
@@ -18,11 +20,15 @@ sealed class AuthorizationStage(AccessControl access, int requestBytesMax) : Rpc
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
-        // A stream needs a grant even while authentication is disabled, so that enabling it ends the stream.
-        if ((access.IsOff && call.Stream is null) || call.Method.RequiredAccessOf(call.Request) is not { } required)
+        // Streams are checked even while authentication is disabled, so that they can be terminated when authentication
+        // is enabled later.
+        if (
+            (access.IsAuthDisabled && call.Stream is null)
+            || call.Method.RequiredAccessOf(call.Request) is not { } required
+        )
             return default;
         // etcd rejects an oversized proposal before it checks permissions.
-        if (call.RequestBytes > requestBytesMax && call.Method.Has(MethodTraits.Writes) && !required.OnlyReads)
+        if (call.RequestBytes > maxRequestBytes && call.Method.Has(MethodTraits.Writes) && !required.IsReadOnly)
             return new(call.Method.Denial(StoreError.RequestTooLarge));
         return AuthorizeAsync(call, required);
     }

@@ -6,19 +6,25 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>The metadata in which etcd's clients tell their version. Any is welcome; one that is no UTF-8 is refused,
-/// as in etcd.</summary>
+/// <summary>
+/// Handles the <c>client-api-version</c> metadata in which etcd clients report their version. As in etcd, any value is
+/// accepted as long as it is valid UTF-8.
+/// </summary>
 public static class ClientApiVersion
 {
     const string Name = "client-api-version";
 
-    /// <summary>As bytes, or the web server would refuse the request itself, in words that no client of etcd's
-    /// knows.</summary>
+    /// <summary>
+    /// Selects Latin-1 for this header to preserve its raw bytes. Otherwise, Kestrel would reject invalid UTF-8 with an
+    /// error that etcd clients do not recognize.
+    /// </summary>
     public static Encoding? EncodingOf(string header) =>
         header.Equals(Name, StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1 : null;
 
-    /// <summary>Clients can make up versions; each takes memory.</summary>
-    const int VersionsMax = 64;
+    /// <summary>
+    /// The maximum number of distinct versions to track. Clients can send arbitrary values, and each value uses memory.
+    /// </summary>
+    const int MaxVersions = 64;
 
     static readonly Labeled<Counter> Requests = MetricRegistry.LabeledCounter(
         "etcd_server_client_requests_total",
@@ -27,7 +33,9 @@ public static class ClientApiVersion
     static readonly ConcurrentDictionary<string, (Counter Unary, Counter Stream)> Known = new(StringComparer.Ordinal);
     static readonly (Counter Unary, Counter Stream) Unknown = Count("unknown");
 
-    /// <summary>Counts the request. False: it is to be refused.</summary>
+    /// <summary>
+    /// Counts the request. Returns <c>false</c> if the version is invalid and the request must be rejected.
+    /// </summary>
     public static bool Admit(IHeaderDictionary headers, bool isStream)
     {
         var counts = Unknown;
@@ -36,7 +44,7 @@ public static class ClientApiVersion
             if (!Ascii.IsValid(version) && !Utf8.IsValid(Encoding.Latin1.GetBytes(version)))
                 return false;
             if (!Known.TryGetValue(version, out counts))
-                counts = Known.Count < VersionsMax ? Known.GetOrAdd(version, Count) : Unknown;
+                counts = Known.Count < MaxVersions ? Known.GetOrAdd(version, Count) : Unknown;
         }
         (isStream ? counts.Stream : counts.Unary).Add();
         return true;
@@ -44,7 +52,7 @@ public static class ClientApiVersion
 
     static (Counter Unary, Counter Stream) Count(string version) =>
         (
-            Requests.Of(("client_api_version", version), ("type", "unary")),
-            Requests.Of(("client_api_version", version), ("type", "stream"))
+            Requests.WithLabels(("client_api_version", version), ("type", "unary")),
+            Requests.WithLabels(("client_api_version", version), ("type", "stream"))
         );
 }

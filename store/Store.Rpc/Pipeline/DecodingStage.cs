@@ -5,7 +5,7 @@ using Store.State;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Decodes the request, once, for all later stages and the handler.</summary>
+/// <summary>Decodes the request once for all later stages and the handler.</summary>
 sealed class DecodingStage : RpcStage
 {
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
@@ -29,7 +29,9 @@ sealed class DecodingStage : RpcStage
         }
     }
 
-    /// <summary>grpc-go words this error differently for unary calls and streams.</summary>
+    /// <summary>
+    /// Returns the status for a malformed message. grpc-go uses different messages for unary calls and streams.
+    /// </summary>
     public static Status Malformed(RpcCall call, Exception exception) =>
         new(
             StatusCode.Internal,

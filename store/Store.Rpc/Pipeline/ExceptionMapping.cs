@@ -9,12 +9,14 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Turns an exception from a stage or a handler into the call's status.</summary>
+/// <summary>Converts an exception from a stage or a handler to the status of the call.</summary>
 sealed partial class ExceptionMapping(INode node, ILogger logger)
 {
-    readonly TokenBucket failures = TokenBucket.ForLogLines(TimeProvider.System);
+    readonly TokenBucket failureLogLimiter = TokenBucket.ForLogLines(TimeProvider.System);
 
-    /// <summary>Also resets the HTTP/2 stream if the client has gone or stalled.</summary>
+    /// <summary>
+    /// Returns the status for an exception. Also resets the HTTP/2 stream if the client has disconnected or stalled.
+    /// </summary>
     public Status Handle(RpcCall call, Exception exception)
     {
         switch (exception)
@@ -31,11 +33,11 @@ sealed partial class ExceptionMapping(INode node, ILogger logger)
             case OperationCanceledException or IOException:
                 call.Http.Abort();
                 return new(StatusCode.Cancelled, "context canceled");
-            // The engine has logged the corruption already.
+            // The storage engine has already logged the corruption.
             case EngineException { IsCorruption: true }:
                 return StatusMapping.ToStatus(node.CorruptReadError);
             default:
-                if (failures.TryAcquire(out var suppressed))
+                if (failureLogLimiter.TryAcquire(out var suppressed))
                     RequestFailed(logger, call.Method.Path, suppressed, exception);
                 return new(StatusCode.Unknown, exception.Message);
         }

@@ -7,15 +7,16 @@ using Store.State;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Charges a call's memory to its client, and makes the request wait for the request limiter.</summary>
+/// <summary>Charges the memory of a call to its client and acquires a permit from the request limiter.</summary>
 sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
         // For the gateway, the outer HTTP request already marks the connection as active.
         if (!call.IsViaGateway)
-            call.Connection?.Use.Begin();
-        // Any client can open streams, so a stream is pending until its first request is authenticated.
+            call.Connection?.Activity.Begin();
+        // Even unauthenticated clients can open streams, so a stream counts as a pending call until its first request
+        // is authenticated.
         if (call.Stream is not null)
             call.Pending = ClientConnection.BeginPartialRequest(call.Http);
         var bytes = call.Stream is null ? ConnectionMemory.CallBytes : StreamBytes(call.Http.Request.Headers);
@@ -23,14 +24,17 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         return call.TryCharge(bytes, use) ? default : new(StoreError.TooManyRequests);
     }
 
-    /// <summary>The permit is taken only when the message is complete. Otherwise a client that never finishes its
-    /// requests could block all others with the same name.</summary>
+    /// <summary>
+    /// Acquires the permit after the message is complete. Otherwise, a client that never finishes its requests could
+    /// block all other clients with the same identity.
+    /// </summary>
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
         var bytes = call.RequestBytes;
         if (call.Stream is null)
             call.Charge(IsChargedInFull(call) ? bytes : Math.Min(bytes, GrpcFrame.SmallMessageBytes));
-        // Without a leader most requests only wait, and those that can be served must not queue behind them.
+        // Skip the limiter while there is no leader. Most requests are then blocked until a leader is elected, and
+        // requests that can still be served must not queue behind them.
         if (call.Method.Flow != FlowClass.Limited || !node.HasLeader)
             return default;
         var (client, cost) = (call.Client, FlowController.RequestCost(bytes));
@@ -42,9 +46,10 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
 
     public override void OnRequestChecked(RpcCall call, RpcResult result)
     {
-        if (call.Stream is null || !node.View.Auth.Enabled || (!result.Failed && !call.Credentials.IsNobody))
+        if (call.Stream is null || !node.View.Auth.Enabled || (!result.Failed && !call.Credentials.IsAnonymous))
             EndPending(call);
-        // A large request keeps its reservation for as long as nothing else bounds its memory.
+        // Release the memory that was reserved for receiving the request. A large request keeps the reservation unless
+        // another limit already covers its memory.
         if (
             call.Permit is not null
             || call.Method.IsDuplex
@@ -60,12 +65,12 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         EndIncoming(call);
         call.ReleaseCharges();
         if (!call.IsViaGateway)
-            call.Connection?.Use.End();
+            call.Connection?.Activity.End();
     }
 
     static bool IsChargedInFull(RpcCall call) => call.Stream is null && call.Method.Flow == FlowClass.LongRunning;
 
-    /// <summary>An open stream keeps its headers as strings.</summary>
+    /// <summary>Estimates the memory of an open stream, which retains its headers as strings.</summary>
     static long StreamBytes(IHeaderDictionary headers) =>
         ConnectionMemory.CallBytes * 3 / 2
         + headers.Sum(header => sizeof(char) * (header.Key.Length + header.Value.Sum(value => value?.Length ?? 0)));
@@ -76,7 +81,10 @@ sealed class FlowControlStage(INode node, FlowController flow) : RpcStage
         return default;
     }
 
-    /// <summary>A large response that the client does not read counts as much as a running request.</summary>
+    /// <summary>
+    /// Holds the permit until the response is sent, so that a large unread response counts the same as a running
+    /// request.
+    /// </summary>
     static void HoldUntilSent(RpcCall call, FairLimiter.Permit permit)
     {
         call.Permit = permit;

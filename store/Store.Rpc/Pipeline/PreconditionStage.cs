@@ -5,8 +5,9 @@ using Store.State;
 namespace Store.Rpc.Pipeline;
 
 /// <summary>
-/// Rejects malformed requests, and calls that this member cannot serve because it is a learner, is being rebuilt or has
-/// no leader. A stream also ends when the server stops, the leader is lost or the state turns out to be corrupt.
+/// Rejects malformed requests. Also rejects calls that this member cannot serve because it is a learner, is resyncing,
+/// or has no leader. Open streams are terminated when the server stops, the leader is lost, or data corruption is
+/// detected.
 /// </summary>
 sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, CancellationToken stopping) : RpcStage
 {
@@ -14,13 +15,14 @@ sealed class PreconditionStage(INode node, LeaderLossMonitor leaderLoss, Cancell
     {
         if (call.Stream is not { } stream)
             return default;
-        // Subscribe first, so that a change is seen either by the check below or through its token.
+        // Register the cancellation tokens before checking the member's state, so that a concurrent state change cannot
+        // be missed.
         stream.EndWhen(StoreError.Stopped, stopping);
         if (!call.Method.Has(MethodTraits.WhileRebuilding))
-            stream.EndWhen(StoreError.MemberRebuilding, node.Distrusted);
+            stream.EndWhen(StoreError.MemberRebuilding, node.StateInvalidated);
         var error = CheckMember(call);
         if (RequiresLeader(call))
-            stream.EndWhen(StoreError.NoLeader, leaderLoss.Lost);
+            stream.EndWhen(StoreError.NoLeader, leaderLoss.LeaderLost);
         return new(error);
     }
 

@@ -8,23 +8,26 @@ using Store.Rpc.Wire;
 namespace Store.Rpc.Pipeline;
 
 /// <summary>
-/// Reads the request messages of all calls from the HTTP body, within the limits on time and memory. Grpc.AspNetCore's
-/// reader would buffer and decompress without those limits, before the caller is authenticated.
+/// Reads the request messages of all calls from the HTTP body and enforces the time and memory limits.
+/// Grpc.AspNetCore's reader would buffer and decompress messages without those limits before the caller is
+/// authenticated.
 /// </summary>
-sealed class RequestReader(FlowController flow, int messageBytesMax)
+sealed class RequestReader(FlowController flow, int maxMessageBytes)
 {
-    /// <summary>Sets <see cref="RpcCall.Payload"/> to the next message, or fails.</summary>
-    /// <returns>Null at the end of a duplex stream.</returns>
+    /// <summary>Reads the next message into <see cref="RpcCall.Payload"/>.</summary>
+    /// <returns>The result of the read, or <c>null</c> at the end of a duplex stream.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult?> ReadAsync(RpcCall call, CancellationToken cancellationToken)
     {
         var body = call.Http.Request.BodyReader;
-        // A duplex stream may be idle indefinitely, but a message that has begun has a deadline.
-        var isDue = !call.Method.IsDuplex;
+        // A duplex stream may be idle indefinitely, but a partially received message has a deadline.
+        var hasDeadline = !call.Method.IsDuplex;
         while (true)
         {
             if (!body.TryRead(out var read))
-                read = await body.ReadAsync(isDue ? Incoming(call, cancellationToken).Deadline : cancellationToken);
+                read = await body.ReadAsync(
+                    hasDeadline ? Incoming(call, cancellationToken).Deadline : cancellationToken
+                );
             var buffer = read.Buffer;
             var length = GrpcFrame.PayloadBytes(buffer);
             if (length is { } bytes)
@@ -33,8 +36,8 @@ sealed class RequestReader(FlowController flow, int messageBytesMax)
                 var format = buffer.FirstSpan[0];
                 if (format > 1)
                     return new Status(StatusCode.Internal, $"grpc: received unexpected payload format {format}");
-                if (bytes > messageBytesMax)
-                    return GrpcFrame.TooLarge(bytes, messageBytesMax);
+                if (bytes > maxMessageBytes)
+                    return GrpcFrame.TooLarge(bytes, maxMessageBytes);
                 if (buffer.Length >= GrpcFrame.PrefixBytes + bytes)
                 {
                     TrafficMetrics.ReceivedBytes.Add(GrpcFrame.PrefixBytes + bytes);
@@ -44,20 +47,25 @@ sealed class RequestReader(FlowController flow, int messageBytesMax)
                 }
             }
 
-            // Always mark everything as examined. If less were examined than before, Kestrel would deduct the
-            // difference from the connection's window, and disconnect a client that uses its whole window.
-            isDue |= !buffer.IsEmpty;
+            // Always mark the whole buffer as examined. If the examined position moved backward, Kestrel would deduct
+            // the difference from the connection's flow control window. It would then disconnect any client that uses
+            // its whole window.
+            hasDeadline |= !buffer.IsEmpty;
             body.AdvanceTo(buffer.Start, buffer.End);
             if (read.IsCompleted)
-                return isDue
-                    ? (RpcResult)new Status(StatusCode.Internal, "the request ended before its message")
+                return hasDeadline
+                    ? (RpcResult)
+                        new Status(StatusCode.Internal, "the request body ended before a complete message was received")
                     : null;
-            if (call.Incoming is not { HoldsMemory: true })
+            if (call.Incoming is not { HasMemoryPermit: true })
                 await ReserveAsync(call, length ?? 0, cancellationToken);
         }
     }
 
-    /// <summary>Runs before flow control, whose cost depends on the decompressed length.</summary>
+    /// <summary>
+    /// Decompresses the payload. This runs before flow control, because the cost of a request depends on its
+    /// decompressed length.
+    /// </summary>
     async ValueTask<RpcResult> DecompressAsync(RpcCall call, CancellationToken cancellationToken)
     {
         var encoding = call.Http.Request.Headers["grpc-encoding"].ToString();
@@ -71,12 +79,12 @@ sealed class RequestReader(FlowController flow, int messageBytesMax)
             );
         }
 
-        var bytesMax = Math.Min(messageBytesMax, GrpcFrame.CompressionRatioMax * call.RequestBytes);
-        await ReserveAsync(call, bytesMax, cancellationToken);
+        var maxBytes = Math.Min(maxMessageBytes, GrpcFrame.MaxCompressionRatio * call.RequestBytes);
+        await ReserveAsync(call, maxBytes, cancellationToken);
         try
         {
-            if (GrpcFrame.Decompress(call.Payload, messageBytesMax) is not { } plain)
-                return GrpcFrame.TooLarge(messageBytesMax + 1L, messageBytesMax);
+            if (GrpcFrame.Decompress(call.Payload, maxMessageBytes) is not { } plain)
+                return GrpcFrame.TooLarge(maxMessageBytes + 1L, maxMessageBytes);
             (call.Payload, call.RequestBytes) = (new ReadOnlySequence<byte>(plain), plain.Length);
             return default;
         }
@@ -97,7 +105,7 @@ sealed class RequestReader(FlowController flow, int messageBytesMax)
 
     IncomingMessage Incoming(RpcCall call, CancellationToken cancellationToken)
     {
-        // A stream is pending from its start; see FlowControlStage.
+        // A stream is already marked as pending when it starts (see FlowControlStage).
         if (call.Stream is null)
             call.Pending ??= ClientConnection.BeginPartialRequest(call.Http);
         return call.Incoming ??= new(flow.SendTimeout.Time, cancellationToken);

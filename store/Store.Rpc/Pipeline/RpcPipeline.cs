@@ -12,17 +12,19 @@ using Store.Rpc.SlowLog;
 namespace Store.Rpc.Pipeline;
 
 /// <summary>The settings of the request pipeline.</summary>
-/// <param name="RequestBytesMax">The limit for a request that becomes a log entry.</param>
-/// <param name="MessageBytesMax">The limit for any message.</param>
-/// <param name="Stopping">Canceled when the server shuts down, which ends all streams.</param>
+/// <param name="MaxRequestBytes">The maximum size of a request that is written to the Raft log, in bytes.</param>
+/// <param name="MaxMessageBytes">The maximum size of any gRPC message, in bytes.</param>
+/// <param name="Stopping">The token that is canceled when the server shuts down, which terminates all streams.</param>
 public sealed record PipelineOptions(
-    int RequestBytesMax,
-    int MessageBytesMax,
+    int MaxRequestBytes,
+    int MaxMessageBytes,
     SlowLogOptions SlowLog,
     CancellationToken Stopping
 );
 
-/// <summary>Runs every call through the same stages and then its handler, whichever transport it came from.</summary>
+/// <summary>
+/// Passes every call through the same stages and then invokes the method's handler, regardless of the transport.
+/// </summary>
 public sealed class RpcPipeline(
     PipelineOptions options,
     INode node,
@@ -42,20 +44,20 @@ public sealed class RpcPipeline(
         new DecodingStage(),
         new PreconditionStage(node, leaderLoss, options.Stopping),
         new AuthenticationStage(access),
-        new AuthorizationStage(access, options.RequestBytesMax),
+        new AuthorizationStage(access, options.MaxRequestBytes),
     ];
 
-    readonly RequestReader reader = new(flow, options.MessageBytesMax);
+    readonly RequestReader reader = new(flow, options.MaxMessageBytes);
     readonly ExceptionMapping exceptions = new(node, logger);
 
-    /// <summary>Serves a streaming call, and sets its <see cref="RpcCall.Status"/>.</summary>
+    /// <summary>Serves a streaming call and sets its <see cref="RpcCall.Status"/>.</summary>
     public Task RunAsync(RpcCall call, IServerStreamWriter<IMessage> responses, ServerCallContext context)
     {
         call.Stream = new(context, responses, call.Method.Metrics, token => ReceiveAsync(call, token));
         return RunAsync(call, sendResponse: null);
     }
 
-    /// <summary>Serves a call, and sets its <see cref="RpcCall.Status"/>.</summary>
+    /// <summary>Serves a call and sets its <see cref="RpcCall.Status"/>.</summary>
     /// <param name="sendResponse">Sends the response of a unary call.</param>
     public async Task RunAsync(RpcCall call, Func<RpcCall, RpcResult, ValueTask>? sendResponse)
     {
@@ -65,7 +67,7 @@ public sealed class RpcPipeline(
         {
             while (!result.Failed && started < stages.Length)
                 result = await stages[started++].OnStartAsync(call);
-            // The handler of a duplex stream receives its requests one by one.
+            // The handler of a duplex stream reads its own requests, one at a time.
             if (!result.Failed && !call.Method.IsDuplex)
                 result = await ReceiveAsync(call, call.Stream?.Ended ?? default);
             if (!result.Failed)

@@ -3,25 +3,32 @@ using Store.Rpc.Calls;
 namespace Store.Rpc.Pipeline;
 
 /// <summary>
-/// One concern of the <see cref="RpcPipeline"/>. A stage overrides the events that it needs, and sees them for unary
-/// calls, streams and the gateway alike. A failed result rejects the call or the request; the default continues.
+/// The base class for the stages of the <see cref="RpcPipeline"/>. A stage overrides only the callbacks that it needs.
+/// The callbacks run for unary calls, streams, and gateway calls. A callback returns a failed result to reject the call
+/// or the request, or the default value to continue processing.
 /// </summary>
-/// <remarks>Stages are shared by all calls. They avoid async methods where they can complete synchronously.</remarks>
+/// <remarks>
+/// Stage instances are shared by all calls. Stages avoid async methods when they can complete synchronously.
+/// </remarks>
 abstract class RpcStage
 {
-    /// <summary>The call begins. Only its headers are known.</summary>
+    /// <summary>Called when a call starts. Only its headers are available at this point.</summary>
     public virtual ValueTask<RpcResult> OnStartAsync(RpcCall call) => default;
 
-    /// <summary>A request message has arrived. A duplex stream raises this for each of its messages.</summary>
+    /// <summary>Called when a request message arrives. For a duplex stream, it is called once per message.</summary>
     public virtual ValueTask<RpcResult> OnRequestAsync(RpcCall call) => default;
 
-    /// <summary>All stages have accepted the request, or one has rejected it.</summary>
+    /// <summary>Called after all stages have accepted the request or one stage has rejected it.</summary>
     public virtual void OnRequestChecked(RpcCall call, RpcResult result) { }
 
-    /// <summary>A unary handler has succeeded. A stage that discards the response must release it.</summary>
+    /// <summary>
+    /// Called after a unary handler has succeeded. A stage that discards the response must release it.
+    /// </summary>
     public virtual RpcResult OnResponse(RpcCall call, RpcResult response) => response;
 
-    /// <summary>The call has ended with <see cref="RpcCall.Status"/>. Raised in reverse order, for each stage that was
-    /// started.</summary>
+    /// <summary>
+    /// Called after the call has completed and <see cref="RpcCall.Status"/> has been set. All stages that were started
+    /// are called, in reverse order.
+    /// </summary>
     public virtual void OnEnd(RpcCall call) { }
 }

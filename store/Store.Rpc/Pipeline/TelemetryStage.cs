@@ -5,7 +5,7 @@ using Store.Rpc.SlowLog;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Records metrics, trace spans and the slow log.</summary>
+/// <summary>Records metrics and trace spans, and logs slow requests.</summary>
 sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog slowLog) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
@@ -24,7 +24,7 @@ sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog 
 
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
     {
-        call.Trace?.Take(call.Payload);
+        call.Trace?.RecordMessage(call.Payload);
         if (call.Stream is not null)
             call.Method.Metrics?.Received();
         return default;
@@ -33,13 +33,13 @@ sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog 
     public override void OnEnd(RpcCall call)
     {
         var (trace, code) = (call.Trace, call.Status.StatusCode);
-        var took = Stopwatch.GetElapsedTime(call.StartedAt);
-        call.Method.Metrics?.Ended(took, code, onlyRead: trace?.Write is null);
+        var duration = Stopwatch.GetElapsedTime(call.StartedAt);
+        call.Method.Metrics?.Ended(duration, code, isReadOnly: trace?.Write is null);
         trace?.Leaderless = node.Timings.Leaderless;
-        if (trace is not null && took > slowLog.Threshold && call.Method.Flow == FlowClass.Limited)
+        if (trace is not null && duration > slowLog.Threshold && call.Method.Flow == FlowClass.Limited)
         {
-            trace.Standstill = node.LastPause;
-            slowLog.Report(trace, took, code);
+            trace.Pause = node.LastPause;
+            slowLog.Report(trace, duration, code);
         }
         call.Span.End(code, trace);
         trace?.End();

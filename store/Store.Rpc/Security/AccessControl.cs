@@ -9,66 +9,81 @@ using Store.State;
 
 namespace Store.Rpc.Security;
 
-/// <summary>Authenticates callers by token or client certificate, and checks their permissions.</summary>
-/// <param name="usesCertificates">A client without a token is the user that its verified certificate names.</param>
-/// <param name="requirement">Null without --require-auth.</param>
+/// <summary>Authenticates callers by token or client certificate and checks their permissions.</summary>
+/// <param name="usesCertificates">
+/// Whether a client without a token is authenticated by the common name in its verified certificate.
+/// </param>
+/// <param name="requirement">The <c>--require-auth</c> policy, or <c>null</c> if the flag is not set.</param>
 public sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, AuthRequirement? requirement)
 {
-    /// <summary>Leases per query to the replica thread, which blocks all writes meanwhile.</summary>
+    /// <summary>
+    /// The maximum number of leases to check in one query to the replica thread. All writes are blocked during a query.
+    /// </summary>
     const int LeasesPerCheck = 1_000;
 
-    public StreamAuthorizations Streams { get; } = StreamAuthorizations.Of(node);
+    public StreamAuthorizations Streams { get; } = StreamAuthorizations.Create(node);
 
-    public bool IsOff => !node.View.Auth.Enabled;
+    public bool IsAuthDisabled => !node.View.Auth.Enabled;
 
-    /// <summary>Returns why --require-auth rejects the request before authentication is enabled, or null.</summary>
+    /// <summary>
+    /// Returns the error status if <c>--require-auth</c> rejects the request because authentication has not been
+    /// enabled yet. Returns <c>null</c> if the request is allowed.
+    /// </summary>
     public Status? SetupRejection(HttpContext http) =>
-        requirement is not null && IsOff ? requirement.Rejection(http) : null;
+        requirement is not null && IsAuthDisabled ? requirement.Rejection(http) : null;
 
-    /// <summary>Whether the client certificate would name the user if this were a gRPC call.</summary>
-    public bool IsNamedByCertificate(HttpContext http) =>
-        usesCertificates && !IsOff && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
+    /// <summary>
+    /// Returns whether the client certificate would identify the user if this request were a gRPC call.
+    /// </summary>
+    public bool IsIdentifiedByCertificate(HttpContext http) =>
+        usesCertificates && !IsAuthDisabled && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
 
-    /// <summary>Whether users or roles have changed since the caller was authenticated.</summary>
-    public bool IsOutdated(Credentials caller) => !caller.IsNobody && caller.Revision < node.View.Auth.Revision;
+    /// <summary>Returns whether users or roles have changed since the caller was authenticated.</summary>
+    public bool IsOutdated(Credentials caller) => !caller.IsAnonymous && caller.Revision < node.View.Auth.Revision;
 
-    /// <summary>Authenticates and authorizes in one step.</summary>
+    /// <summary>Authenticates the caller and checks the required permission.</summary>
     public async ValueTask<AuthResult> AdmitAsync(HttpContext http, RequiredAccess required)
     {
-        var caller = IsOff ? AuthResult.Nobody : await AuthenticateAsync(http);
+        var caller = IsAuthDisabled ? AuthResult.Anonymous : await AuthenticateAsync(http);
         return caller.Error != StoreError.None ? caller : await AuthorizeAsync(http, caller.Credentials, required);
     }
 
-    /// <summary>Fails for an invalid token. A caller without a token or certificate is anonymous.</summary>
+    /// <summary>
+    /// Authenticates the caller. An invalid token is an error, and a caller without a token or certificate is
+    /// anonymous.
+    /// </summary>
     public async ValueTask<AuthResult> AuthenticateAsync(HttpContext http)
     {
-        var caller = AuthResult.Nobody;
+        var caller = AuthResult.Anonymous;
         if (GrpcHeaders.TokenOf(http.Request.Headers) is { } token)
         {
             caller = await tokens.IdentifyAsync(token, http.RequestAborted);
             if (caller is { Error: StoreError.None, Credentials.User: { } user })
-                http.Features.Get<ClientConnection>()?.Identified(token, user);
+                http.Features.Get<ClientConnection>()?.SetAuthenticatedUser(token, user);
         }
         else if (usesCertificates && CommonNameOf(http) is { Length: > 0 } name)
             caller = new(StoreError.None, new(name, node.View.Auth.Revision));
-        if (AuditedCall.Of(http) is { } audited)
+        if (AuditedCall.From(http) is { } audited)
             (audited.User, audited.IsAuthorized) = (caller.Credentials.User ?? "", false);
         return caller;
     }
 
-    /// <summary>Returns the credentials that were granted the permission, or the reason for the denial.</summary>
+    /// <summary>
+    /// Checks a permission. Returns the caller's credentials on success, or the reason for the denial.
+    /// </summary>
     public async ValueTask<AuthResult> AuthorizeAsync(HttpContext http, Credentials caller, RequiredAccess required)
     {
         if (node.View.Auth is { Enabled: false } disabled)
-            return new() { Checked = disabled };
+            return new() { CheckedView = disabled };
         if (required.Kind == AccessKind.Open)
             return new(StoreError.None, caller);
         var result = await CheckAsync(http, caller, required);
-        // The permission may have been granted through another member, and not yet be applied here.
+        // Retry a failed check after catching up with the leader. The permission may have been granted through another
+        // member, and this member may not have applied that change yet.
         if (
             result.Error != StoreError.None
             && await node.ReadIndexAsync(http.RequestAborted) == StoreError.None
-            && !caller.IsNobody
+            && !caller.IsAnonymous
         )
         {
             result = await AuthenticateAsync(http);
@@ -76,27 +91,30 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
                 result = await CheckAsync(http, result.Credentials, required);
         }
         if (result.Error == StoreError.None)
-            AuditedCall.Of(http)?.IsAuthorized = true;
+            AuditedCall.From(http)?.IsAuthorized = true;
         return result;
     }
 
     async ValueTask<AuthResult> CheckAsync(HttpContext http, Credentials caller, RequiredAccess required)
     {
         var auth = node.View.Auth;
-        if (required.WritesLeases && auth.Enabled && auth.OnlyBacksUp(caller.User))
+        if (required.WritesLeases && auth.Enabled && auth.IsBackupOnly(caller.User))
             return new(StoreError.PermissionDenied, caller);
         if (required.Leases.IsEmpty || !auth.Enabled)
         {
             var error = Authorization.Check(auth, caller, required, static _ => null);
             if (error == StoreError.None && required.EveryLease)
                 error = await CheckEveryLeaseAsync(http, caller);
-            return new(error, caller) { Checked = auth };
+            return new(error, caller) { CheckedView = auth };
         }
         // Only the replica thread knows which keys are attached to a lease.
         return await node.ReadLeasesAsync(leases =>
         {
             var now = leases.View.Auth;
-            return new AuthResult(Authorization.Check(now, caller, required, leases.Find), caller) { Checked = now };
+            return new AuthResult(Authorization.Check(now, caller, required, leases.Find), caller)
+            {
+                CheckedView = now,
+            };
         });
     }
 
@@ -113,8 +131,10 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         return StoreError.None;
     }
 
-    /// <summary>Null behind a JSON gateway, ours or an external one, because the certificate is the
-    /// gateway's.</summary>
+    /// <summary>
+    /// Returns the common name of the client certificate. Returns <c>null</c> for requests through the built-in or an
+    /// external JSON gateway, because the certificate would identify the gateway instead of the user.
+    /// </summary>
     static string? CommonNameOf(HttpContext http) =>
         !GatewayPaths.Contains(http.Request.Path.Value!) && !http.Request.Headers.ContainsKey("grpcgateway-accept")
             ? http.Features.Get<ClientCertificateName>()?.CommonName

@@ -7,24 +7,31 @@ using Store.Protocol;
 namespace Store.Rpc.Security;
 
 /// <summary>
-/// --require-auth: the member never serves an anonymous client. Users are created through the client API, so a new
-/// cluster would otherwise be open until authentication is enabled. Until then, only the caller that presents
-/// --auth-setup-password is served. Afterwards that password has no effect, and authentication cannot be disabled.
+/// Enforces <c>--require-auth</c>, which prevents the member from ever serving anonymous clients. Without the flag, a
+/// new cluster is unprotected during setup, because users are created through the client API. Until authentication is
+/// enabled, the member serves only callers that present the <c>--auth-setup-password</c> value. Once authentication is
+/// enabled, the setup password has no effect and authentication cannot be disabled.
 /// </summary>
 public sealed class AuthRequirement(string setupPassword)
 {
     public const string Flag = "require-auth",
         PasswordFlag = "auth-setup-password";
 
-    /// <summary>Why a gRPC or gateway call is rejected while authentication is off; null if it may proceed.</summary>
+    /// <summary>
+    /// Checks a gRPC or gateway call that arrives while authentication is disabled. Returns the error status, or
+    /// <c>null</c> if the call may proceed.
+    /// </summary>
     internal Status? Rejection(HttpContext http)
     {
-        // Unavailable, because etcd's clients retry it.
-        if (http.Request.Headers[AuthSetup.PasswordHeader].ToString() is not { Length: > 0 } given)
-            return new(StatusCode.Unavailable, "etcdserver: authentication is required, and is not enabled yet");
-        return CryptographicOperations.FixedTimeEquals(Bytes(given), Bytes(setupPassword))
+        // Use the Unavailable status code, because etcd clients retry on it.
+        if (http.Request.Headers[AuthSetup.PasswordHeader].ToString() is not { Length: > 0 } provided)
+            return new(StatusCode.Unavailable, "etcdserver: authentication is required but has not been enabled yet");
+        return CryptographicOperations.FixedTimeEquals(Bytes(provided), Bytes(setupPassword))
             ? null
-            : new(StatusCode.PermissionDenied, $"etcdserver: the member was started with another --{PasswordFlag}");
+            : new(
+                StatusCode.PermissionDenied,
+                $"etcdserver: the setup password does not match the member's --{PasswordFlag}"
+            );
     }
 
     static ReadOnlySpan<byte> Bytes(string text) => MemoryMarshal.AsBytes(text.AsSpan());

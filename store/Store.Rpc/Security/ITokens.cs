@@ -3,23 +3,29 @@ using Store.State;
 namespace Store.Rpc.Security;
 
 /// <summary>The outcome of authentication or authorization.</summary>
-/// <param name="Error">InvalidAuthToken, or why it could not be found out.</param>
+/// <param name="Error">
+/// None on success. Otherwise, InvalidAuthToken or another error that caused the check to fail.
+/// </param>
 public readonly record struct AuthResult(StoreError Error, Credentials Credentials)
 {
-    /// <summary>The users and roles that <see cref="AccessControl"/> checked against. Null if the request needs no
-    /// authorization.</summary>
-    public AuthView? Checked { get; init; }
+    /// <summary>
+    /// The users and roles that <see cref="AccessControl"/> used for the check, or <c>null</c> if the request needs no
+    /// authorization.
+    /// </summary>
+    public AuthView? CheckedView { get; init; }
 
-    public static readonly AuthResult Nobody;
+    public static readonly AuthResult Anonymous;
     public static readonly AuthResult Invalid = new(StoreError.InvalidAuthToken, default);
 }
 
-/// <summary>How a login is remembered: by every member (<see cref="SimpleTokens"/>), or in the token itself
-/// (<see cref="JsonWebTokens"/>).</summary>
+/// <summary>
+/// Issues and verifies authentication tokens. The token state is stored either on every member (<c>SimpleTokens</c>) or
+/// in the token itself (<c>JsonWebTokens</c>).
+/// </summary>
 public interface ITokens
 {
     ValueTask<AuthResult> IdentifyAsync(string token, CancellationToken cancellationToken);
 
-    /// <summary>A token for a user whose password was right at the auth revision.</summary>
+    /// <summary>Issues a token for a user whose password was verified at the given auth revision.</summary>
     Task<(StoreError Error, string Token)> IssueAsync(string user, ulong revision);
 }

@@ -4,24 +4,31 @@ using Store.State;
 namespace Store.Rpc.Security;
 
 /// <summary>
-/// The authorization of one long-lived call. It is revoked when the caller loses anything that it had when it was
-/// admitted: a permission, a role, its password, its user, or anonymous access because authentication was enabled. The
-/// call then ends with Unavailable, on which etcd's clients reconnect, resume and are authorized again.
+/// Tracks the authorization of one long-lived call. The authorization is revoked when the caller loses a permission or
+/// role, the caller's password changes, or the user is deleted. For an anonymous caller, it is revoked when
+/// authentication is enabled. The call then fails with Unavailable, which causes etcd clients to reconnect, resume, and
+/// be authorized again.
 /// </summary>
 /// <remarks>
-/// <see cref="Revoked"/> ends calls that are waiting, but it is signaled asynchronously. A call that has read data
-/// therefore checks <see cref="IsValid"/> before it sends it: keys, users and roles are published in one view, so the
-/// check sees every change that is older than the data.
+/// <see cref="Revoked"/> cancels calls that are waiting, but it is signaled asynchronously. A call must therefore check
+/// <see cref="IsValid"/> after reading data and before sending that data. Keys, users, and roles are published in the
+/// same view, so the check observes every permission change that was applied before the data was written.
 /// </remarks>
 public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposable
 {
     readonly Lock gate = new();
 
-    /// <summary>Never disposed: it has no timer, and <see cref="Recheck"/> may run after the call has ended.</summary>
+    /// <summary>
+    /// This source is never disposed, because it has no timer and <see cref="Recheck"/> may run after the call has
+    /// completed.
+    /// </summary>
     readonly CancellationTokenSource revoked = new();
     string user = "";
 
-    /// <summary>Users and roles at the latest grant. All earlier grants were still valid then.</summary>
+    /// <summary>
+    /// The users and roles at the time of the most recent successful permission check. All permissions that were
+    /// checked earlier were still valid at that time.
+    /// </summary>
     AuthView? granted;
 
     /// <summary>The view that <see cref="granted"/> was last compared with.</summary>
@@ -36,10 +43,11 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
         {
             lock (gate)
             {
-                // Read under the lock, so that the view is never older than the latest grant.
+                // Read the current users and roles under the lock, so that they are never older than those of the most
+                // recent permission check.
                 var current = owner.Current;
                 if (granted is not null && !ReferenceEquals(compared, current))
-                    isRevoked |= !current.KeepsRights(granted, user);
+                    isRevoked |= !current.RetainsPermissions(granted, user);
                 compared = current;
                 return !isRevoked;
             }
@@ -49,19 +57,20 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
     /// <summary>Records that <see cref="AccessControl"/> has admitted a request of this call.</summary>
     public void Grant(AuthResult bearer)
     {
-        if (bearer is not { Error: StoreError.None, Checked: { } view })
+        if (bearer is not { Error: StoreError.None, CheckedView: { } view })
             return;
         lock (gate)
         {
-            isRevoked |= granted is not null && !view.KeepsRights(granted, user);
+            isRevoked |= granted is not null && !view.RetainsPermissions(granted, user);
             (granted, compared, user) = (view, view, bearer.Credentials.User ?? "");
         }
-        // A change may have been published between the admission and this grant.
+        // Users or roles may have changed since the permission check.
         Recheck();
     }
 
+    /// <summary>Throws if the authorization is no longer valid.</summary>
     /// <exception cref="Grpc.Core.RpcException">The authorization was revoked.</exception>
-    public void Require()
+    public void ThrowIfRevoked()
     {
         if (!IsValid)
             throw StatusMapping.ToException(StoreError.AuthorizationRevoked);

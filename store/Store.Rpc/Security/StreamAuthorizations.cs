@@ -4,8 +4,8 @@ using Store.State;
 
 namespace Store.Rpc.Security;
 
-/// <summary>The long-lived calls of this member. All of them are checked again when users or roles change.</summary>
-/// <param name="current">Returns the newest users and roles.</param>
+/// <summary>Tracks the long-lived calls on this member and rechecks all of them when users or roles change.</summary>
+/// <param name="current">Returns the latest users and roles.</param>
 public sealed class StreamAuthorizations(Func<AuthView> current) : IThreadPoolWorkItem
 {
     readonly ConcurrentDictionary<StreamAuthorization, bool> open = new();
@@ -14,14 +14,14 @@ public sealed class StreamAuthorizations(Func<AuthView> current) : IThreadPoolWo
 
     public AuthView Current => current();
 
-    public static StreamAuthorizations Of(INode loop)
+    public static StreamAuthorizations Create(INode node)
     {
-        var calls = new StreamAuthorizations(() => loop.View.Auth);
-        loop.Published += view => calls.Publish(view.Auth);
+        var calls = new StreamAuthorizations(() => node.View.Auth);
+        node.Published += view => calls.Publish(view.Auth);
         return calls;
     }
 
-    /// <summary>Tracks a call until the result is disposed.</summary>
+    /// <summary>Starts tracking a call. Tracking stops when the returned object is disposed.</summary>
     public StreamAuthorization Open()
     {
         var call = new StreamAuthorization(this);
@@ -31,7 +31,10 @@ public sealed class StreamAuthorizations(Func<AuthView> current) : IThreadPoolWo
 
     public void Remove(StreamAuthorization call) => open.TryRemove(call, out _);
 
-    /// <summary>Called on the consensus thread for every view, so the checks run on the thread pool.</summary>
+    /// <summary>
+    /// Schedules a recheck if users or roles have changed. The checks run on the thread pool, because this method is
+    /// called on the consensus thread for every published view.
+    /// </summary>
     public void Publish(AuthView view)
     {
         if (ReferenceEquals(view, published))

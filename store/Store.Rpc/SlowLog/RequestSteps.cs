@@ -4,128 +4,151 @@ using Store.Telemetry.Logging;
 
 namespace Store.Rpc.SlowLog;
 
-/// <param name="Start">A timestamp.</param>
+/// <summary>One step in the timeline of a request.</summary>
+/// <param name="Start">The <see cref="Stopwatch"/> timestamp at which the step started.</param>
 public readonly record struct RequestStep(string Name, long Start, long End)
 {
-    public TimeSpan Took => Stopwatch.GetElapsedTime(Start, End);
+    public TimeSpan Duration => Stopwatch.GetElapsedTime(Start, End);
 
-    public override string ToString() => $"{Name} {GoDuration.Format(Took)}";
+    public override string ToString() => $"{Name} {GoDuration.Format(Duration)}";
 }
 
-/// <summary>Where the time of a request went, and what it waits for now.</summary>
+/// <summary>
+/// Breaks the latency of a request down into steps and determines the current step of a running request.
+/// </summary>
 public static class RequestSteps
 {
     public const string Receiving = "receiving",
-        Turn = "waiting for its turn",
-        Leader = "waiting for the leader",
-        Election = "waiting for an election",
-        Disk = "waiting for the disk",
-        Requests = "waiting for other requests",
-        Members = "waiting for other members",
+        FlowControlWait = "waiting for flow control",
+        WaitingForLeader = "waiting for the leader",
+        WaitingForElection = "waiting for an election",
+        WaitingForDisk = "waiting for the disk",
+        WaitingForRequests = "waiting for other requests",
+        WaitingForMembers = "waiting for other members",
         Applying = "applying",
         Reading = "reading",
-        Clients = "waiting for other clients",
+        WaitingForClients = "waiting for other clients",
         Working = "working",
-        StandingStill = "standing still",
+        Paused = "process paused",
         Sending = "sending";
 
-    /// <summary>In order, without gaps, from the request's start to its end. What took no time is left out.</summary>
+    /// <summary>
+    /// Returns the steps of a request in order, covering its whole duration without gaps. Steps with zero duration are
+    /// omitted.
+    /// </summary>
     /// <remarks>
-    /// A put on a follower, whose disk is slow:
+    /// For example, a put on a follower with a slow disk has these steps:
     /// <code>
-    /// started    message complete    entry comes back    synced    majority known   applied    answered
-    /// |-- receiving --|-- waiting for the leader --|-- the disk --|-- other members --|-- applying --|-- sending --|
+    ///   receiving                    until the request message is complete
+    ///   waiting for the leader       until the entry is in the local log
+    ///   waiting for the disk         until the entry is synced
+    ///   waiting for other members    until the entry is committed
+    ///   applying                     until the entry is applied
+    ///   sending                      until the response is sent
     /// </code>
-    /// "Working" stands before the leader and behind applying if it took 0.1 ms or more.
+    /// A "working" step appears before "waiting for the leader" and after "applying" if it took at least 0.1 ms.
     /// </remarks>
-    public static IReadOnlyList<RequestStep> Of(RunningRequest request, long end)
+    public static IReadOnlyList<RequestStep> Build(RunningRequest request, long end)
     {
-        var line = new Line(request, end);
-        var begun = request.Begun;
-        for (var i = 0; i < begun.Length; i++)
+        var timeline = new Timeline(request, end);
+        var startedSteps = request.Steps;
+        for (var i = 0; i < startedSteps.Length; i++)
         {
-            var next = i + 1 < begun.Length ? begun[i + 1].At : end;
-            if (begun[i].Name == Leader)
-                line.AddLog(next);
+            var next = i + 1 < startedSteps.Length ? startedSteps[i + 1].Timestamp : end;
+            if (startedSteps[i].Name == WaitingForLeader)
+                timeline.AddRaftSteps(next);
             else
-                line.Add(begun[i].Name, next);
+                timeline.Add(startedSteps[i].Name, next);
         }
-        return line.Steps;
+        return timeline.Steps;
     }
 
-    /// <summary>What a request that has no answer yet does or waits for.</summary>
-    public static string Now(RunningRequest request, LogTimings clock)
+    /// <summary>Returns the current step of a request that is still in progress.</summary>
+    public static string GetCurrentStep(RunningRequest request, LogTimings clock)
     {
         var step = request.Step;
-        if (step != Leader)
+        if (step != WaitingForLeader)
             return step;
         var write = request.Write;
         if (write is { Persisted: 0 })
-            return Disk;
+            return WaitingForDisk;
         if (write is not null && clock.IsCommitted(write))
             return Applying;
-        if (clock.Leaderless.IsNow)
-            return Election;
-        return write is null ? Leader : Members;
+        if (clock.Leaderless.IsOngoing)
+            return WaitingForElection;
+        return write is null ? WaitingForLeader : WaitingForMembers;
     }
 
-    /// <summary>Steps one after the other.</summary>
-    sealed class Line(RunningRequest request, long end)
+    /// <summary>Builds a contiguous sequence of steps.</summary>
+    sealed class Timeline(RunningRequest request, long end)
     {
-        /// <summary>Nobody looks for the cause of less: it is counted to the step behind it.</summary>
-        static readonly long Brief = Stopwatch.Frequency / 10_000;
+        /// <summary>
+        /// The minimum duration of a minor step. A shorter step is not reported, and its time is attributed to the
+        /// following step.
+        /// </summary>
+        static readonly long MinStepTicks = Stopwatch.Frequency / 10_000;
 
         readonly List<RequestStep> steps = [];
-        long at = request.Started;
+        long position = request.Started;
 
         public IReadOnlyList<RequestStep> Steps => steps;
 
-        /// <summary>While this member had no processor, it waited for nothing else.</summary>
+        /// <summary>
+        /// Adds a step. Any time during which the process was paused is attributed to the pause instead.
+        /// </summary>
         public void Add(string name, long until)
         {
             until = Math.Min(until, end);
-            var still = request.Standstill;
-            if (still.Began < until && still.Ended > at)
+            var pause = request.Pause;
+            if (pause.Start < until && pause.End > position)
             {
-                AddWhole(name, still.Began);
-                AddWhole(StandingStill, Math.Min(still.Ended, until));
+                Append(name, pause.Start);
+                Append(Paused, Math.Min(pause.End, until));
             }
-            AddWhole(name, until);
+            Append(name, until);
         }
 
-        void AddWhole(string name, long until)
+        void Append(string name, long until)
         {
-            if (until <= at || (name is Receiving or Requests or Working && until - at < Brief))
+            if (
+                until <= position
+                || (name is Receiving or WaitingForRequests or Working && until - position < MinStepTicks)
+            )
                 return;
             if (steps is [.., var last] && last.Name == name)
                 steps[^1] = last with { End = until };
             else
-                steps.Add(new(name, at, until));
-            at = until;
+                steps.Add(new(name, position, until));
+            position = until;
         }
 
-        /// <summary>What goes through the log waits for more than the leader; a read does not.</summary>
-        public void AddLog(long until)
+        /// <summary>
+        /// Adds the steps that the request spent waiting for Raft. A read waits only for the leader. A write also waits
+        /// for the disk, a quorum, and the apply loop.
+        /// </summary>
+        public void AddRaftSteps(long until)
         {
             var write = request.Write;
-            AddWait(Leader, write is null ? until : Math.Min(write.Logged, until));
+            AddWait(WaitingForLeader, write is null ? until : Math.Min(write.Logged, until));
             if (write is null)
                 return;
-            Add(Disk, TimeOr(write.Persisted, until));
-            Add(Requests, TimeOr(write.Heard, until));
-            AddWait(Members, TimeOr(request.Applying, until));
+            Add(WaitingForDisk, TimeOr(write.Persisted, until));
+            Add(WaitingForRequests, TimeOr(write.Observed, until));
+            AddWait(WaitingForMembers, TimeOr(request.Applying, until));
             Add(Applying, TimeOr(request.Applied, until));
             Add(Working, until);
         }
 
-        /// <summary>While there is no leader nobody waits for anything else.</summary>
+        /// <summary>
+        /// Adds a waiting step. Any time during which the cluster had no leader is attributed to the election instead.
+        /// </summary>
         void AddWait(string name, long until)
         {
             var gap = request.Leaderless;
-            if (gap.Began < until && gap.Ended > at)
+            if (gap.Start < until && gap.End > position)
             {
-                Add(name, gap.Began);
-                Add(Election, Math.Min(gap.Ended, until));
+                Add(name, gap.Start);
+                Add(WaitingForElection, Math.Min(gap.End, until));
             }
             Add(name, until);
         }

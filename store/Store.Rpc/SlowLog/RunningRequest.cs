@@ -8,22 +8,28 @@ using Store.Rpc.FlowControl;
 namespace Store.Rpc.SlowLog;
 
 /// <summary>
-/// One unary call while it is under way: who wants what, and when it passed each stage. Timestamps are of <see
-/// cref="System.Diagnostics.Stopwatch"/>; zero is "not yet". Used again for other calls once it has ended.
+/// Tracks the client, the method, and the step timings of one in-flight unary call. Times are
+/// <see cref="System.Diagnostics.Stopwatch"/> timestamps, and zero means that the event has not occurred yet. Instances
+/// are reused after the call completes.
 /// </summary>
-/// <param name="home">Null for one that is not listed.</param>
-public sealed class RunningRequest(RunningRequests.Group? home, int place) : IProposalTimings
+/// <param name="group">
+/// The pool group that owns this instance, or <c>null</c> if the request does not appear in the list of in-flight
+/// requests.
+/// </param>
+public sealed class RunningRequest(RunningRequests.Group? group, int slot) : IProposalTimings
 {
-    /// <summary>As much of the message as tells its key.</summary>
-    const int BeginningBytes = 96;
+    /// <summary>The number of leading message bytes that are kept for extracting the key.</summary>
+    const int MessagePrefixBytes = 96;
 
-    /// <summary>Hardly any has so many steps. Of more the last ones are one.</summary>
-    const int StepsMax = 12;
+    /// <summary>
+    /// The maximum number of recorded steps. Few requests reach this limit. Additional steps overwrite the last step.
+    /// </summary>
+    const int MaxSteps = 12;
 
-    Beginning beginning;
-    int beginningLength;
-    BegunSteps begun;
-    int begunCount;
+    MessagePrefix prefix;
+    int prefixLength;
+    StepBuffer steps;
+    int stepCount;
     long started;
     KeyFinder? findKey;
 
@@ -31,101 +37,113 @@ public sealed class RunningRequest(RunningRequests.Group? home, int place) : IPr
 
     public Client Client { get; private set; } = Client.Anonymous;
 
-    /// <summary>Zero until the first bytes tell it.</summary>
+    /// <summary>The size of the request message in bytes, or zero until its length prefix has been received.</summary>
     public long MessageBytes { get; set; }
 
-    /// <summary>Zero until there is an answer.</summary>
+    /// <summary>The size of the response in bytes, or zero until a response is available.</summary>
     public long ResponseBytes { get; set; }
 
-    /// <summary>Zero before and after the call.</summary>
+    /// <summary>The timestamp at which the call started, or zero if this instance is not in use.</summary>
     public long Started => Volatile.Read(ref started);
 
-    /// <summary>What it does or waits for, as far as its own thread knows: behind <see cref="RequestSteps.Leader"/> the
-    /// log knows more.</summary>
-    public string Step => Begun is [.., var last] ? last.Name : "";
+    /// <summary>
+    /// The current step as recorded by the call itself. For <see cref="RequestSteps.WaitingForLeader"/>, a more
+    /// specific step can be derived from the Raft log timings.
+    /// </summary>
+    public string Step => Steps is [.., var last] ? last.Name : "";
 
-    public ReadOnlySpan<BegunStep> Begun => ((ReadOnlySpan<BegunStep>)begun)[..Volatile.Read(ref begunCount)];
+    public ReadOnlySpan<StepStart> Steps => ((ReadOnlySpan<StepStart>)steps)[..Volatile.Read(ref stepCount)];
 
-    /// <summary>Of its command, once it is in this member's log. Set by the loop, like the two below.</summary>
+    /// <summary>
+    /// The Raft log write that contains the call's command. It is <c>null</c> until the command is appended to this
+    /// member's log. The replica loop sets this property, <see cref="Applying"/>, and <see cref="Applied"/>.
+    /// </summary>
     public LogWrite? Write { get; set; }
 
-    /// <summary>A majority has the command, and its turn has come.</summary>
+    /// <summary>The timestamp at which the committed command started to be applied.</summary>
     public long Applying { get; set; }
 
     public long Applied { get; set; }
 
-    /// <summary>Set once the request has ended.</summary>
+    /// <summary>The most recent interval without a leader. It is set when the request completes.</summary>
     public TimeInterval Leaderless { get; set; } = TimeInterval.None;
 
-    /// <summary>When this member had no processor. Set once the request has ended, if it was slow.</summary>
-    public TimeInterval Standstill { get; set; } = TimeInterval.None;
+    /// <summary>
+    /// The most recent interval during which the process was paused. It is set when a slow request completes.
+    /// </summary>
+    public TimeInterval Pause { get; set; } = TimeInterval.None;
 
     public void Begin(string path, Client client, long now, KeyFinder? findKey = null)
     {
         (Path, Client, this.findKey) = (path, client, findKey);
-        (Write, Applying, Applied, Standstill) = (null, 0, 0, TimeInterval.None);
-        (MessageBytes, ResponseBytes, beginningLength) = (0, 0, 0);
-        begunCount = 0;
+        (Write, Applying, Applied, Pause) = (null, 0, 0, TimeInterval.None);
+        (MessageBytes, ResponseBytes, prefixLength) = (0, 0, 0);
+        stepCount = 0;
         Enter(RequestSteps.Receiving, now);
         Volatile.Write(ref started, now);
     }
 
-    /// <summary>Another step begins.</summary>
+    /// <summary>Records the start of a new step.</summary>
     public void Enter(string step) => Enter(step, Stopwatch.GetTimestamp());
 
     public void Enter(string step, long now)
     {
-        var place = Math.Min(begunCount, StepsMax - 1);
-        begun[place] = new(step, now);
-        Volatile.Write(ref begunCount, place + 1);
+        var slot = Math.Min(stepCount, MaxSteps - 1);
+        steps[slot] = new(step, now);
+        Volatile.Write(ref stepCount, slot + 1);
     }
 
-    /// <summary>Its client has more than its share: it waits until others of its requests are done.</summary>
-    public async ValueTask<T> RecordWaitAsync<T>(ValueTask<T> turn)
+    /// <summary>
+    /// Records the time that the call waits for flow control because its client has exceeded its share.
+    /// </summary>
+    public async ValueTask<T> RecordWaitAsync<T>(ValueTask<T> wait)
     {
-        if (turn.IsCompletedSuccessfully)
-            return turn.Result;
+        if (wait.IsCompletedSuccessfully)
+            return wait.Result;
         var before = Step;
-        Enter(RequestSteps.Turn);
-        var taken = await turn;
+        Enter(RequestSteps.FlowControlWait);
+        var result = await wait;
         Enter(before);
-        return taken;
+        return result;
     }
 
-    /// <summary>Nothing of it may be used behind this.</summary>
+    /// <summary>Returns this instance to the pool. The caller must not use it afterward.</summary>
     public void End()
     {
         Volatile.Write(ref started, 0);
-        home?.GiveBack(place);
+        group?.Return(slot);
     }
 
-    /// <summary>All of the message is there.</summary>
-    public void Take(in ReadOnlySequence<byte> message)
+    /// <summary>Records that the request message has been received completely.</summary>
+    public void RecordMessage(in ReadOnlySequence<byte> message)
     {
         Enter(RequestSteps.Working);
         MessageBytes = message.Length;
-        beginningLength = (int)Math.Min(message.Length, BeginningBytes);
-        message.Slice(0, beginningLength).CopyTo(beginning);
+        prefixLength = (int)Math.Min(message.Length, MessagePrefixBytes);
+        message.Slice(0, prefixLength).CopyTo(prefix);
     }
 
-    /// <summary>The first key that the request names, as text; empty where it names none.</summary>
-    public string Key => findKey?.Invoke(((ReadOnlySpan<byte>)beginning)[..beginningLength]) ?? "";
+    /// <summary>The first key in the request as printable text, or an empty string if the request has no key.</summary>
+    public string Key => findKey?.Invoke(((ReadOnlySpan<byte>)prefix)[..prefixLength]) ?? "";
 
-    [InlineArray(BeginningBytes)]
-    struct Beginning
+    [InlineArray(MessagePrefixBytes)]
+    struct MessagePrefix
     {
         byte first;
     }
 
-    [InlineArray(StepsMax)]
-    struct BegunSteps
+    [InlineArray(MaxSteps)]
+    struct StepBuffer
     {
-        BegunStep first;
+        StepStart first;
     }
 }
 
-/// <param name="At">A timestamp.</param>
-public readonly record struct BegunStep(string Name, long At);
+/// <summary>The name and start time of a recorded step.</summary>
+/// <param name="Timestamp">The timestamp at which the step started.</param>
+public readonly record struct StepStart(string Name, long Timestamp);
 
-/// <summary>Returns the first key in the first bytes of an encoded request, as printable text.</summary>
-public delegate string KeyFinder(ReadOnlySpan<byte> beginning);
+/// <summary>
+/// Extracts the first key from the leading bytes of an encoded request and returns it as printable text.
+/// </summary>
+public delegate string KeyFinder(ReadOnlySpan<byte> prefix);

@@ -5,45 +5,47 @@ using Store.Rpc.FlowControl;
 namespace Store.Rpc.SlowLog;
 
 /// <summary>
-/// The unary calls that are under way. Entering and leaving take one atomic operation each, and allocate nothing: every
-/// request pays for them, and hardly any is ever looked at.
+/// Tracks the in-flight unary calls. Adding or removing a call takes one atomic operation and no allocation. The design
+/// favors cheap updates, because every request updates the list and the list is rarely read.
 /// </summary>
 public sealed class RunningRequests
 {
-    const int Groups = 64;
+    const int GroupCount = 64;
 
-    /// <summary>As many as a number has bits.</summary>
-    const int Places = 64;
+    /// <summary>The number of slots in a group, one for each bit of its 64-bit mask.</summary>
+    const int SlotsPerGroup = 64;
 
-    /// <summary>More are not listed. Nothing else differs for them.</summary>
-    public const int ListedMax = Groups * Places;
+    /// <summary>
+    /// The maximum number of listed requests. Additional requests are served normally but are not listed.
+    /// </summary>
+    public const int MaxListedRequests = GroupCount * SlotsPerGroup;
 
-    readonly Group[] groups = [.. Enumerable.Range(0, Groups).Select(_ => new Group())];
+    readonly Group[] groups = [.. Enumerable.Range(0, GroupCount).Select(_ => new Group())];
 
     public RunningRequest Enter(string path, Client client, long now, KeyFinder? findKey = null)
     {
-        var request = Take() ?? new(null, 0);
+        var request = TryRent() ?? new(null, 0);
         request.Begin(path, client, now, findKey);
         return request;
     }
 
-    RunningRequest? Take()
+    RunningRequest? TryRent()
     {
         var first = Environment.CurrentManagedThreadId;
-        for (var i = 0; i < Groups; i++)
-            if (groups[(first + i) % Groups].Take() is { } request)
+        for (var i = 0; i < GroupCount; i++)
+            if (groups[(first + i) % GroupCount].TryRent() is { } request)
                 return request;
         return null;
     }
 
-    /// <summary>The oldest first.</summary>
-    public IReadOnlyList<RequestLine> Now(Func<RunningRequest, string> stepOf)
+    /// <summary>Returns a snapshot of the in-flight requests, oldest first.</summary>
+    public IReadOnlyList<RequestSnapshot> GetSnapshot(Func<RunningRequest, string> stepOf)
     {
-        var lines = new List<RequestLine>();
-        foreach (var request in groups.SelectMany(group => group.Taken))
+        var lines = new List<RequestSnapshot>();
+        foreach (var request in groups.SelectMany(group => group.InUse))
         {
             var started = request.Started;
-            var line = new RequestLine(
+            var line = new RequestSnapshot(
                 Stopwatch.GetElapsedTime(started),
                 request.Path,
                 stepOf(request),
@@ -51,7 +53,8 @@ public sealed class RunningRequests
                 request.MessageBytes,
                 request.Key
             );
-            // Nobody holds it still: it may have ended while it was read, and be another one by now.
+            // The request object is read without a lock, so its call may have completed and the object may have been
+            // reused in the meantime.
             Interlocked.MemoryBarrier();
             if (started != 0 && request.Started == started)
                 lines.Add(line);
@@ -60,35 +63,36 @@ public sealed class RunningRequests
         return lines;
     }
 
-    /// <summary>Some requests that are used again and again, and a bit for each that is taken.</summary>
+    /// <summary>A fixed pool of reusable request objects, with a bitmask of the slots in use.</summary>
     public sealed class Group
     {
-        readonly RunningRequest?[] requests = new RunningRequest?[Places];
-        ulong taken;
+        readonly RunningRequest?[] requests = new RunningRequest?[SlotsPerGroup];
+        ulong usedSlots;
 
-        public IEnumerable<RunningRequest> Taken =>
-            requests.Where((request, place) => request is not null && (Volatile.Read(ref taken) >> place & 1) != 0)!;
+        public IEnumerable<RunningRequest> InUse =>
+            requests.Where((request, slot) => request is not null && (Volatile.Read(ref usedSlots) >> slot & 1) != 0)!;
 
-        /// <summary>Null when all are taken.</summary>
-        public RunningRequest? Take()
+        /// <summary>Rents a request object, or returns <c>null</c> if all slots are in use.</summary>
+        public RunningRequest? TryRent()
         {
             while (true)
             {
-                var before = Volatile.Read(ref taken);
+                var before = Volatile.Read(ref usedSlots);
                 if (before == ulong.MaxValue)
                     return null;
-                var place = BitOperations.TrailingZeroCount(~before);
-                if (Interlocked.CompareExchange(ref taken, before | (1UL << place), before) == before)
-                    return requests[place] ??= new(this, place);
+                var slot = BitOperations.TrailingZeroCount(~before);
+                if (Interlocked.CompareExchange(ref usedSlots, before | (1UL << slot), before) == before)
+                    return requests[slot] ??= new(this, slot);
             }
         }
 
-        public void GiveBack(int place) => Interlocked.And(ref taken, ~(1UL << place));
+        public void Return(int slot) => Interlocked.And(ref usedSlots, ~(1UL << slot));
     }
 }
 
-/// <param name="Step">What it waits for.</param>
-public readonly record struct RequestLine(
+/// <summary>A snapshot of one in-flight request.</summary>
+/// <param name="Step">The current step of the request.</param>
+public readonly record struct RequestSnapshot(
     TimeSpan Age,
     string Method,
     string Step,

@@ -6,26 +6,26 @@ using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.SlowLog;
 
-/// <summary>The durations above which a request is logged.</summary>
-/// <param name="Apply">For applying a batch of log entries, or reading a range.</param>
-/// <param name="Request">For a whole unary call.</param>
+/// <summary>The latency thresholds above which a request is logged.</summary>
+/// <param name="Apply">The threshold for applying a batch of log entries or reading a range.</param>
+/// <param name="Request">The threshold for a whole unary call.</param>
 public sealed record SlowLogOptions(TimeSpan Apply, TimeSpan Request);
 
-/// <summary>Logs slow requests with etcd's messages, and adds the steps that took the time.</summary>
+/// <summary>Logs slow requests with the same messages as etcd, plus a breakdown of the time by step.</summary>
 sealed class SlowRequestLog(SlowLogOptions limits, TimeProvider time, ILogger logger)
 {
     readonly TokenBucket requests = TokenBucket.ForLogLines(time),
         reads = TokenBucket.ForLogLines(time);
 
-    /// <summary>Faster requests are never logged.</summary>
+    /// <summary>The lower of the two thresholds. Faster requests are never logged.</summary>
     public TimeSpan Threshold { get; } = limits.Apply < limits.Request ? limits.Apply : limits.Request;
 
     public void Report(RunningRequest request, TimeSpan took, StatusCode code)
     {
         var end = request.Started + (long)(took.TotalSeconds * Stopwatch.Frequency);
-        var steps = RequestSteps.Of(request, end);
+        var steps = RequestSteps.Build(request, end);
         var reading = TimeSpan.FromTicks(
-            steps.Where(step => step.Name == RequestSteps.Reading).Sum(step => step.Took.Ticks)
+            steps.Where(step => step.Name == RequestSteps.Reading).Sum(step => step.Duration.Ticks)
         );
         if (reading > limits.Apply && reads.TryAcquire(out var suppressedReads))
             Warn(

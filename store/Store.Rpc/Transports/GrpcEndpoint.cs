@@ -10,8 +10,10 @@ using Store.Rpc.Pipeline;
 
 namespace Store.Rpc.Transports;
 
-/// <summary>Passes a call to the pipeline: through <see cref="UnaryTransport"/>, or for a stream through
-/// Grpc.AspNetCore, which handles its deadline, response messages and trailers.</summary>
+/// <summary>
+/// Passes calls to the pipeline. Unary calls use <see cref="UnaryTransport"/>. Streams use Grpc.AspNetCore, which
+/// handles their deadlines, response messages, and trailers.
+/// </summary>
 public sealed class GrpcEndpoint
 {
     static readonly Marshaller<IMessage> Responses = Marshallers.Create<IMessage>(
@@ -28,7 +30,8 @@ public sealed class GrpcEndpoint
     readonly UnaryTransport unary;
     readonly RequestDelegate streams;
 
-    /// <param name="services">Must contain those of <see cref="AddServices"/>.</param>
+    /// <summary>Creates the endpoint and binds the streaming methods.</summary>
+    /// <param name="services">A provider that contains the services registered by <see cref="AddServices"/>.</param>
     public GrpcEndpoint(MethodTable table, RpcPipeline pipeline, SendTimeout timeout, IServiceProvider services)
     {
         this.pipeline = pipeline;

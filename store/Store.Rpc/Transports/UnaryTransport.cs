@@ -10,11 +10,13 @@ using Store.Rpc.Wire;
 namespace Store.Rpc.Transports;
 
 /// <summary>
-/// Writes unary responses directly to Kestrel's pipe. Grpc.AspNetCore needs at least 20 % more CPU per request, and
-/// buffers a whole response (decisions.md).
+/// Writes unary responses directly to Kestrel's pipe. Grpc.AspNetCore uses at least 20% more CPU per request and
+/// buffers the whole response (see decisions.md).
 /// </summary>
-/// <remarks>grpc-timeout is left to the client, which resets the stream. The request timeout bounds all
-/// waits.</remarks>
+/// <remarks>
+/// The client enforces <c>grpc-timeout</c> by resetting the stream. On the server, the request timeout bounds all
+/// waits.
+/// </remarks>
 sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
 {
     readonly Func<RpcCall, RpcResult, ValueTask> send = (call, response) => SendAsync(call, response, timeout);
@@ -24,7 +26,8 @@ sealed class UnaryTransport(RpcPipeline pipeline, SendTimeout timeout)
         await pipeline.RunAsync(call, send);
         if (call.Status.StatusCode == StatusCode.OK)
             GrpcHeaders.WriteSuccess(call.Http);
-        // A status cannot follow an incomplete message.
+        // The response has already started and may be incomplete. Abort the stream, because an error status cannot be
+        // sent after a partial message.
         else if (call.Http.Response.ContentType is not null)
             call.Http.Abort();
         else

@@ -5,18 +5,22 @@ using Grpc.Core;
 
 namespace Store.Rpc.Wire;
 
-/// <summary>gRPC's length-prefixed message: a compression flag of one byte, a length of four, and the
-/// payload.</summary>
+/// <summary>
+/// Reads and writes gRPC length-prefixed messages, which consist of a one-byte compression flag, a four-byte length,
+/// and the payload.
+/// </summary>
 public static class GrpcFrame
 {
     public const int PrefixBytes = 5;
 
-    /// <summary>Larger messages count against the byte limiter. Smaller ones are bounded by the number of
-    /// requests.</summary>
+    /// <summary>
+    /// The maximum size of a message that is exempt from the memory limiter, in bytes. The request concurrency limit
+    /// bounds the total memory of such messages.
+    /// </summary>
     public const int SmallMessageBytes = 64 << 10;
 
-    /// <summary>The highest compression ratio of gzip.</summary>
-    public const int CompressionRatioMax = 1032;
+    /// <summary>The maximum compression ratio that gzip can achieve.</summary>
+    public const int MaxCompressionRatio = 1032;
 
     /// <summary>Returns the payload's length, or null if the prefix is incomplete.</summary>
     public static long? PayloadBytes(in ReadOnlySequence<byte> buffer)
@@ -36,12 +40,14 @@ public static class GrpcFrame
         writer.Advance(PrefixBytes);
     }
 
-    public static Status TooLarge(long length, int bytesMax) =>
-        new(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {bytesMax})");
+    public static Status TooLarge(long length, int maxBytes) =>
+        new(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {maxBytes})");
 
-    /// <summary>Returns null if the decompressed message is too large.</summary>
+    /// <summary>
+    /// Decompresses a gzip payload. Returns <c>null</c> if the result exceeds <paramref name="maxBytes"/>.
+    /// </summary>
     /// <exception cref="InvalidDataException">The payload is not valid gzip.</exception>
-    public static byte[]? Decompress(ReadOnlySequence<byte> payload, int bytesMax)
+    public static byte[]? Decompress(ReadOnlySequence<byte> payload, int maxBytes)
     {
         using var gzip = new GZipStream(new MemoryStream(payload.ToArray()), CompressionMode.Decompress);
         using var plain = new MemoryStream();
@@ -49,7 +55,7 @@ public static class GrpcFrame
         while (gzip.Read(piece) is > 0 and var count)
         {
             plain.Write(piece.AsSpan(0, count));
-            if (plain.Length > bytesMax)
+            if (plain.Length > maxBytes)
                 return null;
         }
 

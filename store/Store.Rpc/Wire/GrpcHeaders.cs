@@ -12,7 +12,9 @@ static class GrpcHeaders
 
     const string StatusName = "grpc-status";
 
-    /// <summary>Accepts the same content types as Grpc.AspNetCore, which ignores case.</summary>
+    /// <summary>
+    /// Returns whether a request is a gRPC call. Like Grpc.AspNetCore, it matches the content type case-insensitively.
+    /// </summary>
     public static bool IsGrpc(HttpRequest request) =>
         HttpMethods.IsPost(request.Method)
         && HttpProtocol.IsHttp2(request.Protocol)
@@ -20,7 +22,10 @@ static class GrpcHeaders
         && type.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase)
         && (type.Length == ContentType.Length || type[ContentType.Length] is '+' or ';');
 
-    /// <summary>etcd's clients send "token"; the JSON gateway forwards "authorization".</summary>
+    /// <summary>
+    /// Returns the auth token of a request. etcd clients send it in the <c>token</c> header, and the JSON gateway
+    /// forwards it in <c>authorization</c>.
+    /// </summary>
     public static string? TokenOf(IHeaderDictionary headers)
     {
         const string scheme = "Bearer ";
@@ -45,7 +50,10 @@ static class GrpcHeaders
             response.Headers["grpc-message"] = PercentEncode(status.Detail);
     }
 
-    /// <summary>grpc-message is UTF-8, with '%' and every byte outside printable ASCII percent-encoded.</summary>
+    /// <summary>
+    /// Encodes the <c>grpc-message</c> header as UTF-8, with '%' and every byte outside printable ASCII
+    /// percent-encoded.
+    /// </summary>
     static string PercentEncode(string text)
     {
         if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~') && !text.Contains('%', StringComparison.Ordinal))

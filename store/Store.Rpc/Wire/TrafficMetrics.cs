@@ -2,7 +2,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Rpc.Wire;
 
-/// <summary>Metrics of clients' gRPC traffic.</summary>
+/// <summary>The metrics for gRPC client traffic.</summary>
 public static class TrafficMetrics
 {
     public static readonly Counter ReceivedBytes = MetricRegistry.Counter(
@@ -15,10 +15,10 @@ public static class TrafficMetrics
         "The total number of bytes sent to grpc clients."
     );
 
-    /// <summary>Labels: type, success.</summary>
+    /// <summary>The request latency, with the labels <c>type</c> and <c>success</c>.</summary>
     public static readonly Labeled<Histogram> RequestSeconds = MetricRegistry.LabeledHistogram(
         "etcd_server_request_duration_seconds",
-        "How long requests took to be answered, by kind.",
-        Histogram.Doubling(0.0001, 20)
+        "The latency distribution of requests by type, in seconds.",
+        Histogram.ExponentialBuckets(0.0001, 20)
     );
 }

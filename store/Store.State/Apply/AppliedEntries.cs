@@ -2,7 +2,9 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>What went into the state at once, for whoever measures it.</summary>
-/// <param name="Operations">The bit n is set when one of them was the operation with the field number n in
-/// <see cref="Protocol.Replicated.Command"/>.</param>
+/// <summary>Describes a batch of entries that were applied together. Used for metrics.</summary>
+/// <param name="Operations">
+/// A bit mask in which bit n is set if the batch contained the operation with field number n in
+/// <see cref="Protocol.Replicated.Command"/>.
+/// </param>
 public readonly record struct AppliedEntries(Entry? First, int Count, ulong Operations);

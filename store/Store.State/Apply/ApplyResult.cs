@@ -3,11 +3,11 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>What applying one entry came to; the same on every member.</summary>
-/// <param name="RequestId">From the command; zero for entries that nobody waits for.</param>
+/// <summary>The result of applying one log entry, which is identical on every member.</summary>
+/// <param name="RequestId">The request ID of the command, or zero if no request waits for the entry.</param>
 /// <param name="Response">
-/// The etcd response (PutResponse, TxnResponse, ...) with header.revision set; cluster, member and term are filled in
-/// by the serving member. Null on error. Belongs to the receiver.
+/// The etcd response (PutResponse, TxnResponse, ...) with header.revision set, or <c>null</c> on error. The serving
+/// member fills in the cluster ID, member ID and term. The receiver owns the message.
 /// </param>
 public sealed record ApplyResult(
     LogIndex Index,
@@ -17,9 +17,11 @@ public sealed record ApplyResult(
     IMessage? Response
 )
 {
-    /// <summary>To be remembered by every member, whoever asked for it.</summary>
+    /// <summary>
+    /// The auth token that the entry granted. Every member must store it, not only the member that proposed the entry.
+    /// </summary>
     public GrantedToken? Token { get; init; }
 
-    /// <summary>The lease that is gone now; none for other commands.</summary>
+    /// <summary>The ID of the lease that the entry revoked. Not set for other commands.</summary>
     public LeaseId Revoked { get; init; }
 }

@@ -16,38 +16,42 @@ sealed class CommandApplier(
     AuthRunner auth,
     Quota quota,
     RevisionTimeWriter times,
-    ResponseMemoryLimit room
+    ResponseMemoryLimit responseLimit
 )
 {
-    readonly KeyValueWriter keys = new(store, leases, room);
+    readonly KeyValueWriter keys = new(store, leases, responseLimit);
     readonly RestoreRunner restores = new(store, auth, quota);
 
-    /// <summary>See <see cref="AppliedEntries"/>.</summary>
+    /// <summary>The bit mask of applied operation types. See <see cref="AppliedEntries"/>.</summary>
     public ulong Operations { get; set; }
 
-    /// <summary>The last entry that no version could apply; zero when there was none.</summary>
-    public LogIndex Refused { get; private set; }
+    /// <summary>
+    /// The index of the last entry that was skipped because it is invalid in every software version, or zero if no
+    /// entry was skipped.
+    /// </summary>
+    public LogIndex LastSkippedIndex { get; private set; }
 
-    /// <param name="isAwaited">Whether somebody here waits for the answer to the request.</param>
+    /// <summary>Applies a log entry and returns its result.</summary>
+    /// <param name="isAwaited">Returns whether a local request with the given ID is waiting for the response.</param>
     public ApplyResult Run(Entry entry, Func<ulong, bool> isAwaited)
     {
         if (entry.Kind == EntryKind.ConfigChange)
-            return Change(entry);
+            return ApplyConfigChange(entry);
         if (entry.Data.IsEmpty)
             return new(entry.Index, 0, StoreError.None, new(store.Revision), null);
         if (PutCommand.TryRead(entry.Data.Span, out var requestId, out var quotaBytes, out var put))
         {
             Operations |= 1UL << (int)Operation.Put;
-            room.Open(isAwaited(requestId));
-            return End(entry.Index, requestId, quotaBytes, Put(put, quotaBytes, out var putResponse), putResponse);
+            responseLimit.Reset(isAwaited(requestId));
+            return Complete(entry.Index, requestId, quotaBytes, Put(put, quotaBytes, out var putResponse), putResponse);
         }
         if (LoggedCommand.TryRead(entry.Data) is not { } command)
-            return Refuse(entry.Index, requestId: 0);
+            return Skip(entry.Index, requestId: 0);
         if (!ProposalCheck.IsApplicable(command))
-            return Refuse(entry.Index, command.RequestId);
+            return Skip(entry.Index, command.RequestId);
         Operations |= 1UL << (int)command.OperationCase;
-        room.Open(isAwaited(command.RequestId));
-        var result = End(
+        responseLimit.Reset(isAwaited(command.RequestId));
+        var result = Complete(
             entry.Index,
             command.RequestId,
             command.QuotaBytes,
@@ -63,29 +67,30 @@ sealed class CommandApplier(
     }
 
     /// <summary>
-    /// What stands in the log comes again at each start, on every member. An entry that no version could apply is
-    /// passed over, which every member decides by the same bytes.
+    /// Skips an entry that is invalid in every software version. Failing instead would crash every member at each
+    /// startup, because the Raft log is replayed. The decision depends only on the entry's bytes, so all members skip
+    /// the same entries.
     /// </summary>
-    ApplyResult Refuse(LogIndex index, ulong requestId)
+    ApplyResult Skip(LogIndex index, ulong requestId)
     {
-        Refused = index;
+        LastSkippedIndex = index;
         return new(index, requestId, StoreError.UnknownMethod, new(store.Revision), null);
     }
 
-    ApplyResult End(LogIndex index, ulong requestId, long quotaBytes, StoreError error, IMessage? response)
+    ApplyResult Complete(LogIndex index, ulong requestId, long quotaBytes, StoreError error, IMessage? response)
     {
-        store.End();
-        quota.Settle(quotaBytes);
-        // The command is done all the same: here its answer alone can be given up.
-        if (error == StoreError.None && room.IsExceeded)
-            error = room.IsCorrupt ? StoreError.ResponseCorrupt : StoreError.AnswerTooLarge;
+        store.EndCommand();
+        quota.ClearAlarmIfResolved(quotaBytes);
+        // If the response is too large or corrupt, the command still takes effect. Only the response is discarded.
+        if (error == StoreError.None && responseLimit.IsExceeded)
+            error = responseLimit.IsCorrupt ? StoreError.ResponseCorrupt : StoreError.ResponseTooLarge;
         return new(index, requestId, error, new(store.Revision), error == StoreError.None ? response : null);
     }
 
     StoreError Run(Command command, LogIndex index, out IMessage? response)
     {
         response = null;
-        if (cluster.View.IsCorrupt && IsRefusedWhenCorrupt(command.OperationCase))
+        if (cluster.View.IsCorrupt && IsRejectedWhenCorrupt(command.OperationCase))
             return StoreError.CorruptCluster;
         if (auth.Enabled && auth.Check(command) is not StoreError.None and var denied)
             return denied;
@@ -94,7 +99,7 @@ sealed class CommandApplier(
             return error;
         return command.OperationCase switch
         {
-            Operation.Put => Put(PutFields.Of(command.Put), out response),
+            Operation.Put => Put(PutFields.From(command.Put), out response),
             Operation.Txn => keys.Txn(command.Txn, out response),
             Operation.DeleteRange => DeleteRange(command.DeleteRange, out response),
             Operation.Restore => restores.Run(command, out response),
@@ -106,8 +111,10 @@ sealed class CommandApplier(
             Operation.Downgrade => Downgrade(command.Downgrade),
             _ when TryRunInternal(command) => StoreError.None,
             _ when auth.TryRun(command, index, store.Revision, out error, out response) => error,
-            // Skipping what a newer version wrote would part this member's state from the others' for good.
-            _ => throw new InvariantException("the log holds a command of a newer version: start that version here"),
+            // Skipping a command written by a newer version would make this member diverge permanently.
+            _ => throw new InvariantException(
+                "the Raft log contains a command from a newer version; upgrade this member to that version"
+            ),
         };
     }
 
@@ -116,7 +123,8 @@ sealed class CommandApplier(
         response = null;
         if (cluster.View.IsCorrupt)
             return StoreError.CorruptCluster;
-        // This form of the command has no user: it was proposed when nobody had to have a name.
+        // A put in this encoding has no user name, because it was proposed while authentication was disabled. Reject it
+        // if authentication has been enabled since then.
         if (auth.Enabled)
             return StoreError.UserEmpty;
         var error = quota.Admit(SpaceUsage.CostOf(request.Key.Length, request.Value.Length), quotaBytes);
@@ -180,35 +188,39 @@ sealed class CommandApplier(
 
     StoreError Alarm(AlarmRequest request, out IMessage? response)
     {
-        var answer = new AlarmResponse { Header = Header() };
-        response = answer;
+        var alarmResponse = new AlarmResponse { Header = Header() };
+        response = alarmResponse;
         var (member, type) = (new NodeId(request.MemberID), request.Alarm);
         switch (request.Action)
         {
             case AlarmRequest.Types.AlarmAction.Get:
-                answer.Alarms.AddRange(
+                alarmResponse.Alarms.AddRange(
                     cluster.View.Alarms.Where(alarm => type == AlarmType.None || alarm.Alarm == type)
                 );
                 break;
-            // Others mean nothing today, and would to a later version.
+            // Other alarm types are ignored because a later version might assign a meaning to them.
             case AlarmRequest.Types.AlarmAction.Activate when type is AlarmType.Nospace or AlarmType.Corrupt:
-                // The answer names it whether it stood already or not, as etcd's does.
+                // As in etcd, the response lists the alarm even if it was already active.
                 cluster.Raise(member, type);
-                answer.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
+                alarmResponse.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
                 break;
             case AlarmRequest.Types.AlarmAction.Deactivate when cluster.Clear(member, type):
-                // Writes are never rejected without an alarm. The leader raises it again if the cause remains.
+                // Clearing the alarm also resets the disk level, because writes must never be rejected without an
+                // active alarm. The leader raises the alarm again if the disk is still full.
                 if (type == AlarmType.Nospace && cluster.View.Disks.GetValueOrDefault(member) == DiskLevel.Full)
                     cluster.SetDisk(member, DiskLevel.Low);
-                answer.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
+                alarmResponse.Alarms.Add(new AlarmMember { MemberID = member.Value, Alarm = type });
                 break;
         }
         if (!cluster.View.IsFull)
-            quota.RefusedCost = 0;
+            quota.RejectedCost = 0;
         return StoreError.None;
     }
 
-    /// <summary>Runs the commands that only members propose. They cannot fail and have no response.</summary>
+    /// <summary>
+    /// Runs an internal command, which is proposed by a member and never by a client. Internal commands cannot fail and
+    /// have no response.
+    /// </summary>
     bool TryRunInternal(Command command)
     {
         switch (command.OperationCase)
@@ -223,7 +235,7 @@ sealed class CommandApplier(
                 cluster.SetIncarnation(command.Incarnation.Value);
                 return true;
             case Operation.RevisionTime:
-                times.Add(new(store.Revision), ClockReading.Of(command.RevisionTime));
+                times.Add(new(store.Revision), ClockReading.FromCommand(command.RevisionTime));
                 return true;
             case Operation.Divergence:
                 cluster.SetCondition(command.Divergence);
@@ -231,14 +243,17 @@ sealed class CommandApplier(
             case Operation.DiskSpace:
                 cluster.SetDisk(new(command.DiskSpace.MemberId), command.DiskSpace.Level);
                 if (!cluster.View.IsFull)
-                    quota.RefusedCost = 0;
+                    quota.RejectedCost = 0;
                 return true;
             default:
                 return false;
         }
     }
 
-    /// <summary>Checked here, too: two may have asked at once.</summary>
+    /// <summary>
+    /// Sets or cancels the downgrade target. The request is validated again here, because two clients may have sent
+    /// downgrade requests concurrently.
+    /// </summary>
     StoreError Downgrade(DowngradeTarget target)
     {
         var error =
@@ -250,15 +265,15 @@ sealed class CommandApplier(
         return error;
     }
 
-    /// <summary>etcd's membership answers carry no revision in their header.</summary>
-    ApplyResult Change(Entry entry)
+    /// <summary>Applies a membership change. As in etcd, the response header has no revision.</summary>
+    ApplyResult ApplyConfigChange(Entry entry)
     {
         if (
             ConfigChange.TryDecode(entry.Data) is not { } change
             || ProposalCheck.TryReadContext(change) is not { } context
             || !cluster.KeepsVoter(change.Kind, change.Node)
         )
-            return Refuse(entry.Index, requestId: 0);
+            return Skip(entry.Index, requestId: 0);
         cluster.Apply(change.Kind, change.Node, context.Member);
         var response = MemberResponses.For(change.Kind, change.Node, cluster.View);
         return new(entry.Index, context.RequestId, StoreError.None, new(store.Revision), response);
@@ -266,7 +281,7 @@ sealed class CommandApplier(
 
     ResponseHeader Header() => Responses.Header(store.Revision);
 
-    static bool IsRefusedWhenCorrupt(Operation operation) =>
+    static bool IsRejectedWhenCorrupt(Operation operation) =>
         operation
             is Operation.Put
                 or Operation.Txn

@@ -5,97 +5,114 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <param name="AnswerCost">Bytes of memory for the answer; at least what it will take while the state stays as it
-/// is.</param>
-/// <param name="Deletions">Keys that are deleted at most.</param>
-/// <param name="Looks">Keys that are looked at, as often as they are: a transaction of a few kilobytes can go through
-/// everything again and again, while everybody else's commands wait behind it.</param>
-public readonly record struct CommandCost(long AnswerCost, long Deletions, long Looks = 0)
+/// <summary>The estimated cost of applying a command.</summary>
+/// <param name="ResponseCost">
+/// An upper bound on the memory for the response, in bytes, provided that the state does not change.
+/// </param>
+/// <param name="Deletions">The maximum number of keys that the command deletes.</param>
+/// <param name="KeyVisits">
+/// The number of key visits, counting repeated visits. A transaction of a few kilobytes can scan the whole keyspace
+/// many times and block all other commands.
+/// </param>
+public readonly record struct CommandCost(long ResponseCost, long Deletions, long KeyVisits = 0)
 {
-    /// <summary>Some tenths of a second.</summary>
-    public const long LooksMax = 1_000_000;
+    /// <summary>The maximum number of key visits per command. This many visits take a few tenths of a second.</summary>
+    public const long MaxKeyVisits = 1_000_000;
 
-    /// <summary>Of two branches, of which one is taken: the heavier one counts. Looks are added, because both branches
-    /// are weighed again when the transaction is applied, and that may take as many.</summary>
-    internal static CommandCost OfEither(CommandCost a, CommandCost b) =>
-        new(Math.Max(a.AnswerCost, b.AnswerCost), Math.Max(a.Deletions, b.Deletions), a.Looks + b.Looks);
+    /// <summary>
+    /// Combines the costs of the two branches of a transaction. Only one branch runs, so the result uses the larger
+    /// response cost and deletion count. Key visits are added instead, because both branches are estimated again at
+    /// apply time, and estimating a branch can visit as many keys as running it.
+    /// </summary>
+    internal static CommandCost ForBranches(CommandCost a, CommandCost b) =>
+        new(Math.Max(a.ResponseCost, b.ResponseCost), Math.Max(a.Deletions, b.Deletions), a.KeyVisits + b.KeyVisits);
 
     public static CommandCost operator +(CommandCost a, CommandCost b) =>
-        new(a.AnswerCost + b.AnswerCost, a.Deletions + b.Deletions, a.Looks + b.Looks);
+        new(a.ResponseCost + b.ResponseCost, a.Deletions + b.Deletions, a.KeyVisits + b.KeyVisits);
 }
 
 /// <summary>
-/// Estimates the memory and time that a command needs before it is proposed, because a committed entry cannot be
-/// rejected. Sizes come from the index, so only values of earlier revisions are read.
+/// Estimates the memory and time that a command needs. The estimate is computed before the command is proposed, because
+/// a committed entry cannot be rejected. The sizes of current values come from the key index, so values are read only
+/// for earlier revisions.
 /// </summary>
-/// <param name="costMax">Counted no further than a little above it.</param>
-readonly struct CostEstimator(RangeReader reader, long costMax)
+/// <param name="maxCost">The response cost, in bytes, above which the estimator stops counting.</param>
+readonly struct CostEstimator(RangeReader reader, long maxCost)
 {
-    public CommandCost Weigh(Command command) =>
+    public CommandCost Estimate(Command command) =>
         command.OperationCase switch
         {
-            Operation.Put => new(Weigh(command.Put), 0),
-            Operation.DeleteRange => Weigh(command.DeleteRange),
-            Operation.Txn => Weigh(command.Txn),
+            Operation.Put => new(Estimate(command.Put), 0),
+            Operation.DeleteRange => Estimate(command.DeleteRange),
+            Operation.Txn => Estimate(command.Txn),
             _ => default,
         };
 
-    /// <summary>Which branch is taken is decided when the transaction is applied.</summary>
-    public CommandCost Weigh(TxnRequest request)
+    /// <summary>
+    /// Estimates the cost of a transaction. Both branches are considered because the branch is not chosen until the
+    /// transaction is applied.
+    /// </summary>
+    public CommandCost Estimate(TxnRequest request)
     {
-        var looks = 0L;
-        for (var i = 0; i < request.Compare.Count && looks <= CommandCost.LooksMax; i++)
-            looks += Looks(request.Compare[i]);
-        var weight = new CommandCost(0, 0, looks);
-        return looks > CommandCost.LooksMax
-            ? weight
-            : weight + CommandCost.OfEither(Weigh(request.Success), Weigh(request.Failure));
+        var visits = 0L;
+        for (var i = 0; i < request.Compare.Count && visits <= CommandCost.MaxKeyVisits; i++)
+            visits += KeyVisits(request.Compare[i]);
+        var total = new CommandCost(0, 0, visits);
+        return visits > CommandCost.MaxKeyVisits
+            ? total
+            : total + CommandCost.ForBranches(Estimate(request.Success), Estimate(request.Failure));
     }
 
     /// <summary>
-    /// Whether there are too many keys to look at by now. Very many may have come while the transaction was on its way:
-    /// one command can put back a hundred thousand. Every member that applies it has to say the same, so only keys are
-    /// counted: they do not depend on the member's memory, nor on how far its compaction is.
+    /// Returns whether the transaction would visit too many keys in the current state. The check is repeated at apply
+    /// time, because the keyspace can grow after the proposal. For example, a single restore command can add 100,000
+    /// keys. Every member must reach the same result, so only keys are counted. That count does not depend on a
+    /// member's memory or compaction progress.
     /// </summary>
-    /// <remarks>To count the keys of an old revision takes as long as to read them. So first it is asked whether there
-    /// can be as many at all: that depends on the member, and its answer does not.</remarks>
+    /// <remarks>
+    /// Counting the keys at an old revision takes as long as reading them, so a cheap upper bound is checked first. The
+    /// bound can differ between members, but the final result cannot.
+    /// </remarks>
     public static bool IsTooLong(RangeReader reader, TxnRequest request)
     {
-        var scales = new CostEstimator(reader, 0);
-        return scales.KeysOf(request, exactly: false) > CommandCost.LooksMax
-            && scales.KeysOf(request, exactly: true) > CommandCost.LooksMax;
+        var estimator = new CostEstimator(reader, 0);
+        return estimator.CountKeys(request, exactly: false) > CommandCost.MaxKeyVisits
+            && estimator.CountKeys(request, exactly: true) > CommandCost.MaxKeyVisits;
     }
 
-    /// <param name="exactly">Else it can be more, and takes O(log n) for each range.</param>
-    long KeysOf(TxnRequest request, bool exactly)
+    /// <summary>Counts the keys that a transaction visits.</summary>
+    /// <param name="exactly">If <c>false</c>, returns an upper bound in O(log n) time per range.</param>
+    long CountKeys(TxnRequest request, bool exactly)
     {
         var keys = 0L;
         foreach (var compare in request.Compare)
-            keys += KeysOf(compare);
-        return keys + Math.Max(KeysOf(request.Success, exactly), KeysOf(request.Failure, exactly));
+            keys += CountKeys(compare);
+        return keys + Math.Max(CountKeys(request.Success, exactly), CountKeys(request.Failure, exactly));
     }
 
-    long KeysOf(RepeatedField<RequestOp> operations, bool exactly)
+    long CountKeys(RepeatedField<RequestOp> operations, bool exactly)
     {
         var keys = 0L;
-        for (var i = 0; i < operations.Count && keys <= CommandCost.LooksMax; i++)
+        for (var i = 0; i < operations.Count && keys <= CommandCost.MaxKeyVisits; i++)
         {
             if (operations[i].RequestTxn is { } nested)
-                keys += KeysOf(nested, exactly);
+                keys += CountKeys(nested, exactly);
             else if (operations[i].RequestRange is { } range && reader.Check(range.Revision) == StoreError.None)
-                keys += KeysOf(range, exactly);
+                keys += CountKeys(range, exactly);
         }
         return keys;
     }
 
-    long KeysOf(Compare compare)
+    long CountKeys(Compare compare)
     {
         var range = new KeyRange(compare.Key.Span, compare.RangeEnd.Span);
         return range.IsSingle ? 0 : IndexReader.Count(reader.Root, range, reader.Current);
     }
 
-    /// <summary>Nothing for a single key, nor for a count without conditions.</summary>
-    long KeysOf(RangeRequest request, bool exactly)
+    /// <summary>
+    /// Counts the keys that a range request visits. Returns zero for a single key or an unfiltered count.
+    /// </summary>
+    long CountKeys(RangeRequest request, bool exactly)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         if (range.IsSingle || (request.CountOnly && !RangeReader.HasFilters(request)))
@@ -108,110 +125,129 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
         return request.Limit > 0 && RangeReader.IsPlain(request) ? Math.Min(request.Limit, keys) : keys;
     }
 
-    long Looks(Compare compare)
+    long KeyVisits(Compare compare)
     {
-        var keys = KeysOf(compare);
-        return compare.Target != Compare.Types.CompareTarget.Value || keys > CommandCost.LooksMax
+        var keys = CountKeys(compare);
+        return compare.Target != Compare.Types.CompareTarget.Value || keys > CommandCost.MaxKeyVisits
             ? keys
-            : keys + LooksAtValues(new(compare.Key.Span, compare.RangeEnd.Span), reader.Current);
+            : keys + ValueVisits(new(compare.Key.Span, compare.RangeEnd.Span), reader.Current);
     }
 
-    /// <summary>They are read, and compared, though the answer does not have them: a kilobyte takes as long as a look
-    /// at a key. So they are counted beyond what an answer may take.</summary>
-    long LooksAtValues(KeyRange range, long revision) =>
-        new CostEstimator(reader, CommandCost.LooksMax << 10).Weigh(range, revision) >> 10;
+    /// <summary>
+    /// Returns the cost of reading and comparing values, expressed in key visits. Reading one kilobyte takes about as
+    /// long as visiting one key. The response size limit does not bound this cost, because the values are not part of
+    /// the response.
+    /// </summary>
+    long ValueVisits(KeyRange range, long revision) =>
+        new CostEstimator(reader, CommandCost.MaxKeyVisits << 10).Estimate(range, revision) >> 10;
 
-    long Looks(RangeRequest request)
+    long KeyVisits(RangeRequest request)
     {
-        var keys = request.Revision > 0 ? LooksAtThePast(request) : KeysOf(request, exactly: true);
+        var keys = request.Revision > 0 ? HistoricalKeyVisits(request) : CountKeys(request, exactly: true);
         if (
             request.SortTarget != RangeRequest.Types.SortTarget.Value
-            || keys > CommandCost.LooksMax
+            || keys > CommandCost.MaxKeyVisits
             || (request.CountOnly && !RangeReader.HasFilters(request))
         )
             return keys;
         return keys
-            + LooksAtValues(
+            + ValueVisits(
                 new(request.Key.Span, request.RangeEnd.Span),
                 request.Revision > 0 ? request.Revision : reader.Current
             );
     }
 
-    /// <summary>The index has counts of the newest revision alone. At an old one even a count, or a range with a limit,
-    /// goes through all keys, those too that came later or are deleted.</summary>
-    long LooksAtThePast(RangeRequest request)
+    /// <summary>
+    /// Counts the key visits of a range request at a past revision. The index stores key counts only for the current
+    /// revision, so even a count-only request or a request with a limit scans the whole range. The scan includes
+    /// deleted keys and keys that were created later.
+    /// </summary>
+    long HistoricalKeyVisits(RangeRequest request)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         return range.IsSingle ? 0 : IndexReader.CountEntries(reader.Root, range);
     }
 
-    CommandCost Weigh(RepeatedField<RequestOp> operations)
+    CommandCost Estimate(RepeatedField<RequestOp> operations)
     {
-        var weight = default(CommandCost);
+        var total = default(CommandCost);
         for (
             var i = 0;
-            i < operations.Count && weight.Looks <= CommandCost.LooksMax && weight.AnswerCost <= costMax;
+            i < operations.Count && total.KeyVisits <= CommandCost.MaxKeyVisits && total.ResponseCost <= maxCost;
             i++
         )
-            weight += operations[i].RequestCase switch
+            total += operations[i].RequestCase switch
             {
-                RequestOp.RequestOneofCase.RequestRange => Weigh(operations[i].RequestRange),
-                RequestOp.RequestOneofCase.RequestPut => new(Weigh(operations[i].RequestPut), 0),
-                RequestOp.RequestOneofCase.RequestDeleteRange => Weigh(operations[i].RequestDeleteRange),
-                RequestOp.RequestOneofCase.RequestTxn => Weigh(operations[i].RequestTxn),
+                RequestOp.RequestOneofCase.RequestRange => Estimate(operations[i].RequestRange),
+                RequestOp.RequestOneofCase.RequestPut => new(Estimate(operations[i].RequestPut), 0),
+                RequestOp.RequestOneofCase.RequestDeleteRange => Estimate(operations[i].RequestDeleteRange),
+                RequestOp.RequestOneofCase.RequestTxn => Estimate(operations[i].RequestTxn),
                 _ => default,
             };
-        return weight;
+        return total;
     }
 
-    /// <summary>With ignore_value a few bytes of request copy a whole value.</summary>
-    long Weigh(PutRequest request) =>
-        request.PrevKv || request.IgnoreValue ? Weigh(new(request.Key.Span, []), reader.Current) : 0;
+    /// <summary>
+    /// Estimates the memory for a put. With ignore_value, a request of a few bytes copies an entire value.
+    /// </summary>
+    long Estimate(PutRequest request) =>
+        request.PrevKv || request.IgnoreValue ? Estimate(new(request.Key.Span, []), reader.Current) : 0;
 
-    CommandCost Weigh(DeleteRangeRequest request)
+    CommandCost Estimate(DeleteRangeRequest request)
     {
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         return new(
-            request.PrevKv ? Weigh(range, reader.Current) : 0,
+            request.PrevKv ? Estimate(range, reader.Current) : 0,
             range.IsSingle ? 1 : IndexReader.Count(reader.Root, range, reader.Current)
         );
     }
 
-    CommandCost Weigh(RangeRequest request)
+    CommandCost Estimate(RangeRequest request)
     {
         var error = reader.Check(request.Revision);
         if (error == StoreError.Compacted)
             return default;
-        // A revision that is still to come may be an old one when the transaction is applied.
-        var looks = Looks(request);
-        if (error != StoreError.None || request.CountOnly || looks > CommandCost.LooksMax)
-            return new(0, 0, looks);
-        var cost = Weigh(
+        // Count the key visits even if the requested revision does not exist yet, because it may exist by the time the
+        // transaction is applied.
+        var visits = KeyVisits(request);
+        if (error != StoreError.None || request.CountOnly || visits > CommandCost.MaxKeyVisits)
+            return new(0, 0, visits);
+        var cost = Estimate(
             new(request.Key.Span, request.RangeEnd.Span),
             request.Revision <= 0 ? reader.Current : request.Revision,
             request.Limit > 0 ? request.Limit : long.MaxValue,
-            isSelected: !RangeReader.IsPlain(request),
+            isSortedOrFiltered: !RangeReader.IsPlain(request),
             request.KeysOnly
         );
-        return new(cost, 0, looks);
+        return new(cost, 0, visits);
     }
 
-    long Weigh(
+    long Estimate(
         KeyRange range,
         long revision,
         long limit = long.MaxValue,
-        bool isSelected = false,
+        bool isSortedOrFiltered = false,
         bool keysOnly = false
     )
     {
-        var rows = new Rows(reader, revision, limit, isSelected, keysOnly, costMax);
+        var rows = new RowCostVisitor(reader, revision, limit, isSortedOrFiltered, keysOnly, maxCost);
         IndexReader.Walk(reader.Root, range, revision, descending: false, ref rows);
         return rows.Cost;
     }
 
-    /// <param name="isSelected">Any of the rows may be among the first: a limit holds for the largest.</param>
-    struct Rows(RangeReader reader, long revision, long limit, bool isSelected, bool keysOnly, long costMax)
-        : IEntryVisitor
+    /// <summary>Sums the response cost of the rows in a range.</summary>
+    /// <param name="isSortedOrFiltered">
+    /// Whether the range is sorted or filtered. In that case, any row can end up in the response, so the estimate
+    /// assumes that every returned row has the largest row size.
+    /// </param>
+    struct RowCostVisitor(
+        RangeReader reader,
+        long revision,
+        long limit,
+        bool isSortedOrFiltered,
+        bool keysOnly,
+        long maxCost
+    ) : IEntryVisitor
     {
         long count;
         long sum;
@@ -219,20 +255,20 @@ readonly struct CostEstimator(RangeReader reader, long costMax)
 
         public readonly long Cost =>
             count <= limit ? sum
-            : largest > costMax / limit ? Math.Min(sum, costMax + 1)
+            : largest > maxCost / limit ? Math.Min(sum, maxCost + 1)
             : Math.Min(sum, limit * largest);
 
         public bool Visit(in KeyEntry entry)
         {
-            if (!isSelected && count == limit)
+            if (!isSortedOrFiltered && count == limit)
                 return false;
             if (!entry.TryAt(revision, out var id))
                 return true;
-            // What compaction takes meanwhile is not answered either.
+            // A row that a concurrent compaction has deleted counts as empty, because it will not be in the response.
             var bytes = reader.EncodedSize(entry, id, keysOnly) ?? 0;
-            var cost = ResponseCost.Of(bytes);
+            var cost = ResponseCost.ForRow(bytes);
             (count, sum, largest) = (count + 1, sum + cost, Math.Max(largest, cost));
-            return Cost <= costMax;
+            return Cost <= maxCost;
         }
     }
 }

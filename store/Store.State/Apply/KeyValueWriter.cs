@@ -4,9 +4,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Put, DeleteRange and Txn on the writer's state, with the leases that keys hang
-/// on.</summary>
-sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLimit room) : ITxnOperations
+/// <summary>
+/// Applies Put, DeleteRange and Txn requests to the writer's state and keeps lease attachments up to date.
+/// </summary>
+sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLimit responseLimit) : ITxnOperations
 {
     public StoreError Check(in PutFields request)
     {
@@ -17,13 +18,13 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
             : StoreError.None;
     }
 
-    public PutResponse Put(PutRequest request) => Put(PutFields.Of(request));
+    public PutResponse Put(PutRequest request) => Put(PutFields.From(request));
 
-    /// <summary>The request was checked.</summary>
+    /// <summary>Applies a put. The request must already have passed <see cref="Check"/>.</summary>
     public PutResponse Put(in PutFields request)
     {
         var old = request.IgnoreValue || request.IgnoreLease || request.PrevKv ? store.Find(request.Key) : null;
-        var withPrevious = request.PrevKv && old is not null && HasRoomFor(old.Value);
+        var withPrevious = request.PrevKv && old is not null && TryReserve(old.Value);
         var oldRow =
             request.IgnoreValue ? store.RowOf(old!.Value)
             : withPrevious ? RowForResponse(old!.Value)
@@ -58,17 +59,17 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
 
     public RangeResponse Range(RangeRequest request)
     {
-        if (!room.IsAwaited || room.IsExceeded)
+        if (!responseLimit.IsAwaited || responseLimit.IsExceeded)
             return new();
         try
         {
-            var result = store.Reader.Range(request, room.Left);
+            var result = store.Reader.Range(request, responseLimit.Remaining);
             Invariant.Require(result is not null);
-            return room.Take(result);
+            return responseLimit.Reserve(result);
         }
         catch (EngineException e) when (e.IsCorruption)
         {
-            room.AbandonAsCorrupt();
+            responseLimit.AbandonAsCorrupt();
             return new();
         }
     }
@@ -78,7 +79,7 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         response = null;
         if (CostEstimator.IsTooLong(store.Reader, request))
             return StoreError.TransactionTooLong;
-        var plan = TxnPlan.Make(store.Reader, request);
+        var plan = TxnPlan.Create(store.Reader, request);
         Invariant.Require(plan is not null);
         var error = plan.Check(store.Reader, leases, request);
         if (error != StoreError.None)
@@ -99,7 +100,7 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
 
     void Delete(in KeyEntry entry, bool withPrevious, DeleteRangeResponse response)
     {
-        if (withPrevious && HasRoomFor(entry) && RowForResponse(entry) is { } row)
+        if (withPrevious && TryReserve(entry) && RowForResponse(entry) is { } row)
             response.PrevKvs.Add(Responses.KeyValueOf(row));
         store.Delete(entry);
         if (entry.Change.Lease != 0)
@@ -107,7 +108,10 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         response.Deleted++;
     }
 
-    /// <summary>Null if the row is corrupt. That fails one response; it must not stop all later writes.</summary>
+    /// <summary>
+    /// Reads a row for a response, or returns <c>null</c> if the row is corrupt. A corrupt row causes only this
+    /// response to fail and must not block later writes.
+    /// </summary>
     ReadOnlyMemory<byte>? RowForResponse(in KeyEntry entry)
     {
         try
@@ -116,12 +120,12 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         }
         catch (EngineException e) when (e.IsCorruption)
         {
-            room.AbandonAsCorrupt();
+            responseLimit.AbandonAsCorrupt();
             return null;
         }
     }
 
-    bool HasRoomFor(in KeyEntry entry) => room.Take(RangeReader.EncodedSize(entry, keysOnly: false));
+    bool TryReserve(in KeyEntry entry) => responseLimit.Reserve(RangeReader.EncodedSize(entry, keysOnly: false));
 
     void Reattach(ReadOnlySpan<byte> key, KeyEntry? previous, long lease)
     {

@@ -3,17 +3,21 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>Reads a command back from the log.</summary>
+/// <summary>Parses commands from log entries.</summary>
 public static class LoggedCommand
 {
-    /// <summary>More than any request can have.</summary>
-    const int LevelsMost = 1_000;
+    /// <summary>The recursion limit for parsing, which exceeds the nesting depth of any request.</summary>
+    const int MaxNestingDepth = 1_000;
 
     /// <summary>
-    /// A request may be nested as deep as protobuf reads, a hundred levels. In the command it stands a level deeper.
-    /// What has come into the log must be read: a member that cannot ends, and at each start again.
+    /// Parses a command with a raised recursion limit. A request can use all 100 nesting levels that protobuf allows by
+    /// default, and wrapping the request in a command adds one more level. Every logged command must be parseable, or
+    /// members would crash at each startup.
     /// </summary>
-    /// <returns>Null for what is no command in any version: the same bytes are none on every member.</returns>
+    /// <returns>
+    /// The command, or <c>null</c> if the data is not a valid command in any software version. The result is the same
+    /// on every member.
+    /// </returns>
     public static Command? TryRead(ReadOnlyMemory<byte> data)
     {
         try
@@ -30,10 +34,10 @@ public static class LoggedCommand
     {
         try
         {
-#pragma warning disable RS0030 // Protobuf takes its limits with a stream alone; this one is memory.
+#pragma warning disable RS0030 // Protobuf accepts parser limits only for streams, and a MemoryStream does no I/O.
             using var bytes = new MemoryStream(data.ToArray(), writable: false);
 #pragma warning restore RS0030
-            using var input = CodedInputStream.CreateWithLimits(bytes, int.MaxValue, LevelsMost);
+            using var input = CodedInputStream.CreateWithLimits(bytes, int.MaxValue, MaxNestingDepth);
             return Command.Parser.ParseFrom(input);
         }
         catch (InvalidProtocolBufferException)
@@ -43,16 +47,20 @@ public static class LoggedCommand
     }
 
     /// <summary>
-    /// Whether the entry has an operation that only a later version knows. A member that finds one in its log has to
-    /// end, so it must not take one from another. Most commands are told by their fields' numbers alone.
+    /// Returns whether the entry contains an operation that only a later software version supports. A member must not
+    /// accept such an entry from a peer, because the member has to exit if the entry appears in its log. Most commands
+    /// can be classified by their field numbers without a full parse.
     /// </summary>
-    public static bool IsOfLaterVersion(ReadOnlyMemory<byte> data) =>
-        !data.IsEmpty && !NamesOperation(data.Span) && TryRead(data) is { } command && IsOfLaterVersion(command);
+    public static bool IsFromLaterVersion(ReadOnlyMemory<byte> data) =>
+        !data.IsEmpty && !HasKnownOperation(data.Span) && TryRead(data) is { } command && IsFromLaterVersion(command);
 
-    internal static bool IsOfLaterVersion(Command command) =>
+    internal static bool IsFromLaterVersion(Command command) =>
         command.OperationCase == Command.OperationOneofCase.None && HasUnknownFields(command);
 
-    /// <summary>Protobuf keeps fields that it does not know, and tells of them by the size alone.</summary>
+    /// <summary>
+    /// Returns whether the command has unknown fields. Protobuf preserves unknown fields, but they can be detected only
+    /// by their effect on the message size.
+    /// </summary>
     static bool HasUnknownFields(Command command)
     {
         var known = new Command
@@ -65,8 +73,11 @@ public static class LoggedCommand
         return command.CalculateSize() != known.CalculateSize();
     }
 
-    /// <summary>False also for what is written in an unusual way: protobuf has the word then.</summary>
-    static bool NamesOperation(ReadOnlySpan<byte> command)
+    /// <summary>
+    /// Returns whether the encoded command contains a known operation field. Also returns <c>false</c> for unusual
+    /// encodings, which are left to the protobuf parser.
+    /// </summary>
+    static bool HasKnownOperation(ReadOnlySpan<byte> command)
     {
         const ulong Number = 0,
             Message = 2;
@@ -84,13 +95,15 @@ public static class LoggedCommand
                 default:
                     return false;
             }
-            if (!Varint.TryTake(ref command, length, out _))
+            if (!Varint.TryReadBytes(ref command, length, out _))
                 return false;
         }
         return false;
     }
 
-    /// <summary>The numbers of the operations have no gaps but the one in the middle.</summary>
+    /// <summary>
+    /// Returns whether a field number identifies an operation. Operation numbers form two contiguous ranges.
+    /// </summary>
     static bool IsOperation(ulong field) =>
         field
             is >= Command.PutFieldNumber

@@ -3,14 +3,15 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// A view and the engine as of the same entry of the log, held for readers that take their time: streams, and snapshots
-/// of the whole state. Its rows stay readable however far compaction goes. Dispose it soon: the engine keeps the space
-/// of what was deleted meanwhile.
+/// Pairs a state view with an engine snapshot at the same log index. It is used by long-running readers, such as
+/// streams and full snapshots. The rows remain readable regardless of compaction. Dispose the view promptly, because
+/// the engine cannot reclaim the space of deleted rows while the view is open.
 /// </summary>
 /// <remarks>
-/// Why the snapshot holds every row of the view: both are of one entry. What compaction may delete of a view's rows it
-/// deletes after a later entry has asked for it, and an entry is there in the same batch of the engine as the last
-/// of its effects. Rows of a command that is not done yet may be there, too: no view knows of them.
+/// The engine snapshot contains every row of the view, because both reflect the same log entry. This relies on two
+/// invariants. First, compaction deletes rows of a view only after a later entry has requested that compaction. Second,
+/// the applied index is written in the same engine batch as the last change that its entry makes. The snapshot may also
+/// contain rows of a partially applied command, but no view references those rows.
 /// </remarks>
 public sealed class PinnedView : IDisposable
 {
@@ -38,55 +39,57 @@ public sealed class PinnedView : IDisposable
 
     internal RangeReader Reader { get; }
 
-    /// <summary>In order of their ids, as unsigned numbers; without their keys.</summary>
+    /// <summary>The leases, ordered by ID as an unsigned number. Attached keys are not included.</summary>
     public IEnumerable<LeaseInfo> Leases =>
         LeaseTable.Read(snapshot.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)));
 
-    /// <summary>When revisions were made.</summary>
-    public RevisionTimeReader Times => new((from, to) => snapshot.Scan(Table.Meta, from, to));
+    /// <summary>A reader that maps between revisions and wall-clock times.</summary>
+    public RevisionTimeReader RevisionTimes => new((from, to) => snapshot.Scan(Table.Meta, from, to));
 
-    /// <summary>Those after a revision, in order.</summary>
+    /// <summary>Returns the timestamped revisions after the given revision, in ascending order.</summary>
     internal IEnumerable<TimedRevision> TimedRevisions(Revision after) =>
         snapshot
-            .Scan(Table.Meta, MetaKeys.Time(after.Next), MetaKeys.EndOf(MetaKeys.Times))
-            .Select(row => TimedRevision.Decode(new((long)MetaKeys.NumberIn(row.Key)), row.Value));
+            .Scan(Table.Meta, MetaKeys.RevisionTime(after.Next), MetaKeys.EndOf(MetaKeys.RevisionTimes))
+            .Select(row => TimedRevision.Decode(new((long)MetaKeys.ReadNumber(row.Key)), row.Value));
 
     /// <summary>
-    /// The rows of many changes, read in the order in which they stand: one by one, each would be another look into the
-    /// engine. Those are left out that are in memory anyway, that would take more than the bytes, and
-    /// <see cref="RowId.None"/>.
+    /// Reads many rows in storage order, which avoids a separate engine lookup for each row. Cached rows and
+    /// <see cref="RowId.None"/> entries are skipped. Once more than <paramref name="maxBytes"/> bytes have been read,
+    /// all remaining rows are skipped as well.
     /// </summary>
-    /// <returns>In the order of the ids; null for what was left out.</returns>
-    internal ReadOnlyMemory<byte>?[] RowsOf(RowId[] ids, long bytesMax)
+    /// <returns>The rows in the order of <paramref name="ids"/>, with <c>null</c> for each skipped row.</returns>
+    internal ReadOnlyMemory<byte>?[] ReadRows(RowId[] ids, long maxBytes)
     {
         var rows = new ReadOnlyMemory<byte>?[ids.Length];
-        var (places, count) = (new int[ids.Length], 0);
+        var (positions, count) = (new int[ids.Length], 0);
         for (var i = 0; i < ids.Length; i++)
             if (!ids[i].IsNone && published.Cache.Find(ids[i]) is null)
-                places[count++] = i;
+                positions[count++] = i;
         if (count == 0)
             return rows;
-        Array.Resize(ref places, count);
-        var inOrder = Array.ConvertAll(places, i => ids[i]);
-        Array.Sort(inOrder, places);
+        Array.Resize(ref positions, count);
+        var inOrder = Array.ConvertAll(positions, i => ids[i]);
+        Array.Sort(inOrder, positions);
         var (next, packed) = (0, new PackedRows());
         foreach (var row in snapshot.Values(Table.Revisions, inOrder.Select(Row.EngineKey)))
         {
             if (row is not null)
-                rows[places[next]] = packed.Add(Row.Checked(row));
+                rows[positions[next]] = packed.Add(Row.Checked(row));
             next++;
-            if ((bytesMax -= row?.Length ?? 0) < 0)
+            if ((maxBytes -= row?.Length ?? 0) < 0)
                 break;
         }
         return rows;
     }
 
-    /// <summary>Null when the writer has moved on between the two, which it does in the time of one batch: try again
-    /// with the newest view.</summary>
+    /// <summary>
+    /// Tries to pin a view. Returns <c>null</c> if the writer committed another batch after the view was published and
+    /// before the engine snapshot was taken. In that case, the caller should retry with the latest view.
+    /// </summary>
     internal static PinnedView? TryPin(StateView view, ViewSources published, RangeReader reader)
     {
         var snapshot = published.Engine.Snapshot();
-        var applied = StateMetadata.Of(snapshot.Get(Table.Meta, MetaKeys.Applied));
+        var applied = StateMetadata.FromRow(snapshot.Get(Table.Meta, MetaKeys.Applied));
         if (applied.Index == view.Applied.Value)
             return new(view, published, snapshot, reader, applied);
         snapshot.Dispose();
@@ -94,10 +97,10 @@ public sealed class PinnedView : IDisposable
     }
 
     /// <summary>
-    /// CRC-32C of what a revision changed. Two histories that have a revision in common but not its content tell
-    /// themselves apart by it; none for a revision without changes, as a raised one is.
+    /// Returns the CRC-32C of the changes in a revision. The checksum distinguishes two histories that contain the same
+    /// revision number with different content. A revision without changes, such as a bumped revision, has no checksum.
     /// </summary>
-    public uint MarkOf(Revision revision)
+    public uint RevisionChecksum(Revision revision)
     {
         var crc = Crc32C.Start;
         foreach (var (key, row) in Scan(revision, revision.Next))
@@ -105,12 +108,14 @@ public sealed class PinnedView : IDisposable
         return Crc32C.Finish(crc);
     }
 
-    /// <summary>CRC-32C over keys and values up to this view's revision, as etcd computes HashKV.</summary>
+    /// <summary>
+    /// Returns the CRC-32C of all keys and values up to this view's revision, computed like etcd's HashKV.
+    /// </summary>
     public uint HashKv() => HashReader.Hash(RowsUpTo, Reader, Reader.Current)!.Value.Hash;
 
     /// <summary>
-    /// HashKV of the revision of a compaction, as it was right before it. For those of
-    /// <see cref="StateView.Compactions"/>.
+    /// Returns the HashKV result for the compacted revision, computed as if the given compaction had not happened yet.
+    /// The compaction must be listed in <see cref="StateView.Compactions"/>.
     /// </summary>
     public HashResult HashKvBefore(Compaction compaction) =>
         HashReader
@@ -118,15 +123,15 @@ public sealed class PinnedView : IDisposable
             .Value;
 
     /// <summary>
-    /// The changes after a revision, in the order in which they were made. The newest are those in memory, as watchers
-    /// read them: what a backup agent asks for every few seconds is mostly these, and rows copied out of the engine
-    /// would have all requests wait for the collector sooner.
+    /// Returns the changes after a revision, in revision order. Recent changes are read from the in-memory event buffer
+    /// that watchers use. A backup agent requests recent changes every few seconds, and copying them out of the engine
+    /// each time would trigger more garbage collections.
     /// </summary>
     internal IEnumerable<(RowId Id, ReadOnlyMemory<byte> Row)> Rows(Revision after)
     {
         var recent = published.Tail.Newest(after.Value, View.Revision.Value);
-        Revision behind = new(View.Revision.Value + 1 - recent.Count);
-        foreach (var (key, row) in Scan(after.Next, behind))
+        Revision firstRecent = new(View.Revision.Value + 1 - recent.Count);
+        foreach (var (key, row) in Scan(after.Next, firstRecent))
             yield return (Row.ReadKey(key), Row.Checked(row));
         for (var i = recent.Count - 1; i >= 0; i--)
             foreach (var change in recent[i])
@@ -141,17 +146,17 @@ public sealed class PinnedView : IDisposable
     public void Dispose() => snapshot.Dispose();
 }
 
-/// <summary>Many small rows that are held for a while, in few arrays: the collector looks at each array.</summary>
+/// <summary>Packs many small, temporarily retained rows into a few arrays to reduce garbage collection work.</summary>
 sealed class PackedRows
 {
     const int ArrayBytes = 64 << 10,
-        SmallBytesMax = 4 << 10;
+        MaxSmallBytes = 4 << 10;
 
     Memory<byte> free;
 
     public ReadOnlyMemory<byte> Add(byte[] row)
     {
-        if (row.Length > SmallBytesMax)
+        if (row.Length > MaxSmallBytes)
             return row;
         if (free.Length < row.Length)
             free = GC.AllocateUninitializedArray<byte>(ArrayBytes);
@@ -162,8 +167,10 @@ sealed class PackedRows
     }
 }
 
-/// <summary>Rows as of an engine's snapshot. What a long reader misses is not noted for the cache: it would push out
-/// what others need.</summary>
+/// <summary>
+/// Reads rows from an engine snapshot. Cache misses are not added to the cache, so that a long scan does not evict rows
+/// that other requests need.
+/// </summary>
 sealed class SnapshotRows(IEngineSnapshot snapshot, ValueCache cache) : RowSource(cache)
 {
     protected override ReadOnlyMemory<byte>? Fetch(RowId id, bool isNewest)

@@ -9,60 +9,67 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 namespace Store.State;
 
 /// <summary>
-/// What may enter the log. All members apply each entry, and again at each start: one that cannot be applied would end
-/// them all for ever. Commands of this member's clients were checked at its door. Those that another member forwards
-/// were not, if that member lies.
+/// Validates entries before they are appended to the Raft log. Every member applies every entry and replays it at
+/// startup, so an entry that cannot be applied would put the whole cluster in a crash loop. Requests from this member's
+/// clients are validated on arrival, but a faulty peer can forward proposals that were never validated.
 /// </summary>
 public static class ProposalCheck
 {
-    /// <summary>In one byte, before the version's text.</summary>
-    const int VersionBytesMax = byte.MaxValue;
+    /// <summary>The maximum length of a version string, which is stored with a one-byte length prefix.</summary>
+    const int MaxVersionBytes = byte.MaxValue;
 
-    /// <summary>Each transaction may have so many: the member that forwards may have been started with a larger
-    /// --max-txn-ops, and makes some by itself.</summary>
-    public const int OperationsLeast = 1_024;
+    /// <summary>
+    /// A forwarded transaction may always contain this many operations, even if this member's --max-txn-ops is lower.
+    /// The forwarding member may have a higher limit, and it also generates some transactions internally.
+    /// </summary>
+    public const int MinOperations = 1_024;
 
-    /// <summary>Why the leader must not take the forwarded entry into the log; null when it may.</summary>
-    /// <param name="operationsMax">See <see cref="RequestValidation.CheckTxn"/>.</param>
-    public static string? FlawOf(ProposedEntry entry, int operationsMax)
+    /// <summary>
+    /// Returns the reason why the leader must reject a forwarded entry, or <c>null</c> if the entry is valid.
+    /// </summary>
+    /// <param name="maxOperations">The transaction size limit. See <see cref="RequestValidation.CheckTxn"/>.</param>
+    public static string? Validate(ProposedEntry entry, int maxOperations)
     {
         if (entry.Kind != EntryKind.Normal)
-            return "changes of membership are asked for, and the leader proposes them";
+            return "only the leader may propose membership changes";
         if (entry.Data.IsEmpty)
-            return "it is empty";
+            return "the entry is empty";
         if (PutCommand.TryRead(entry.Data.Span, out _, out _, out var put))
-            return Words(RequestValidation.CheckPut(put));
+            return Describe(RequestValidation.CheckPut(put));
         if (LoggedCommand.TryRead(entry.Data) is not { } command)
-            return "it is no command";
+            return "the entry is not a valid command";
         return command.OperationCase switch
         {
-            Operation.None => "it has no operation that this version knows",
+            Operation.None => "the command has no operation that this version supports",
             Operation.LeaseCheckpoint
             or Operation.ClusterVersion
             or Operation.Divergence
             or Operation.RevisionTime
-            or Operation.Incarnation => $"{command.OperationCase} is for the leader alone",
-            _ when !IsApplicable(command) => $"its {command.OperationCase} cannot be applied",
-            _ => Words(Check(command, Math.Max(operationsMax, OperationsLeast))),
+            or Operation.Incarnation => $"only the leader may propose {command.OperationCase}",
+            _ when !IsApplicable(command) => $"the {command.OperationCase} command cannot be applied",
+            _ => Describe(Check(command, Math.Max(maxOperations, MinOperations))),
         };
     }
 
     /// <summary>
-    /// Whether some version can apply the command. Nothing but its bytes decides: members that judged otherwise would
-    /// have different states.
+    /// Returns whether the command is valid in at least one software version. The result must depend only on the
+    /// command's bytes, or members would diverge.
     /// </summary>
     internal static bool IsApplicable(Command command) =>
         command.OperationCase switch
         {
-            Operation.None => LoggedCommand.IsOfLaterVersion(command),
+            Operation.None => LoggedCommand.IsFromLaterVersion(command),
             Operation.Txn => HasOperations(command.Txn),
             Operation.MemberAttributes => command.MemberAttributes.Version is var version
-                && version.Length <= VersionBytesMax
+                && version.Length <= MaxVersionBytes
                 && Ascii.IsValid(version),
             _ => true,
         };
 
-    /// <summary>Null when nobody can read who is meant.</summary>
+    /// <summary>
+    /// Parses the context of a membership change, which identifies the member. Returns <c>null</c> if the context is
+    /// malformed.
+    /// </summary>
     internal static MemberChange? TryReadContext(ConfigChange change)
     {
         try
@@ -75,19 +82,21 @@ public static class ProposalCheck
         }
     }
 
-    /// <summary>Of a change of membership that somebody asks for. MemberNotFound: it names nobody. Its URLs are for the
-    /// caller, who knows what a member can be started with.</summary>
+    /// <summary>
+    /// Validates a requested membership change. Returns <c>MemberNotFound</c> if the change does not identify a member.
+    /// The URLs are not validated here, because only the caller knows which URLs a member accepts at startup.
+    /// </summary>
     public static StoreError Check(ConfigChangeKind kind, MemberChange change) =>
         kind > ConfigChangeKind.Update || change.RequestId == 0 || change.Member is not { ID: not 0 }
             ? StoreError.MemberNotFound
             : StoreError.None;
 
-    static StoreError Check(Command command, int operationsMax) =>
+    static StoreError Check(Command command, int maxOperations) =>
         command.OperationCase switch
         {
             Operation.Put => RequestValidation.CheckPut(command.Put),
             Operation.DeleteRange => RequestValidation.CheckDeleteRange(command.DeleteRange),
-            Operation.Txn => RequestValidation.CheckTxn(command.Txn, operationsMax),
+            Operation.Txn => RequestValidation.CheckTxn(command.Txn, maxOperations),
             Operation.LeaseGrant when command.LeaseGrant is { ID: 0 } or { TTL: <= 0 } => StoreError.LeaseNotFound,
             Operation.UserAdd => RequestValidation.CheckName(command.UserAdd.Name),
             Operation.RoleAdd => RequestValidation.CheckName(command.RoleAdd.Name),
@@ -99,11 +108,12 @@ public static class ProposalCheck
             _ => StoreError.None,
         };
 
-    static string? Words(StoreError error) => error == StoreError.None ? null : $"its request is refused: {error}";
+    static string? Describe(StoreError error) => error == StoreError.None ? null : $"the request is invalid: {error}";
 
-    static bool HasOperations(TxnRequest request) => HaveCases(request.Success) && HaveCases(request.Failure);
+    static bool HasOperations(TxnRequest request) =>
+        AllHaveRequests(request.Success) && AllHaveRequests(request.Failure);
 
-    static bool HaveCases(RepeatedField<RequestOp> operations)
+    static bool AllHaveRequests(RepeatedField<RequestOp> operations)
     {
         foreach (var operation in operations)
         {

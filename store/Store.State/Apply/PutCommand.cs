@@ -3,16 +3,18 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Reads a logged put in place, without allocating protobuf objects. Puts are most of what is applied.
+/// Reads a put command directly from a log entry, without allocating protobuf objects. Most applied commands are puts.
 /// </summary>
 public static class PutCommand
 {
-    // Field number and wire type of replicated.Command.
+    // Each tag combines a field number of replicated.Command with its wire type.
     const byte RequestIdTag = 1 << 3,
         QuotaTag = 4 << 3,
         PutTag = 10 << 3 | 2;
 
-    /// <summary>Of any command, for it stands first; zero where there is none.</summary>
+    /// <summary>
+    /// Returns the request ID of any command, or zero if it has none. The ID is always the first field.
+    /// </summary>
     public static ulong RequestIdOf(Entry entry)
     {
         var data = entry.Data.Span;
@@ -22,8 +24,10 @@ public static class PutCommand
         return Varint.TryRead(ref data, out var id) ? id : 0;
     }
 
-    /// <summary>False for any other command, and for puts that carry more than this knows: read those with
-    /// protobuf.</summary>
+    /// <summary>
+    /// Tries to read a put command. Returns <c>false</c> for other commands and for puts with additional fields, which
+    /// must be parsed with protobuf.
+    /// </summary>
     internal static bool TryRead(
         ReadOnlySpan<byte> command,
         out ulong requestId,
@@ -47,7 +51,7 @@ public static class PutCommand
                 case QuotaTag:
                     quotaBytes = (long)number;
                     break;
-                // The operation comes last.
+                // The operation is always the last field.
                 case PutTag:
                     return number == (ulong)command.Length && PutFields.TryRead(command, out put);
                 default:

@@ -3,12 +3,12 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.State;
 
 /// <summary>
-/// A PutRequest with its bytes where they stand. Most of what a store is asked to write is puts: to read one from the
-/// wire and from the log without building protobuf's objects halves what it allocates.
+/// A PutRequest whose key and value point into the original buffer. Most writes are puts, and reading them from the
+/// wire and the log without creating protobuf objects halves their allocations.
 /// </summary>
 public ref struct PutFields
 {
-    // Field number and wire type of etcdserverpb.PutRequest.
+    // Each tag combines a field number of etcdserverpb.PutRequest with its wire type.
     const byte KeyTag = 1 << 3 | 2,
         ValueTag = 2 << 3 | 2,
         LeaseTag = 3 << 3,
@@ -28,7 +28,7 @@ public ref struct PutFields
 
     public bool IgnoreLease { get; private set; }
 
-    public static PutFields Of(PutRequest request) =>
+    public static PutFields From(PutRequest request) =>
         new()
         {
             Key = request.Key.Span,
@@ -39,8 +39,10 @@ public ref struct PutFields
             IgnoreLease = request.IgnoreLease,
         };
 
-    /// <summary>False for everything that is not plainly a PutRequest of known fields: protobuf's own parser has the
-    /// word then.</summary>
+    /// <summary>
+    /// Tries to read a PutRequest that has only known fields. If this method returns <c>false</c>, the caller must fall
+    /// back to the protobuf parser.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> message, out PutFields fields)
     {
         fields = default;
@@ -52,10 +54,10 @@ public ref struct PutFields
                 return false;
             switch (tag)
             {
-                case KeyTag when Varint.TryTake(ref message, number, out var key):
+                case KeyTag when Varint.TryReadBytes(ref message, number, out var key):
                     fields.Key = key;
                     break;
-                case ValueTag when Varint.TryTake(ref message, number, out var value):
+                case ValueTag when Varint.TryReadBytes(ref message, number, out var value):
                     fields.Value = value;
                     break;
                 case LeaseTag:

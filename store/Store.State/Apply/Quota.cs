@@ -5,65 +5,76 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The quota on live bytes. A write that does not fit is refused and raises NOSPACE, which refuses all
-/// other writes that need space until there is room again for the one that was refused; deletions and compaction always
-/// work.
+/// Enforces the storage quota, which applies to live bytes. A write that exceeds the quota is rejected and raises the
+/// NOSPACE alarm. The alarm blocks all writes that need space until there is enough room for the rejected write.
+/// Deletions and compaction are always allowed.
 /// </summary>
 /// <remarks>
-/// Why not clear as soon as usage lies below the quota: a put of 1 MiB that is refused with 0.5 MiB left would raise an
-/// alarm that is gone with the next command, and nobody would ever see it. The part of the quota to wait for is
-/// bounded, or a put larger than the quota would keep the alarm for ever. That one leaves an alarm, too: until the next
-/// command, which finds room.
+/// Being below the quota is not enough to clear the alarm. For example, suppose that a 1 MiB put is rejected while 0.5
+/// MiB is free. Usage is still below the quota, so the next command would clear the alarm before an administrator could
+/// see it.
+/// The free space that is required to clear the alarm is capped at a fraction of the quota. Without the cap, a put that
+/// is larger than the quota would keep the alarm active forever. Such a put still raises the alarm, and the next
+/// command clears the alarm if enough space is free.
 /// </remarks>
 sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
 {
-    const int HeadroomShare = 8;
+    const int HeadroomDivisor = 8;
 
-    bool refusedJustNow;
+    bool justRejected;
 
-    /// <summary>What the refused write would have needed; zero when the alarm does not stand or was raised by
-    /// hand.</summary>
-    public long RefusedCost { get; set; }
+    /// <summary>
+    /// The number of bytes that the rejected write needed, or zero if the alarm is inactive or was raised manually.
+    /// </summary>
+    public long RejectedCost { get; set; }
 
-    /// <summary>Of keys, with what is not compacted yet, and of leases.</summary>
+    /// <summary>The bytes used by leases and keys, including uncompacted history.</summary>
     public long LiveBytes => store.Space.Live + leases.LiveBytes;
 
-    /// <summary>NoSpace when a write that needs so much may not be done.</summary>
+    /// <summary>
+    /// Checks a write of <paramref name="cost"/> bytes against the quota and returns <c>NoSpace</c> if it must be
+    /// rejected.
+    /// </summary>
     public StoreError Admit(long cost, long quotaBytes)
     {
         if (cost == 0)
             return StoreError.None;
         if (cluster.View.IsDiskFull)
             return StoreError.NoSpace;
-        var isFull = cluster.View.IsFull && !Clear(cost, quotaBytes);
+        var isFull = cluster.View.IsFull && !TryClearAlarm(cost, quotaBytes);
         if (!isFull && (quotaBytes == 0 || LiveBytes + cost <= quotaBytes))
             return StoreError.None;
-        refusedJustNow = true;
+        justRejected = true;
         if (!isFull)
         {
-            RefusedCost = cost;
-            cluster.Raise(Speaker, AlarmType.Nospace);
+            RejectedCost = cost;
+            cluster.Raise(AlarmMemberId, AlarmType.Nospace);
         }
         return StoreError.NoSpace;
     }
 
-    /// <summary>After each command: lowers the alarm that <see cref="Admit"/> raised.</summary>
-    public void Settle(long quotaBytes)
+    /// <summary>
+    /// Clears the alarm raised by <see cref="Admit"/> if enough space is free. Called after each command.
+    /// </summary>
+    public void ClearAlarmIfResolved(long quotaBytes)
     {
-        if (!refusedJustNow)
-            Clear(cost: 0, quotaBytes);
-        refusedJustNow = false;
+        if (!justRejected)
+            TryClearAlarm(cost: 0, quotaBytes);
+        justRejected = false;
     }
 
-    /// <summary>Lowers the alarm if there is room again, for a write that needs so much, too.</summary>
-    bool Clear(long cost, long quotaBytes)
+    /// <summary>
+    /// Clears the alarm if there is enough free space for both the rejected write and a write of
+    /// <paramref name="cost"/> bytes.
+    /// </summary>
+    bool TryClearAlarm(long cost, long quotaBytes)
     {
-        if (RefusedCost == 0)
+        if (RejectedCost == 0)
             return false;
-        var room = quotaBytes - LiveBytes;
-        if (quotaBytes != 0 && room < Math.Max(cost, Math.Min(RefusedCost, quotaBytes / HeadroomShare)))
+        var freeBytes = quotaBytes - LiveBytes;
+        if (quotaBytes != 0 && freeBytes < Math.Max(cost, Math.Min(RejectedCost, quotaBytes / HeadroomDivisor)))
             return false;
-        RefusedCost = 0;
+        RejectedCost = 0;
         foreach (var alarm in cluster.View.Alarms)
             if (
                 alarm.Alarm == AlarmType.Nospace
@@ -73,7 +84,9 @@ sealed class Quota(MvccStore store, LeaseTable leases, ClusterTable cluster)
         return true;
     }
 
-    /// <summary>Space runs out on all members at once; the alarm needs one name, and the first member's is the same
-    /// everywhere.</summary>
-    NodeId Speaker => cluster.View.Members.Keys.FirstOrDefault();
+    /// <summary>
+    /// The member that the alarm is attributed to. The quota is exceeded on all members at once, but an alarm needs a
+    /// single member ID. The first member in the list is used, because every replica then selects the same ID.
+    /// </summary>
+    NodeId AlarmMemberId => cluster.View.Members.Keys.FirstOrDefault();
 }

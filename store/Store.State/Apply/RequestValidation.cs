@@ -7,69 +7,85 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State;
 
 /// <summary>
-/// What can be said of a request by looking at it alone. The server asks before it reads or
-/// proposes; apply relies on it.
+/// Provides the request checks that do not depend on state. The server runs these checks before it serves a read or
+/// proposes a write. The apply path assumes that the checks have passed.
 /// </summary>
 public static class RequestValidation
 {
-    /// <summary>About 285 years.</summary>
-    internal const long LeaseTtlMaxSeconds = 9_000_000_000;
+    /// <summary>The maximum lease TTL, which is about 285 years.</summary>
+    internal const long MaxLeaseTtlSeconds = 9_000_000_000;
 
-    /// <summary>Of a key in bbolt, as which etcd keeps the names of users and roles: it ends at a longer one.</summary>
-    const int NameBytesMax = 32_768;
+    /// <summary>
+    /// The maximum length of a user or role name. etcd stores these names as bbolt keys and crashes on a longer key.
+    /// </summary>
+    const int MaxNameBytes = 32_768;
 
-    /// <summary>KeyNotProvided, InvalidSortOption.</summary>
+    /// <summary>Validates a range request. Can return <c>KeyNotProvided</c> or <c>InvalidSortOption</c>.</summary>
     public static StoreError CheckRange(RangeRequest request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided : CheckSort(request);
 
-    /// <summary>InvalidSortOption.</summary>
+    /// <summary>Returns <c>InvalidSortOption</c> if the sort order or sort target is unknown.</summary>
     public static StoreError CheckSort(RangeRequest request) =>
         request.SortOrder is < SortOrder.None or > SortOrder.Descend
         || request.SortTarget is < SortTarget.Key or > SortTarget.Value
             ? StoreError.InvalidSortOption
             : StoreError.None;
 
-    /// <summary>The range is sorted or filtered: all of its keys are looked at, however short the answer is.</summary>
-    public static bool IsSearch(RangeRequest request) =>
+    /// <summary>
+    /// Returns whether the range is sorted or filtered, in which case all of its keys are scanned even if the response
+    /// is small.
+    /// </summary>
+    public static bool RequiresFullScan(RangeRequest request) =>
         !request.CountOnly && (request.SortTarget != SortTarget.Key || RangeReader.HasFilters(request));
 
-    /// <summary>KeyNotProvided, ValueProvided, LeaseProvided.</summary>
-    public static StoreError CheckPut(PutRequest request) => CheckPut(PutFields.Of(request));
+    /// <summary>
+    /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.
+    /// </summary>
+    public static StoreError CheckPut(PutRequest request) => CheckPut(PutFields.From(request));
 
-    /// <summary>KeyNotProvided, ValueProvided, LeaseProvided.</summary>
+    /// <summary>
+    /// Validates a put request. Can return <c>KeyNotProvided</c>, <c>ValueProvided</c> or <c>LeaseProvided</c>.
+    /// </summary>
     public static StoreError CheckPut(in PutFields request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided
         : request.IgnoreValue && !request.Value.IsEmpty ? StoreError.ValueProvided
         : request.IgnoreLease && request.Lease != 0 ? StoreError.LeaseProvided
         : StoreError.None;
 
-    /// <summary>KeyNotProvided.</summary>
+    /// <summary>Returns <c>KeyNotProvided</c> if the key is empty.</summary>
     public static StoreError CheckDeleteRange(DeleteRangeRequest request) =>
         request.Key.IsEmpty ? StoreError.KeyNotProvided : StoreError.None;
 
-    /// <summary>LeaseTtlTooLarge.</summary>
+    /// <summary>Returns <c>LeaseTtlTooLarge</c> if the TTL exceeds the maximum.</summary>
     public static StoreError CheckLeaseGrant(LeaseGrantRequest request) =>
-        request.TTL > LeaseTtlMaxSeconds ? StoreError.LeaseTtlTooLarge : StoreError.None;
+        request.TTL > MaxLeaseTtlSeconds ? StoreError.LeaseTtlTooLarge : StoreError.None;
 
-    /// <summary>Of a user or role that is to be: RequestTooLarge when no snapshot for etcd could hold it.</summary>
+    /// <summary>
+    /// Validates the name of a new user or role. Returns <c>RequestTooLarge</c> if the name would not fit in an etcd
+    /// snapshot.
+    /// </summary>
     public static StoreError CheckName(string name) =>
-        Encoding.UTF8.GetByteCount(name) > NameBytesMax ? StoreError.RequestTooLarge : StoreError.None;
+        Encoding.UTF8.GetByteCount(name) > MaxNameBytes ? StoreError.RequestTooLarge : StoreError.None;
 
-    /// <summary>Each nested transaction may have the limit once more, and operations are compared with each other. A
-    /// few hundred kilobytes would keep all members busy for seconds.</summary>
+    /// <summary>
+    /// The limit on the total number of operations in nested transactions, as a multiple of the per-transaction limit.
+    /// Operations are checked against each other for overlap. Without this limit, a request of a few hundred kilobytes
+    /// could stall all members for seconds.
+    /// </summary>
     const int NestedOperationsFactor = 16;
 
     /// <summary>
-    /// TooManyOperations, DuplicateKey, KeyNotFound for an empty operation (as etcd says it), and what the operations'
-    /// own checks say. A nested transaction may use what its parents left of the budget.
+    /// Validates a transaction. Can return <c>TooManyOperations</c>, <c>DuplicateKey</c>, or the error of an individual
+    /// operation. As in etcd, an empty operation results in <c>KeyNotFound</c>. The operation limit of a nested
+    /// transaction is reduced by the operations of its enclosing transactions.
     /// </summary>
-    public static StoreError CheckTxn(TxnRequest request, int operationsMax)
+    public static StoreError CheckTxn(TxnRequest request, int maxOperations)
     {
-        var error = CheckOperations(request, operationsMax);
-        // Most are like that, and nothing in them can overlap.
+        var error = CheckOperations(request, maxOperations);
+        // In the common case, each branch has at most one simple operation, so nothing can overlap.
         if (request is { Success: [] or [{ RequestTxn: null }], Failure: [] or [{ RequestTxn: null }] })
             return error;
-        if (error == StoreError.None && CountOperations(request) > (long)operationsMax * NestedOperationsFactor)
+        if (error == StoreError.None && CountOperations(request) > (long)maxOperations * NestedOperationsFactor)
             error = StoreError.TooManyOperations;
         return error != StoreError.None ? error : TxnOverlap.Check(request);
     }
@@ -79,20 +95,28 @@ public static class RequestValidation
 
     static long CountNested(RequestOp operation) => operation.RequestTxn is { } nested ? CountOperations(nested) : 0;
 
-    /// <summary>Served without the log: every operation of both branches is a range. A nested transaction does not
-    /// count as one.</summary>
+    /// <summary>
+    /// Returns whether every operation in both branches is a range request. Such a transaction can be served without a
+    /// log entry. A nested transaction does not count as a range request.
+    /// </summary>
     public static bool IsReadOnly(TxnRequest request) => request.Success.All(IsRange) && request.Failure.All(IsRange);
 
-    /// <summary>May be served without asking the leader: read-only, and all its ranges are serializable.</summary>
+    /// <summary>
+    /// Returns whether the transaction contains only serializable ranges and can be served without contacting the
+    /// leader.
+    /// </summary>
     public static bool IsSerializable(TxnRequest request) =>
         request
             .Success.Concat(request.Failure)
             .All(operation => IsRange(operation) && operation.RequestRange.Serializable);
 
-    /// <summary>Bytes of quota that the put may need.</summary>
+    /// <summary>Returns the maximum number of quota bytes that the put needs.</summary>
     public static long QuotaCost(PutRequest request) => SpaceUsage.CostOf(request.Key.Length, request.Value.Length);
 
-    /// <summary>Bytes of quota that the more expensive branch may need; zero when nothing is put.</summary>
+    /// <summary>
+    /// Returns the maximum number of quota bytes that the more expensive branch needs, or zero if the transaction has
+    /// no puts.
+    /// </summary>
     public static long QuotaCost(TxnRequest request) =>
         Math.Max(QuotaCost(request.Success), QuotaCost(request.Failure));
 
@@ -111,34 +135,36 @@ public static class RequestValidation
 
     static bool IsRange(RequestOp operation) => operation.RequestCase == RequestOp.RequestOneofCase.RequestRange;
 
-    static StoreError CheckOperations(TxnRequest request, int operationsMax)
+    static StoreError CheckOperations(TxnRequest request, int maxOperations)
     {
         var operations = Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count));
-        if (operations > operationsMax)
+        if (operations > maxOperations)
             return StoreError.TooManyOperations;
         foreach (var compare in request.Compare)
             if (compare.Key.IsEmpty)
                 return StoreError.KeyNotProvided;
         foreach (var operation in request.Success)
-            if (CheckOperation(operation, operationsMax - operations) is not StoreError.None and var error)
+            if (CheckOperation(operation, maxOperations - operations) is not StoreError.None and var error)
                 return error;
         foreach (var operation in request.Failure)
-            if (CheckOperation(operation, operationsMax - operations) is not StoreError.None and var error)
+            if (CheckOperation(operation, maxOperations - operations) is not StoreError.None and var error)
                 return error;
         return StoreError.None;
     }
 
-    static StoreError CheckOperation(RequestOp operation, int operationsMax) =>
+    static StoreError CheckOperation(RequestOp operation, int maxOperations) =>
         operation.RequestCase switch
         {
             RequestOp.RequestOneofCase.RequestRange => CheckRange(operation.RequestRange),
             RequestOp.RequestOneofCase.RequestPut => CheckPut(operation.RequestPut),
             RequestOp.RequestOneofCase.RequestDeleteRange => CheckDeleteRange(operation.RequestDeleteRange),
-            RequestOp.RequestOneofCase.RequestTxn => CheckOperations(operation.RequestTxn, operationsMax),
+            RequestOp.RequestOneofCase.RequestTxn => CheckOperations(operation.RequestTxn, maxOperations),
             _ => StoreError.KeyNotFound,
         };
 
-    /// <summary>Zero for a command that cannot add data.</summary>
+    /// <summary>
+    /// Returns the maximum number of quota bytes that the command needs, or zero if it cannot add data.
+    /// </summary>
     public static long QuotaCost(Command command) =>
         command.OperationCase switch
         {

@@ -1,36 +1,56 @@
 namespace Store.State;
 
-/// <summary>Estimates, in bytes, of the replicated state that has to stay in memory.</summary>
+/// <summary>Estimates the size, in bytes, of the replicated state that must stay in memory.</summary>
 static class ResidentCost
 {
-    /// <summary>A key's record and its part of the tree's nodes.</summary>
+    /// <summary>
+    /// The fixed memory cost of a key, which covers its index record and its share of the tree nodes.
+    /// </summary>
     const int Key = 32;
 
-    /// <summary>A longer key shares its leaf with few others, and is often copied as a separator.</summary>
-    const int ShortKeyBytesMax = 1 << 10;
+    /// <summary>
+    /// The maximum length of a key that is counted as stored once. A longer key shares its index leaf with few other
+    /// keys, so it is often stored a second time as a separator.
+    /// </summary>
+    const int MaxShortKeyBytes = 1 << 10;
 
-    /// <summary>A longer key can end up alone in its leaf: packed, as a recent change, and as a separator.</summary>
-    const int SharedLeafKeyBytesMax = IndexNode.BytesMax / 4;
+    /// <summary>
+    /// The maximum length of a key that is counted as stored twice. A longer key can fill an index leaf alone, so it
+    /// may be stored three times: in the packed keys, in the recent changes, and as a separator.
+    /// </summary>
+    const int MaxSharedLeafKeyBytes = IndexNode.MaxBytes / 4;
 
-    /// <summary>An uncompacted older revision of a key, in an array that grows by doubling.</summary>
+    /// <summary>
+    /// The memory cost of one older revision of a key that has not been compacted. Older revisions are stored in an
+    /// array that grows by doubling.
+    /// </summary>
     const int OlderRevision = OlderRow.Bytes * 3 / 2;
 
-    /// <summary>The lease, its node in the table, and the leader's expiry and checkpoint timers.</summary>
+    /// <summary>The cost of a lease, its node in the table, and the leader's expiry and checkpoint timers.</summary>
     const int Lease = 384;
 
-    /// <summary>The node and the array that attach a key to a lease.</summary>
+    /// <summary>The memory cost of attaching a key to a lease, which requires a tree node and an array.</summary>
     const int Attachment = 80;
 
-    /// <summary>Users and roles are in memory once more as the merged permissions of each user.</summary>
+    /// <summary>
+    /// The memory multiplier for users and roles. Permissions are stored twice: in the roles and in each user's merged
+    /// permission set.
+    /// </summary>
     const int AuthFactor = 2;
 
-    public static long Of(MvccStore store, LeaseTable leases, AuthView auth) =>
+    public static long Total(MvccStore store, LeaseTable leases, AuthView auth) =>
         store.ResidentBytes + (long)leases.Count * Lease + auth.Bytes * AuthFactor;
 
-    /// <summary>Prefix compression is not deducted: a deletion needs each key in full.</summary>
-    /// <remarks>A tombstone at the compacted revision stays until the next compaction. It does not count, or a store
-    /// that was emptied could never make the revision that this compaction needs.</remarks>
-    public static long OfKey(int keyBytes, int olderRevisions, in KeyChange change) =>
+    /// <summary>
+    /// Returns the memory cost of a key. Savings from prefix compression are ignored, because a deletion needs each key
+    /// in full.
+    /// </summary>
+    /// <remarks>
+    /// A tombstone at the compacted revision remains until the next compaction, but it is not counted. Otherwise, a
+    /// store whose keys have all been deleted could remain over its limit and reject the write that the next compaction
+    /// needs.
+    /// </remarks>
+    public static long ForKey(int keyBytes, int olderRevisions, in KeyChange change) =>
         change.Tombstone && olderRevisions == 0
             ? 0
             : Key
@@ -38,21 +58,24 @@ static class ResidentCost
                 + (long)olderRevisions * OlderRevision
                 + (change.Lease == 0 ? 0 : Attachment + keyBytes);
 
-    public static long OfKey(in KeyEntry? entry) =>
-        entry is { } known ? OfKey(known.KeyBytes, known.Older.Count, known.Change) : 0;
+    public static long ForKey(in KeyEntry? entry) =>
+        entry is { } known ? ForKey(known.KeyBytes, known.Older.Count, known.Change) : 0;
 
-    /// <summary>The part of a key's cost that compaction frees: older revisions, and all of a deleted key.</summary>
-    public static long OfHistory(int keyBytes, int olderRevisions, in KeyChange change) =>
-        OfKey(keyBytes, olderRevisions, change) - OfKey(keyBytes, 0, change);
+    /// <summary>
+    /// Returns the part of a key's memory cost that compaction frees. For a live key, this is the cost of its older
+    /// revisions. For a deleted key, it is the entire cost.
+    /// </summary>
+    public static long ForHistory(int keyBytes, int olderRevisions, in KeyChange change) =>
+        ForKey(keyBytes, olderRevisions, change) - ForKey(keyBytes, 0, change);
 
-    public static long OfHistory(in KeyEntry? entry) =>
-        entry is { } known ? OfHistory(known.KeyBytes, known.Older.Count, known.Change) : 0;
+    public static long ForHistory(in KeyEntry? entry) =>
+        entry is { } known ? ForHistory(known.KeyBytes, known.Older.Count, known.Change) : 0;
 
     static int CopiesOfKey(int keyBytes) =>
         keyBytes switch
         {
-            <= ShortKeyBytesMax => 1,
-            <= SharedLeafKeyBytesMax => 2,
+            <= MaxShortKeyBytes => 1,
+            <= MaxSharedLeafKeyBytes => 2,
             _ => 3,
         };
 }

@@ -5,65 +5,77 @@ namespace Store.State;
 /// <summary>Estimates the memory of the rows in a response, within a factor of two.</summary>
 static class ResponseCost
 {
-    /// <summary>The objects around one row.</summary>
+    /// <summary>The object overhead of one row, in bytes.</summary>
     public const long Row = 200;
 
-    /// <summary>A row that is known but not read.</summary>
+    /// <summary>The cost, in bytes, of a row that has been located but not read.</summary>
     public const long Found = 64;
 
-    /// <summary>A message holds the row, and the connection's buffer holds it once more.</summary>
-    public static long Of(int keyValueBytes) => Row + 2L * keyValueBytes;
+    /// <summary>
+    /// Returns the memory cost of one row. Each row is stored twice: in the response message and in the connection's
+    /// buffer.
+    /// </summary>
+    public static long ForRow(int keyValueBytes) => Row + 2L * keyValueBytes;
 }
 
 /// <summary>
-/// Bounds the memory of the response to the command that is being applied. If no local request waits for the response,
-/// no rows are collected, so an entry never needs more memory than its changes.
+/// Limits the memory used by the response to the command that is being applied. If no local request is waiting for the
+/// response, no rows are collected, and applying the entry needs memory only for its changes.
 /// </summary>
-/// <remarks>Answers are no part of the state: what a command changes is the same on every member, whoever waits for it
-/// and whatever it may take.</remarks>
-sealed class ResponseMemoryLimit(long costMax)
+/// <remarks>
+/// Responses are not part of the replicated state. A command makes the same changes on every member, regardless of the
+/// response size limit and of whether a request is waiting for the response.
+/// </remarks>
+sealed class ResponseMemoryLimit(long maxCost)
 {
     public bool IsAwaited { get; private set; }
 
-    public long Left { get; private set; }
+    public long Remaining { get; private set; }
 
-    /// <summary>The cost of the rows that were taken for all commands so far.</summary>
-    public long TotalTaken { get; private set; }
+    /// <summary>The cumulative cost of the rows reserved for all commands.</summary>
+    public long TotalReserved { get; private set; }
 
-    /// <summary>Something was left out: the answer is worth nothing.</summary>
+    /// <summary>Whether rows were omitted, which makes the response unusable.</summary>
     public bool IsExceeded { get; private set; }
 
-    /// <summary>A row that only the response needs could not be read.</summary>
+    /// <summary>
+    /// Whether the response is incomplete because a row could not be read. The command itself does not depend on that
+    /// row.
+    /// </summary>
     public bool IsCorrupt { get; private set; }
 
-    /// <summary>For the next command.</summary>
-    public void Open(bool isAwaited) => (IsAwaited, Left, IsExceeded, IsCorrupt) = (isAwaited, costMax, false, false);
+    /// <summary>Resets the limit for the next command.</summary>
+    public void Reset(bool isAwaited) =>
+        (IsAwaited, Remaining, IsExceeded, IsCorrupt) = (isAwaited, maxCost, false, false);
 
-    /// <summary>Gives up the response, so that the command is applied without reading more rows for it.</summary>
+    /// <summary>Abandons the response, so that the command is applied without reading more rows for it.</summary>
     public void AbandonAsCorrupt() => (IsExceeded, IsCorrupt) = (true, true);
 
-    /// <summary>False: leave the row out.</summary>
-    public bool Take(int keyValueBytes)
+    /// <summary>Reserves memory for one row. Returns <c>false</c> if the row must be omitted.</summary>
+    public bool Reserve(int keyValueBytes)
     {
         if (!IsAwaited || IsExceeded)
             return false;
-        var cost = ResponseCost.Of(keyValueBytes);
-        Left -= cost;
-        TotalTaken += cost;
-        IsExceeded = Left < 0;
+        var cost = ResponseCost.ForRow(keyValueBytes);
+        Remaining -= cost;
+        TotalReserved += cost;
+        IsExceeded = Remaining < 0;
         return !IsExceeded;
     }
 
-    /// <summary>The response to a range that was read with <see cref="Left"/> as its bound.</summary>
-    public RangeResponse Take(RangeResult result)
+    /// <summary>
+    /// Reserves memory for a range result and builds the response. The range must have been read with
+    /// <see cref="Remaining"/> as its memory limit.
+    /// </summary>
+    public RangeResponse Reserve(RangeResult result)
     {
-        if (result.Error == StoreError.AnswerTooLarge)
+        if (result.Error == StoreError.ResponseTooLarge)
         {
             IsExceeded = true;
             return new();
         }
         foreach (var keyValue in result.KeyValues)
-            Take(keyValue.Length);
+            Reserve(keyValue.Length);
         return Responses.Range(result);
     }
 }

@@ -3,7 +3,7 @@ using Store.Protocol.Mvccpb;
 
 namespace Store.State;
 
-/// <summary>From our results to etcd's messages.</summary>
+/// <summary>Converts internal results to etcd response messages.</summary>
 static class Responses
 {
     public static ResponseHeader Header(long revision) => new() { Revision = revision };

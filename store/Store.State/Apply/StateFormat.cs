@@ -1,32 +1,33 @@
 namespace Store.State;
 
 /// <summary>
-/// The format of the state on disk, and when a new one is written: not before the cluster has agreed to a
-/// version that all its members have, which is when every member can read it. Until then each may go back to the
-/// version before; from then on that one refuses the data in one line. A cluster version that is lowered again brings
-/// the old format back with the next entry.
+/// Defines the on-disk state formats and selects the format to write. A new format is used only after the cluster
+/// version guarantees that every member can read it. Until then, any member can be rolled back to the previous software
+/// version. After the format changes, the previous software version rejects the data with a one-line error. If the
+/// cluster version is lowered, the old format is written again when the next entry is applied.
 /// </summary>
 static class StateFormat
 {
     public const byte First = 1;
 
 #if NEXT_FORMAT
-    // A build for the tests of upgrades: the version after this one, whose format differs in its number alone.
+    // Upgrade tests use this build to simulate the next release. The simulated format is identical except for its
+    // version number.
     public const byte Newest = 2;
 #else
     public const byte Newest = 1;
 #endif
 
-    /// <summary>The cluster version from which on a format is written, by format, from the second one on.</summary>
-    static readonly (int Major, int Minor)[] WrittenFrom = [(3, 8)];
+    /// <summary>The minimum cluster version for each format, starting with the second format.</summary>
+    static readonly (int Major, int Minor)[] MinClusterVersions = [(3, 8)];
 
-    /// <summary>What every member of a cluster of this version can read.</summary>
-    public static byte Under(string clusterVersion)
+    /// <summary>Returns the newest format that every member of a cluster at this version can read.</summary>
+    public static byte ForClusterVersion(string clusterVersion)
     {
         var format = First;
         if (ClusterVersions.Parse(clusterVersion) is not { } version)
             return format;
-        while (format < Newest && version.CompareTo(WrittenFrom[format - First]) >= 0)
+        while (format < Newest && version.CompareTo(MinClusterVersions[format - First]) >= 0)
             format++;
         return format;
     }

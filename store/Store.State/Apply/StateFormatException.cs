@@ -1,9 +1,11 @@
 namespace Store.State;
 
-/// <summary>The engine holds a state of another format. The message is one line for the person who starts the
-/// store.</summary>
+/// <summary>
+/// The exception that is thrown when the engine contains state in an unsupported format. The message is a single line
+/// intended for the administrator.
+/// </summary>
 public sealed class StateFormatException(byte found, byte known)
     : Exception(
-        $"the state on disk has format {found} but this version reads formats up to {known}: start the version"
-            + " that wrote it, or a newer one"
+        $"the database has format {found}, but this version supports formats up to {known}; run the version that wrote"
+            + $" the data, or a newer one"
     );

@@ -4,26 +4,31 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>What a command may add to <see cref="StateView.ResidentBytes"/>, in ascending order.</summary>
+/// <summary>
+/// The kinds of data that a command can add to <see cref="StateView.ResidentBytes"/>, in ascending order of impact.
+/// </summary>
 enum Growth
 {
     None,
 
-    /// <summary>Revisions of existing keys, which compaction removes.</summary>
+    /// <summary>The command can add revisions of existing keys, which compaction removes.</summary>
     History,
 
-    /// <summary>Keys, leases, attachments of keys to leases, users, roles or permissions.</summary>
+    /// <summary>The command can add keys, leases, lease attachments, users, roles or permissions.</summary>
     Entries,
 }
 
-/// <summary>Classifies commands against the current state. Both branches of a transaction count.</summary>
+/// <summary>
+/// Determines which kind of data a command would add to the current state. Both branches of a transaction are
+/// considered.
+/// </summary>
 readonly struct StateGrowth(MvccStore store)
 {
-    public Growth Of(Command command) =>
+    public Growth Classify(Command command) =>
         command.OperationCase switch
         {
-            Operation.Put => Of(command.Put),
-            Operation.Txn => Of(command.Txn),
+            Operation.Put => Classify(command.Put),
+            Operation.Txn => Classify(command.Txn),
             Operation.Restore
             or Operation.LeaseGrant
             or Operation.UserAdd
@@ -33,18 +38,18 @@ readonly struct StateGrowth(MvccStore store)
             _ => Growth.None,
         };
 
-    Growth Of(PutRequest put) =>
+    Growth Classify(PutRequest put) =>
         store.Find(put.Key.Span) is { } entry && (put.Lease == 0 || entry.Change.Lease != 0)
             ? Growth.History
             : Growth.Entries;
 
-    Growth Of(TxnRequest txn) => txn.Success.Concat(txn.Failure).Select(Of).DefaultIfEmpty().Max();
+    Growth Classify(TxnRequest txn) => txn.Success.Concat(txn.Failure).Select(Classify).DefaultIfEmpty().Max();
 
-    Growth Of(RequestOp operation) =>
+    Growth Classify(RequestOp operation) =>
         operation.RequestCase switch
         {
-            RequestOp.RequestOneofCase.RequestPut => Of(operation.RequestPut),
-            RequestOp.RequestOneofCase.RequestTxn => Of(operation.RequestTxn),
+            RequestOp.RequestOneofCase.RequestPut => Classify(operation.RequestPut),
+            RequestOp.RequestOneofCase.RequestTxn => Classify(operation.RequestTxn),
             _ => Growth.None,
         };
 }

@@ -2,30 +2,37 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <content>Snapshots: what a copy of the engine stands for, and how it replaces this state.</content>
+/// <content>Reads snapshot metadata and switches to the new state after a snapshot is installed.</content>
 public sealed partial class StateMachine
 {
-    /// <summary>The other state takes the place of this one, whose engine may be closed from now on. Readers that find
-    /// it closed go on with the other state.</summary>
-    public void GiveWayTo(StateMachine next) => published.GiveWayTo(next.published);
+    /// <summary>
+    /// Replaces this state with <paramref name="next"/>, after which this state's engine may be closed. Readers that
+    /// find the engine closed retry against the new state.
+    /// </summary>
+    public void ReplaceWith(StateMachine next) => published.ReplaceWith(next.published);
 
-    /// <summary>The point in the log that the engine's rows are the state of, read without opening it: for a checkpoint
-    /// made beside the writer.</summary>
-    public static SnapshotMetadata PointOf(IKeyValueEngine engine)
+    /// <summary>
+    /// Reads the log position and membership that are stored in the engine, without opening the state machine. This
+    /// method is used for checkpoints that are created while the writer is running.
+    /// </summary>
+    public static SnapshotMetadata ReadSnapshotMetadata(IKeyValueEngine engine)
     {
-        var applied = StateMetadata.Of(engine.Get(Table.Meta, MetaKeys.Applied));
+        var applied = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
         var members = new ClusterTable(new());
         members.Restore(engine);
         return new(new(applied.Index), new(applied.Term), members.Config);
     }
 
-    /// <summary>The same of a copy that somebody else has made, with all that <see cref="Open"/> reads but for the
-    /// keys, which may be very many. Throws what that would throw.</summary>
-    public static SnapshotMetadata CheckedPointOf(IKeyValueEngine engine)
+    /// <summary>
+    /// Reads and validates the metadata of a snapshot from an external source. This method validates the same data as
+    /// <see cref="Open"/> and throws the same exceptions. The keys are not validated, because there can be very many of
+    /// them.
+    /// </summary>
+    public static SnapshotMetadata ValidateSnapshot(IKeyValueEngine engine)
     {
         var batch = new AppliedBatch();
         new AuthTable(batch).Restore(engine);
         new LeaseTable(batch).Restore(engine);
-        return PointOf(engine);
+        return ReadSnapshotMetadata(engine);
     }
 }

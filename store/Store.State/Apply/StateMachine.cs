@@ -5,41 +5,49 @@ namespace Store.State;
 
 public sealed record StateOptions
 {
-    /// <summary>Newest encoded values are kept in memory up to this many bytes; the rest is read from the
-    /// engine.</summary>
+    /// <summary>
+    /// The size of the in-memory cache of current values, in bytes. Other values are read from the engine.
+    /// </summary>
     public long ValueCacheBytes { get; init; } = 40 << 20;
 
-    /// <summary>The newest events are kept in memory for watchers up to this many bytes.</summary>
+    /// <summary>The size of the in-memory buffer of recent events for watchers, in bytes.</summary>
     public long EventTailBytes { get; init; } = 8 << 20;
 
-    /// <summary>What a command changes waits in memory up to so many bytes, and goes to the engine before it is done
-    /// beyond them.</summary>
-    public long BatchBytesMax { get; init; } = 4 << 20;
+    /// <summary>
+    /// The maximum number of bytes of changes to buffer in memory. A command that exceeds this size is written to the
+    /// engine in parts before it completes.
+    /// </summary>
+    public long MaxBatchBytes { get; init; } = 4 << 20;
 
-    /// <summary>Quota for live bytes; zero or less: none.</summary>
+    /// <summary>The quota on live bytes. Zero or a negative value disables the quota.</summary>
     public long QuotaBytes { get; init; } = 2L << 30;
 
-    /// <summary>Limit for <see cref="StateView.ResidentBytes"/>. Commands that would add to it are rejected before
-    /// they are proposed.</summary>
-    public long ResidentBytesMax { get; init; } = long.MaxValue / 2;
+    /// <summary>
+    /// The limit for <see cref="StateView.ResidentBytes"/>. Commands that would exceed it are rejected before they are
+    /// proposed.
+    /// </summary>
+    public long MaxResidentBytes { get; init; } = long.MaxValue / 2;
 
-    /// <summary>Memory for the answer to one command.</summary>
-    public long AnswerBytesMax { get; init; } = 128 << 20;
+    /// <summary>The maximum memory for the response to one command, in bytes.</summary>
+    public long MaxResponseBytes { get; init; } = 128 << 20;
 
-    /// <summary>Floor for lease TTLs in seconds: 1.5 election timeouts, rounded up.</summary>
-    public long LeaseTtlMinSeconds { get; init; } = 2;
+    /// <summary>The minimum lease TTL in seconds, which is 1.5 election timeouts rounded up.</summary>
+    public long MinLeaseTtlSeconds { get; init; } = 2;
 }
 
 /// <summary>
-/// The replicated state: applies committed entries in order and publishes immutable views of the result. Deterministic:
-/// the same entries give the same rows, answers and hashes on every member, whatever their options. One caller at a
-/// time; views may be read by anybody.
+/// The replicated state machine, which applies committed entries in order and publishes immutable views of the result.
+/// It is deterministic: the same entries produce the same rows, responses and hashes on every member, regardless of the
+/// member's options. The class is not thread-safe, but its views can be read from any thread.
 /// </summary>
 public sealed partial class StateMachine
 {
-    /// <summary>Retained bytes that count as one change. A few bytes in the log may be a megabyte here: a role is
-    /// rewritten whole, <c>ignore_value</c> copies a value, and a transaction reads a range.</summary>
-    const long BytesOfChange = 4 << 10;
+    /// <summary>
+    /// The number of retained bytes that count as one change toward the batch limit. A log entry of a few bytes can
+    /// retain a megabyte of memory. For example, a role change rewrites the whole role, <c>ignore_value</c> copies a
+    /// value, and a transaction can read a range.
+    /// </summary>
+    const long BytesPerChange = 4 << 10;
 
     readonly IKeyValueEngine engine;
     readonly StateOptions options;
@@ -54,28 +62,28 @@ public sealed partial class StateMachine
     readonly RevisionTimeWriter times;
     readonly ResponseMemoryLimit responses;
     readonly CommandApplier commands;
-    readonly HashHistory trail = new();
+    readonly HashHistory hashHistory = new();
 
     StateMachine(IKeyValueEngine engine, StateOptions options)
     {
         this.engine = engine;
         this.options = options;
         published = new(engine, options.EventTailBytes, options.ValueCacheBytes);
-        store = new(published, batch, options.BatchBytesMax);
+        store = new(published, batch, options.MaxBatchBytes);
         compactor = new(published, store);
         leases = new(batch);
         cluster = new(batch);
         auth = new(batch);
         quota = new(store, leases, cluster);
         times = new(batch, engine);
-        responses = new(options.AnswerBytesMax);
+        responses = new(options.MaxResponseBytes);
         commands = new(store, leases, cluster, new(auth, leases), quota, times, responses);
     }
 
     /// <summary>
-    /// Opens the state in the engine, or makes a new one: reads the rows and builds the index of keys. Throws
-    /// <see cref="StateFormatException"/> when the state was written by a version with another format.
+    /// Opens the state stored in the engine, or creates an empty state, and builds the key index from the rows.
     /// </summary>
+    /// <exception cref="StateFormatException">The state was written in an unsupported format.</exception>
     public static StateMachine Open(IKeyValueEngine engine, StateOptions options)
     {
         var machine = new StateMachine(engine, options);
@@ -83,97 +91,116 @@ public sealed partial class StateMachine
         return machine;
     }
 
-    /// <summary>Index and term of the last entry that is part of the state (in the same engine batch as its
-    /// effects).</summary>
+    /// <summary>
+    /// The index of the last applied entry. The index and the term are stored in the same engine batch as the entry's
+    /// changes.
+    /// </summary>
     public LogIndex Applied { get; private set; }
 
     public Term AppliedTerm { get; private set; }
 
-    /// <summary>Votes as of <see cref="Applied"/>; empty in a new state.</summary>
+    /// <summary>The Raft membership configuration as of <see cref="Applied"/>. It is empty in a new state.</summary>
     public MembershipConfig Config => cluster.Config;
 
-    /// <summary>The newest view. Replaced as a whole after each <see cref="Apply"/>.</summary>
+    /// <summary>The latest view, which is replaced atomically after each <see cref="Apply"/>.</summary>
     public StateView View => published.Latest;
 
-    /// <summary>In order of their ids. For the caller of <see cref="Apply"/> only, like
-    /// <see cref="FindLease"/>.</summary>
+    /// <summary>
+    /// The leases, ordered by ID. Like <see cref="FindLease"/>, this property is safe only on the thread that calls
+    /// <see cref="Apply"/>.
+    /// </summary>
     public IEnumerable<LeaseInfo> Leases => leases.All;
 
     /// <inheritdoc cref="IKeyValueEngine.IsCorrupt"/>
     public bool IsCorrupt => engine.IsCorrupt;
 
-    /// <summary>Bytes that the cache of newest values holds.</summary>
+    /// <summary>The current size of the value cache, in bytes.</summary>
     public long CachedBytes => store.CachedBytes;
 
-    /// <summary>The running hash right after the entry was applied; null for what is not applied yet, was long ago, or
-    /// before this member started.</summary>
-    public ulong? HashAt(LogIndex index) => trail.At(index);
+    /// <summary>
+    /// Returns the running hash immediately after the given entry was applied. Returns <c>null</c> if the entry has not
+    /// been applied yet, is too old, or was applied before this member started.
+    /// </summary>
+    public ulong? HashAt(LogIndex index) => hashHistory.At(index);
 
-    /// <summary>The newest revision of which it is known when it was made.</summary>
-    public TimedRevision? Timed => times.Newest;
+    /// <summary>The latest revision that has a recorded timestamp.</summary>
+    public TimedRevision? LatestTimedRevision => times.Newest;
 
     /// <inheritdoc cref="LeaseTable.From"/>
     internal IEnumerable<LeaseInfo> LeasesFrom(LeaseId first) => leases.From(first);
 
     public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
 
-    /// <summary>Whether the encoded command would add to a state that already takes its share of memory.</summary>
-    /// <param name="tolerance">Bytes by which the state may exceed <see cref="StateOptions.ResidentBytesMax"/>.</param>
-    internal bool LacksMemoryFor(ReadOnlyMemory<byte> command, long tolerance = 0)
+    /// <summary>
+    /// Returns whether the encoded command would grow a state that has already reached its memory limit.
+    /// </summary>
+    /// <param name="command">The encoded command.</param>
+    /// <param name="tolerance">
+    /// The number of bytes by which the state may exceed <see cref="StateOptions.MaxResidentBytes"/>.
+    /// </param>
+    internal bool WouldExceedMemoryLimit(ReadOnlyMemory<byte> command, long tolerance = 0)
     {
-        var free = options.ResidentBytesMax + tolerance - View.ResidentBytes;
-        var hasRoom = View.ResidentBytes - tolerance < StatePressure.EntriesBytesMax(options.ResidentBytesMax);
-        if (hasRoom || LoggedCommand.TryRead(command) is not { } decoded)
+        var free = options.MaxResidentBytes + tolerance - View.ResidentBytes;
+        var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(options.MaxResidentBytes);
+        if (hasCapacity || LoggedCommand.TryRead(command) is not { } decoded)
             return false;
-        return new StateGrowth(store).Of(decoded) is var growth
+        return new StateGrowth(store).Classify(decoded) is var growth
             && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
     }
 
     /// <summary>
-    /// Settles in the command what depends on this member's own options, before it enters the log: its quota, the floor
-    /// of a lease's time, and the id of a lease that came without. Members with other options then still apply it
-    /// alike.
+    /// Fills in the fields of a command that depend on this member's options: the quota and the minimum lease TTL. Also
+    /// assigns a lease ID if the client did not provide one. The fields are set before the command is appended to the
+    /// Raft log, so that members with different options apply it identically.
     /// </summary>
-    /// <param name="leaseId">Used for a grant without id: positive, chosen by the caller at random.</param>
-    public void Seal(Command command, LeaseId leaseId)
+    /// <param name="leaseId">A random positive ID, which is used if a lease grant has no ID.</param>
+    public void PrepareProposal(Command command, LeaseId leaseId)
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
         if (command.LeaseGrant is not { } grant)
             return;
-        grant.TTL = Math.Max(grant.TTL, options.LeaseTtlMinSeconds);
+        grant.TTL = Math.Max(grant.TTL, options.MinLeaseTtlSeconds);
         if (grant.ID == 0)
             grant.ID = leaseId.Value;
     }
 
-    /// <summary>Applies entries that follow <see cref="Applied"/> without a hole, in one engine write; entries at or
-    /// below it are skipped. One result for each entry applied, in order.</summary>
-    /// <param name="isAwaited">Tells by its id whether somebody waits here for the answer to a request: the others'
-    /// have no rows. Null: all are awaited.</param>
-    /// <param name="changesMax">Once so many changes of keys were made, or as much memory is retained, the entries
-    /// that are left are not applied.</param>
+    /// <summary>
+    /// Applies the entries after <see cref="Applied"/> in one engine write. Entries that have already been applied are
+    /// skipped. Returns one result per applied entry, in order.
+    /// </summary>
+    /// <param name="isAwaited">
+    /// Returns whether a local request with the given ID is waiting for its response. If no request is waiting, the
+    /// response is built without rows. If this argument is <c>null</c>, all responses are built in full.
+    /// </param>
+    /// <param name="maxChanges">
+    /// The number of key changes after which the method stops and leaves the remaining entries unapplied. Retained
+    /// memory also counts toward this limit.
+    /// </param>
     public IReadOnlyList<ApplyResult> Apply(
         IReadOnlyList<Entry> entries,
         Func<ulong, bool>? isAwaited = null,
-        long changesMax = long.MaxValue
+        long maxChanges = long.MaxValue
     )
     {
         isAwaited ??= static _ => true;
         store.RefreshCache();
         var results = new List<ApplyResult>(entries.Count);
         commands.Operations = 0;
-        var (indexed, taken) = (store.RowsIndexed, responses.TotalTaken);
+        var (indexed, reservedBefore) = (store.RowsIndexed, responses.TotalReserved);
         foreach (var entry in entries)
         {
             if (entry.Index <= Applied)
                 continue;
-            // The batch and the changes share their rows, but only the changes keep those that were written ahead.
-            var retained = Math.Max(batch.Writes.SizeBytes, store.ChangeBytes) + responses.TotalTaken - taken;
-            if (store.RowsIndexed - indexed + retained / BytesOfChange >= changesMax)
+            // Use the larger size instead of the sum, because the batch and the change list reference the same rows.
+            // Only the change list retains rows that have already been written to the engine.
+            var retained =
+                Math.Max(batch.Writes.SizeBytes, store.ChangeBytes) + responses.TotalReserved - reservedBefore;
+            if (store.RowsIndexed - indexed + retained / BytesPerChange >= maxChanges)
                 break;
             Invariant.Require(entry.Index == Applied.Next);
             results.Add(commands.Run(entry, isAwaited));
             (Applied, AppliedTerm) = (entry.Index, entry.Term);
-            trail.Add(Applied, batch.Hash);
+            hashHistory.Add(Applied, batch.Hash);
         }
         LastApplied = new(entries.Count > 0 ? entries[0] : null, results.Count, commands.Operations);
         if (results.Count == 0)
@@ -183,35 +210,41 @@ public sealed partial class StateMachine
         return results;
     }
 
-    /// <summary>With the last <see cref="Apply"/>.</summary>
+    /// <summary>The entries that the last call to <see cref="Apply"/> applied.</summary>
     public AppliedEntries LastApplied { get; private set; }
 
-    /// <summary>The last entry since the start that no version could apply, and that every member passes over; zero
-    /// when there was none.</summary>
-    public LogIndex Refused => commands.Refused;
+    /// <summary>
+    /// The index of the last entry since startup that was skipped because it is invalid in every software version, or
+    /// zero if no entry was skipped. All members skip the same entries.
+    /// </summary>
+    public LogIndex LastSkippedIndex => commands.LastSkippedIndex;
 
-    /// <summary>True while <see cref="CompactSome"/> has something left to delete.</summary>
+    /// <summary>Whether <see cref="CompactBatch"/> still has rows to delete.</summary>
     public bool IsCompacting => !compactor.IsIdle;
 
-    /// <summary>Rows that compaction has deleted since the start.</summary>
+    /// <summary>The number of rows that compaction has deleted since startup.</summary>
     public long CompactedRows => compactor.Deleted;
 
-    /// <summary>Rows that it has looked at for this: each that was written, once.</summary>
+    /// <summary>The number of rows that compaction has visited. Each written row is visited once.</summary>
     public long CompactionVisits => compactor.Visited;
 
     /// <summary>
-    /// Works off a bounded piece of what compaction left to delete; false when nothing is left that it may. Called
-    /// between applies, also when there is nothing to apply: it takes up into the cache what readers missed.
+    /// Deletes a bounded number of compacted rows. Returns <c>false</c> if no more rows may be deleted. Call this
+    /// method between calls to <see cref="Apply"/>, even when there is nothing to compact, because it also adds rows to
+    /// the cache after cache misses.
     /// </summary>
-    /// <param name="upTo">Rows of later revisions stay: a saved index needs them. Null: none does.</param>
-    public bool CompactSome(int rowsMax, Revision? upTo = null)
+    /// <param name="upTo">
+    /// The last revision whose rows may be deleted, or <c>null</c> for no limit. A saved key index needs the rows of
+    /// later revisions.
+    /// </param>
+    public bool CompactBatch(int maxRows, Revision? upTo = null)
     {
         store.RefreshCache();
         var last = upTo?.Value ?? long.MaxValue;
         if (compactor.IsIdle || compactor.Reached >= last)
             return false;
         store.BeginDeleting();
-        compactor.Step(rowsMax, last);
+        compactor.Step(maxRows, last);
         Publish();
         return !compactor.IsIdle && compactor.Reached < last;
     }
@@ -222,12 +255,12 @@ public sealed partial class StateMachine
         auth.Restore(engine);
         leases.Restore(engine);
         compactor.Restore();
-        var state = StateMetadata.Of(engine.Get(Table.Meta, MetaKeys.Applied));
+        var state = StateMetadata.FromRow(engine.Get(Table.Meta, MetaKeys.Applied));
         (Applied, AppliedTerm) = (new(state.Index), new(state.Term));
         batch.Hash = state.Hash;
-        trail.Add(Applied, state.Hash);
+        hashHistory.Add(Applied, state.Hash);
         times.Restore(new(state.Revision));
-        quota.RefusedCost = state.RefusedCost;
+        quota.RejectedCost = state.RejectedCost;
         store.Restore(state, compactor.Reached, leases);
         Publish();
     }
@@ -239,17 +272,21 @@ public sealed partial class StateMachine
             store.Revision,
             store.Compacted,
             store.Space,
-            quota.RefusedCost,
+            quota.RejectedCost,
             batch.Hash
         );
 
     void Write()
     {
-        batch.Writes.Put(Table.Meta, MetaKeys.Applied, State.Encode(StateFormat.Under(cluster.View.Version)));
+        batch.Writes.Put(
+            Table.Meta,
+            MetaKeys.Applied,
+            State.Encode(StateFormat.ForClusterVersion(cluster.View.Version))
+        );
         engine.Write(batch.Writes);
         batch.Writes.Clear();
-        store.Written();
-        times.Written();
+        store.OnBatchWritten();
+        times.OnBatchWritten();
     }
 
     void Publish() =>
@@ -257,12 +294,12 @@ public sealed partial class StateMachine
         {
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,
-            IndexFoundAt = new(store.IndexFoundAt),
+            SavedIndexRevision = new(store.SavedIndexRevision),
             TotalPutBytes = store.TotalPutBytes,
             LeaseCount = leases.Count,
-            Crowded = leases.Crowded,
+            LargeLeases = leases.LargeLeases,
             LiveBytes = quota.LiveBytes,
-            ResidentBytes = ResidentCost.Of(store, leases, auth.View),
+            ResidentBytes = ResidentCost.Total(store, leases, auth.View),
             HistoryBytes = store.HistoryBytes,
             IsCompacting = IsCompacting,
         };

@@ -4,18 +4,21 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The applied index, revisions, space usage and hash: one row of <see cref="Table.Meta"/>, written with every batch.
+/// The applied index, revisions, space usage and hash. They are stored in one row of <see cref="Table.Meta"/>, which is
+/// written with every batch.
 /// </summary>
-/// <param name="Compacted">-1 before the first compaction.</param>
-/// <param name="RefusedCost">What the write needed whose refusal raised NOSPACE; see <see cref="Quota"/>.</param>
-/// <param name="Hash">The running hash of all that was applied.</param>
+/// <param name="Compacted">The compacted revision, or -1 before the first compaction.</param>
+/// <param name="RejectedCost">
+/// The size of the rejected write that raised the NOSPACE alarm. See <see cref="Quota"/>.
+/// </param>
+/// <param name="Hash">The running hash of all applied changes.</param>
 readonly record struct StateMetadata(
     ulong Index,
     ulong Term,
     long Revision,
     long Compacted,
     SpaceUsage Space,
-    long RefusedCost,
+    long RejectedCost,
     ulong Hash
 )
 {
@@ -23,7 +26,10 @@ readonly record struct StateMetadata(
 
     public static readonly StateMetadata New = new(0, 0, 1, -1, default, 0, 0);
 
-    /// <param name="format">One that all members can read: <see cref="StateFormat.Under"/>.</param>
+    /// <summary>Encodes the metadata row.</summary>
+    /// <param name="format">
+    /// A format that all members can read. See <see cref="StateFormat.ForClusterVersion"/>.
+    /// </param>
     public byte[] Encode(byte format)
     {
         var bytes = new byte[Bytes];
@@ -37,7 +43,7 @@ readonly record struct StateMetadata(
             Space.PutBytes,
             Space.SupersededBytes,
             Space.CompactedBytes,
-            RefusedCost,
+            RejectedCost,
             (long)Hash,
         ];
         for (var i = 0; i < numbers.Length; i++)
@@ -45,8 +51,9 @@ readonly record struct StateMetadata(
         return bytes;
     }
 
-    /// <param name="row">Null in an engine that has applied nothing.</param>
-    public static StateMetadata Of(byte[]? row) => row is null ? New : Decode(row);
+    /// <summary>Decodes the metadata row.</summary>
+    /// <param name="row">The row, or <c>null</c> if no entry has been applied to the engine.</param>
+    public static StateMetadata FromRow(byte[]? row) => row is null ? New : Decode(row);
 
     public static StateMetadata Decode(byte[] bytes)
     {

@@ -1,24 +1,31 @@
 namespace Store.State;
 
-/// <summary>Thresholds for <see cref="StateView.ResidentBytes"/>. Each takes
-/// <see cref="StateOptions.ResidentBytesMax"/> as its limit.</summary>
+/// <summary>
+/// Computes thresholds for <see cref="StateView.ResidentBytes"/>. The limit passed to each method is
+/// <see cref="StateOptions.MaxResidentBytes"/>.
+/// </summary>
 public static class StatePressure
 {
-    /// <summary>From this size on, new keys, leases, users and roles are rejected. The last eighth is reserved for
-    /// updates: Kubernetes has to update a key before it compacts.</summary>
-    public static long EntriesBytesMax(long limit) => limit - limit / 8;
+    /// <summary>
+    /// Returns the memory usage at which new keys, leases, users and roles are rejected. The last eighth of the limit
+    /// is reserved for updates to existing keys, because Kubernetes must update a key before it requests a compaction.
+    /// </summary>
+    public static long MaxEntriesBytes(long limit) => limit - limit / 8;
 
     /// <summary>
-    /// The revision to compact to so that history does not cause writes to be rejected, or null if there is no need.
-    /// It drops the older half of the history when that takes three quarters of the room that live entries leave.
+    /// Returns the revision to compact to under memory pressure, or <c>null</c> if no compaction is needed. This
+    /// compaction prevents old revisions from causing writes to be rejected. It removes the older half of the history
+    /// once the history uses three quarters of the memory that is not used by live data.
     /// </summary>
-    /// <remarks>A small history is always kept. Dropping it would break watches and backups without making room.
+    /// <remarks>
+    /// A small history is always kept. Removing it would break watches and backups without freeing a useful amount of
+    /// memory.
     /// </remarks>
     public static Revision? CompactionTarget(StateView view, long limit)
     {
-        var room = EntriesBytesMax(limit) - (view.ResidentBytes - view.HistoryBytes);
-        // The memory of a compaction in progress is still counted.
-        if (view.IsCompacting || view.HistoryBytes < Math.Max(room / 4 * 3, limit / 32))
+        var available = MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes);
+        // Wait for a running compaction to finish, because the memory that it will free is still counted as used.
+        if (view.IsCompacting || view.HistoryBytes < Math.Max(available / 4 * 3, limit / 32))
             return null;
         var revisions = view.Revision.Value - view.Compacted.Value;
         return revisions > 0 ? new Revision(view.Revision.Value - revisions / 2) : null;

@@ -5,8 +5,8 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The state at one moment: immutable, readable from any number of places at once. A view may be kept for any time.
-/// When a snapshot has replaced its state and the engine is closed, the newest view answers in its place.
+/// An immutable, thread-safe view of the state at one log index. A view can be retained indefinitely. If a snapshot is
+/// installed and the old engine is closed, reads on this view are served from the latest view instead.
 /// </summary>
 public sealed partial class StateView
 {
@@ -27,17 +27,22 @@ public sealed partial class StateView
 
     public Revision Revision { get; }
 
-    /// <summary>Reads below this revision are refused. -1 before the first compaction, as etcd reports it.</summary>
+    /// <summary>
+    /// The revision below which reads are rejected. As in etcd, it is -1 before the first compaction.
+    /// </summary>
     public Revision Compacted { get; }
 
-    /// <summary>The last compactions, as long as every row that they give up is still there.</summary>
+    /// <summary>The most recent compactions for which no rows have been physically deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; internal init; } = [];
 
-    /// <summary>So many rows a start would read that finds the index as it was when this process began.</summary>
+    /// <summary>
+    /// The number of rows that have been added to the key index since startup, including the rows read during startup.
+    /// A restart would have to read this many rows unless a newer index has been saved.
+    /// </summary>
     public long RowsIndexed { get; internal init; }
 
-    /// <inheritdoc cref="MvccStore.IndexFoundAt"/>
-    public Revision IndexFoundAt { get; internal init; }
+    /// <inheritdoc cref="MvccStore.SavedIndexRevision"/>
+    public Revision SavedIndexRevision { get; internal init; }
 
     /// <inheritdoc cref="MvccStore.TotalPutBytes"/>
     public long TotalPutBytes { get; internal init; }
@@ -46,24 +51,30 @@ public sealed partial class StateView
 
     public int LeaseCount { get; internal init; }
 
-    public LargeLeases Crowded { get; internal init; } = LargeLeases.None;
+    public LargeLeases LargeLeases { get; internal init; } = LargeLeases.None;
 
-    /// <summary>Estimated memory of what cannot be evicted: the key index, leases, users and roles. It differs between
-    /// members while they compact.</summary>
+    /// <summary>
+    /// The estimated memory, in bytes, that cannot be evicted: the key index, leases, users and roles. It can differ
+    /// between members during compaction.
+    /// </summary>
     public long ResidentBytes { get; internal init; }
 
     /// <summary>The part of <see cref="ResidentBytes"/> that compaction can free.</summary>
     public long HistoryBytes { get; internal init; }
 
-    /// <summary>Rows of compacted revisions are still being deleted.</summary>
+    /// <summary>Whether rows of compacted revisions are still being deleted.</summary>
     public bool IsCompacting { get; internal init; }
 
-    /// <summary>Bytes that the quota counts: keys, values and what they cost, live and not yet compacted, and
-    /// leases.</summary>
+    /// <summary>
+    /// The bytes that count toward the quota: keys and values with their overhead, including uncompacted history, and
+    /// leases.
+    /// </summary>
     public long LiveBytes { get; internal init; }
 
-    /// <summary>Hash over everything that was ever applied up to <see cref="Applied"/>; members that differ at the same
-    /// index have diverged.</summary>
+    /// <summary>
+    /// The running hash of all changes up to <see cref="Applied"/>. Members with different hashes at the same index
+    /// have diverged.
+    /// </summary>
     public ulong StateHash { get; }
 
     public ClusterView Cluster { get; }
@@ -72,59 +83,71 @@ public sealed partial class StateView
 
     public EventLog Events => published.Events;
 
-    /// <summary>When revisions were made.</summary>
-    public RevisionTimeReader Times => new((from, to) => published.Engine.Scan(Table.Meta, from, to));
+    /// <summary>A reader that maps between revisions and wall-clock times.</summary>
+    public RevisionTimeReader RevisionTimes => new((from, to) => published.Engine.Scan(Table.Meta, from, to));
 
-    /// <summary>Keys that are not deleted.</summary>
+    /// <summary>The number of live keys.</summary>
     public long KeyCount => reader.Root.Live;
 
     /// <summary>
-    /// Answers a Range that was already checked for a key; encoded rows are not decoded. Errors: Compacted,
-    /// FutureRevision, InvalidSortOption. When compaction overtakes a read of the newest revision, the answer is that
-    /// of a later view.
+    /// Serves a validated range request without decoding the rows. Can fail with <c>Compacted</c>,
+    /// <c>FutureRevision</c> or <c>InvalidSortOption</c>. If a concurrent compaction removes rows during a read of the
+    /// current revision, the read is served from a later view.
     /// </summary>
-    /// <param name="costMax">AnswerTooLarge when the rows would take more memory.</param>
-    public RangeResult Range(RangeRequest request, long costMax = long.MaxValue) =>
-        Read((request, costMax), static (view, asked) => IfAny(view.reader.Range(asked.request, asked.costMax)));
+    /// <param name="maxCost">
+    /// The memory limit for the rows, in bytes. A larger result fails with <see cref="StoreError.ResponseTooLarge"/>.
+    /// </param>
+    public RangeResult Range(RangeRequest request, long maxCost = long.MaxValue) =>
+        Read((request, maxCost), static (view, args) =>
+            CompleteIfNotNull(view.reader.Range(args.request, args.maxCost))
+        );
 
-    /// <summary>Keys that a search through the range looks at, deleted ones too. They are not looked at for
-    /// this.</summary>
-    public long KeysOf(RangeRequest request) =>
+    /// <summary>
+    /// Returns the number of keys, including deleted keys, that a scan of the range would visit. The count does not
+    /// require a scan.
+    /// </summary>
+    public long CountKeysInRange(RangeRequest request) =>
         IndexReader.CountEntries(reader.Root, new(request.Key.Span, request.RangeEnd.Span));
 
-    /// <summary>Whether the path that the transaction takes here puts or deletes something. Only the comparisons are
-    /// looked at.</summary>
+    /// <summary>
+    /// Returns whether the transaction would put or delete any key in this view. Only the comparisons are evaluated.
+    /// </summary>
     public bool WouldWrite(TxnRequest request) =>
-        Read(request, static (view, request) => IfAny(TxnPlan.Make(view.reader, request))).Writes;
+        Read(request, static (view, request) => CompleteIfNotNull(TxnPlan.Create(view.reader, request))).Writes;
 
     /// <summary>
-    /// Answers a transaction whose taken path only reads, without the log; null when it would write and so must be
-    /// proposed. The request was checked by <see cref="RequestValidation.CheckTxn"/>.
+    /// Serves a transaction without a log entry if the selected branches contain only reads. Returns <c>null</c> if the
+    /// transaction would write and must be proposed. The request must have passed
+    /// <see cref="RequestValidation.CheckTxn"/>.
     /// </summary>
-    /// <param name="costMax">AnswerTooLarge when the answer would take more memory.</param>
-    public TxnResult? Txn(TxnRequest request, long costMax = long.MaxValue) =>
-        Read((request, costMax), static (view, asked) =>
-            (TxnReader.TryRead(view.reader, asked.request, asked.costMax, out var result), result)
+    /// <param name="maxCost">
+    /// The memory limit for the response, in bytes. A larger response fails with
+    /// <see cref="StoreError.ResponseTooLarge"/>.
+    /// </param>
+    public TxnResult? Txn(TxnRequest request, long maxCost = long.MaxValue) =>
+        Read((request, maxCost), static (view, args) =>
+            (TxnReader.TryRead(view.reader, args.request, args.maxCost, out var result), result)
         );
 
-    /// <summary>What the command will take in memory, if it is applied to this view.</summary>
-    /// <param name="costMax">Counted no further than a little above it.</param>
-    public CommandCost Weigh(Command command, long costMax) =>
-        Read((command, costMax), static (view, asked) =>
-            (true, new CostEstimator(view.reader, asked.costMax).Weigh(asked.command))
+    /// <summary>Estimates the cost of applying a command to this view.</summary>
+    /// <param name="maxCost">The response cost, in bytes, above which counting stops.</param>
+    public CommandCost EstimateCost(Command command, long maxCost) =>
+        Read((command, maxCost), static (view, args) =>
+            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.command))
         );
 
-    /// <summary>The same of a transaction that need not become a command.</summary>
-    public CommandCost Weigh(TxnRequest request, long costMax) =>
-        Read((request, costMax), static (view, asked) =>
-            (true, new CostEstimator(view.reader, asked.costMax).Weigh(asked.request))
+    /// <summary>Estimates the cost of a transaction that may be served without a log entry.</summary>
+    public CommandCost EstimateCost(TxnRequest request, long maxCost) =>
+        Read((request, maxCost), static (view, args) =>
+            (true, new CostEstimator(view.reader, args.maxCost).Estimate(args.request))
         );
 
     /// <summary>
-    /// The encoded KeyValue that a revision has found, null when there was none or compaction has removed it.
+    /// Returns the encoded KeyValue that a key had before the given revision, or <c>null</c> if the key did not exist
+    /// or the value has been compacted.
     /// </summary>
-    internal ReadOnlyMemory<byte>? Before(ReadOnlyMemory<byte> key, Revision revision) =>
-        Read((key, revision), static (view, asked) => (true, view.LoadBefore(asked.key.Span, asked.revision)));
+    internal ReadOnlyMemory<byte>? PreviousKeyValue(ReadOnlyMemory<byte> key, Revision revision) =>
+        Read((key, revision), static (view, args) => (true, view.LoadBefore(args.key.Span, args.revision)));
 
     ReadOnlyMemory<byte>? LoadBefore(ReadOnlySpan<byte> key, Revision revision) =>
         IndexReader.Find(reader.Root, key) is { } entry
@@ -133,22 +156,26 @@ public sealed partial class StateView
             ? Row.KeyValue(row)
             : default(ReadOnlyMemory<byte>?);
 
-    /// <summary>CRC-32C over keys and values up to the revision, as etcd computes HashKV; zero means now. Errors:
-    /// Compacted, FutureRevision.</summary>
-    public HashResult HashKv(Revision revision) => HashKvUnlessGone(revision, () => false);
+    /// <summary>
+    /// Returns the CRC-32C of all keys and values up to a revision, computed like etcd's HashKV. Zero selects the
+    /// current revision. Can fail with <c>Compacted</c> or <c>FutureRevision</c>.
+    /// </summary>
+    public HashResult HashKv(Revision revision) => HashKvCancelable(revision, () => false);
 
-    /// <summary>The same for somebody who may leave before it is done.</summary>
-    /// <exception cref="OperationCanceledException">Nobody waits for it any more.</exception>
-    public HashResult HashKvUnlessGone(Revision revision, Func<bool> isGone) =>
-        Read((revision, isGone), static (view, asked) =>
-            HashReader.Hash(view.RowsUpTo, view.reader, asked.revision.Value, isGone: asked.isGone) is { } result
+    /// <summary>Computes the same hash as <see cref="HashKv"/> but supports cancellation.</summary>
+    /// <exception cref="OperationCanceledException"><paramref name="isCanceled"/> returned <c>true</c>.</exception>
+    public HashResult HashKvCancelable(Revision revision, Func<bool> isCanceled) =>
+        Read((revision, isCanceled), static (view, args) =>
+            HashReader.Hash(view.RowsUpTo, view.reader, args.revision.Value, isCanceled: args.isCanceled) is { } result
                 ? (true, result)
                 : (false, default)
         );
 
     IEnumerable<EngineRow> RowsUpTo(byte[] end) => published.Engine.Scan(Table.Revisions, Array.Empty<byte>(), end);
 
-    /// <summary>This view or a later one, with its rows held for a long reader.</summary>
+    /// <summary>
+    /// Pins this view or a later view, so that a long-running reader can access its rows regardless of compaction.
+    /// </summary>
     public PinnedView Pin()
     {
         for (var view = this; ; view = published.InUse.Latest)
@@ -160,26 +187,31 @@ public sealed partial class StateView
             }
             catch (ObjectDisposedException) when (view.published.IsReplaced)
             {
-                // The state in use is pinned instead.
+                // A snapshot replaced the state, so retry with the current state.
             }
         }
     }
 
-    /// <summary>The index of keys for <see cref="IKeyValueEngine.Save"/>: of use to a start once everything up to this
-    /// view is flushed.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Index() => SavedIndex.Of(reader.Root, Revision.Value);
+    /// <summary>
+    /// Serializes the key index for <see cref="IKeyValueEngine.Save"/>. Startup can use the saved index only after all
+    /// changes up to this view have been flushed.
+    /// </summary>
+    public IEnumerable<ReadOnlyMemory<byte>> SerializeIndex() => SavedIndex.Serialize(reader.Root, Revision.Value);
 
-    /// <summary>Reads this view, or a later one if rows of this one are gone.</summary>
-    /// <param name="read">Its result is not whole when compaction has deleted a row that it needed.</param>
-    T Read<TAsked, T>(TAsked asked, Func<StateView, TAsked, (bool IsWhole, T Result)> read)
+    /// <summary>
+    /// Runs a read against this view. If compaction has deleted rows that the read needs, retries it against a later
+    /// view.
+    /// </summary>
+    /// <param name="read">The read operation. It reports an incomplete result if a required row was deleted.</param>
+    T Read<TArgs, T>(TArgs args, Func<StateView, TArgs, (bool IsWhole, T Result)> read)
     {
         for (var view = this; ; )
         {
             try
             {
-                if (read(view, asked) is (true, var result))
+                if (read(view, args) is (true, var result))
                     return result;
-                view = view.Overtaking();
+                view = view.NewerCompactedView();
             }
             catch (ObjectDisposedException) when (view.published.IsReplaced)
             {
@@ -188,11 +220,11 @@ public sealed partial class StateView
         }
     }
 
-    static (bool IsWhole, T Result) IfAny<T>(T? result)
+    static (bool IsWhole, T Result) CompleteIfNotNull<T>(T? result)
         where T : class => (result is not null, result!);
 
-    /// <summary>The later view whose compaction deleted what this one still wanted to read.</summary>
-    StateView Overtaking()
+    /// <summary>Returns a later view to retry with after compaction has deleted rows that this view needs.</summary>
+    StateView NewerCompactedView()
     {
         var latest = published.Latest;
         Invariant.Require(latest.Compacted > Compacted);
@@ -200,7 +232,7 @@ public sealed partial class StateView
     }
 }
 
-/// <summary>The rows are encoded mvccpb.KeyValue messages as they go on the wire.</summary>
+/// <summary>The result of a range request. The rows are mvccpb.KeyValue messages in wire format.</summary>
 public sealed record RangeResult(
     StoreError Error,
     Revision Revision,
@@ -217,5 +249,6 @@ public readonly record struct HashResult(
     Revision Current
 );
 
-/// <param name="Response">With header.revision set; null on error.</param>
+/// <summary>The result of a read-only transaction.</summary>
+/// <param name="Response">The response with header.revision set, or <c>null</c> on error.</param>
 public sealed record TxnResult(StoreError Error, TxnResponse? Response);

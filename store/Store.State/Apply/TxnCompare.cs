@@ -5,47 +5,49 @@ using CompareTarget = Store.Protocol.Etcdserverpb.Compare.Types.CompareTarget;
 namespace Store.State;
 
 /// <summary>
-/// One guard of a transaction. With a range end every key of the range must satisfy it. A key that is not there has
-/// zero for all its numbers, and no value that could compare to anything, not even as "not equal".
+/// Evaluates one comparison of a transaction. If the comparison has a range end, every key in the range must satisfy
+/// it. For a missing key, all numeric fields are zero and every value comparison fails, including "not equal".
 /// </summary>
 static class TxnCompare
 {
-    /// <summary>Null when the row was deleted by compaction under the reader.</summary>
-    public static bool? Holds(RangeReader reader, Compare compare)
+    /// <summary>
+    /// Returns the result of the comparison, or <c>null</c> if a concurrent compaction deleted a row that it needs.
+    /// </summary>
+    public static bool? Evaluate(RangeReader reader, Compare compare)
     {
         var range = new KeyRange(compare.Key.Span, compare.RangeEnd.Span);
         if (range.IsSingle)
-            return Holds(
+            return Evaluate(
                 reader,
                 compare,
                 IndexReader.Find(reader.Root, range.From) is { Tombstone: false } entry ? entry : null
             );
-        var all = new AllEntries(reader, compare);
+        var all = new RangeComparison(reader, compare);
         IndexReader.Walk(reader.Root, range, reader.Current, descending: false, ref all);
-        return all.AreNone ? Holds(reader, compare, null) : all.Hold;
+        return all.IsEmpty ? Evaluate(reader, compare, null) : all.Result;
     }
 
-    /// <summary>The first that does not satisfy the comparison ends the walk.</summary>
-    struct AllEntries(RangeReader reader, Compare compare) : IEntryVisitor
+    /// <summary>Evaluates a comparison for each key in a range and stops at the first key that fails it.</summary>
+    struct RangeComparison(RangeReader reader, Compare compare) : IEntryVisitor
     {
-        public bool AreNone { get; private set; } = true;
+        public bool IsEmpty { get; private set; } = true;
 
-        public bool? Hold { get; private set; } = true;
+        public bool? Result { get; private set; } = true;
 
         public bool Visit(in KeyEntry entry)
         {
             if (entry.Tombstone)
                 return true;
-            (AreNone, Hold) = (false, Holds(reader, compare, entry));
-            return Hold == true;
+            (IsEmpty, Result) = (false, Evaluate(reader, compare, entry));
+            return Result == true;
         }
     }
 
-    static bool? Holds(RangeReader reader, Compare compare, KeyEntry? entry)
+    static bool? Evaluate(RangeReader reader, Compare compare, KeyEntry? entry)
     {
         if (compare.Target == CompareTarget.Value)
-            return HoldsValue(reader, compare, entry);
-        var (actual, wanted) = compare.Target switch
+            return EvaluateValue(reader, compare, entry);
+        var (actual, expected) = compare.Target switch
         {
             CompareTarget.Version => (entry?.Change.Version ?? 0, compare.Version),
             CompareTarget.Create => (entry?.Change.Create ?? 0, compare.CreateRevision),
@@ -53,10 +55,10 @@ static class TxnCompare
             CompareTarget.Lease => (entry?.Change.Lease ?? 0, compare.Lease),
             _ => (0, 0),
         };
-        return Satisfies(compare.Result, actual.CompareTo(wanted));
+        return Satisfies(compare.Result, actual.CompareTo(expected));
     }
 
-    static bool? HoldsValue(RangeReader reader, Compare compare, KeyEntry? entry)
+    static bool? EvaluateValue(RangeReader reader, Compare compare, KeyEntry? entry)
     {
         if (entry is not { } found)
             return false;
@@ -65,8 +67,8 @@ static class TxnCompare
         return Satisfies(compare.Result, Row.Fields(row.Span).Value.SequenceCompareTo(compare.Value.Span));
     }
 
-    static bool Satisfies(CompareResult wanted, int order) =>
-        wanted switch
+    static bool Satisfies(CompareResult expected, int order) =>
+        expected switch
         {
             CompareResult.Equal => order == 0,
             CompareResult.NotEqual => order != 0,

@@ -3,7 +3,7 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Store.State;
 
-/// <summary>The operations that a transaction is made of.</summary>
+/// <summary>The operations that a transaction can execute.</summary>
 interface ITxnOperations
 {
     RangeResponse Range(RangeRequest request);
@@ -13,18 +13,22 @@ interface ITxnOperations
     DeleteRangeResponse DeleteRange(DeleteRangeRequest request);
 }
 
-/// <summary>Runs the operations of a plan in order and builds the response. Everything was checked before: nothing in
-/// here can fail.</summary>
+/// <summary>
+/// Runs the operations of a plan in order and builds the response. The plan has already been validated, so no operation
+/// can fail.
+/// </summary>
 static class TxnExecutor
 {
-    /// <summary>Inner headers are as etcd has them: each operation's with its revision, a nested transaction's there
-    /// but empty.</summary>
+    /// <summary>
+    /// Runs a transaction. As in etcd, each operation's header contains its revision, and the header of a nested
+    /// transaction is present but empty.
+    /// </summary>
     public static TxnResponse Run(TxnPlan plan, TxnRequest request, ITxnOperations operations)
     {
         var response = new TxnResponse { Header = new() };
-        var taken = plan.Take(request, out var succeeded);
+        var branch = plan.NextBranch(request, out var succeeded);
         response.Succeeded = succeeded;
-        foreach (var operation in taken)
+        foreach (var operation in branch)
             response.Responses.Add(Run(plan, operation, operations));
         return response;
     }
@@ -49,12 +53,14 @@ static class TxnExecutor
         };
 }
 
-/// <summary>Transactions that only read, against a view.</summary>
+/// <summary>Executes read-only transactions against a view.</summary>
 static class TxnReader
 {
-    /// <summary>False when compaction overtook the reader. The result is null when the transaction would
-    /// write.</summary>
-    public static bool TryRead(RangeReader reader, TxnRequest request, long costMax, out TxnResult? result)
+    /// <summary>
+    /// Tries to execute a transaction. Returns <c>false</c> if a concurrent compaction deleted a row that it needs. The
+    /// result is <c>null</c> if the transaction would write.
+    /// </summary>
+    public static bool TryRead(RangeReader reader, TxnRequest request, long maxCost, out TxnResult? result)
     {
         result = null;
         if (CostEstimator.IsTooLong(reader, request))
@@ -62,7 +68,7 @@ static class TxnReader
             result = new(StoreError.TransactionTooLong, null);
             return true;
         }
-        if (TxnPlan.Make(reader, request) is not { } plan)
+        if (TxnPlan.Create(reader, request) is not { } plan)
             return false;
         if (plan.Writes)
             return true;
@@ -72,25 +78,25 @@ static class TxnReader
             result = new(error, null);
             return true;
         }
-        var room = new ResponseMemoryLimit(costMax);
-        room.Open(isAwaited: true);
-        var operations = new Operations(reader, room);
+        var responseLimit = new ResponseMemoryLimit(maxCost);
+        responseLimit.Reset(isAwaited: true);
+        var operations = new Operations(reader, responseLimit);
         var response = TxnExecutor.Run(plan, request, operations);
         response.Header.Revision = reader.Current;
-        result = room.IsExceeded ? new(StoreError.AnswerTooLarge, null) : new(StoreError.None, response);
+        result = responseLimit.IsExceeded ? new(StoreError.ResponseTooLarge, null) : new(StoreError.None, response);
         return !operations.Raced;
     }
 
-    sealed class Operations(RangeReader reader, ResponseMemoryLimit room) : ITxnOperations
+    sealed class Operations(RangeReader reader, ResponseMemoryLimit responseLimit) : ITxnOperations
     {
         public bool Raced { get; private set; }
 
         public RangeResponse Range(RangeRequest request)
         {
-            if (Raced || room.IsExceeded)
+            if (Raced || responseLimit.IsExceeded)
                 return new();
-            if (reader.Range(request, room.Left) is { } result)
-                return room.Take(result);
+            if (reader.Range(request, responseLimit.Remaining) is { } result)
+                return responseLimit.Reserve(result);
             Raced = true;
             return new();
         }

@@ -3,37 +3,45 @@ using System.Buffers;
 namespace Store.State;
 
 /// <summary>
-/// Counts the comparisons and operations of an encoded transaction, including nested ones, without parsing it. Each
-/// takes two bytes on the wire and about a hundred as an object.
+/// Counts the comparisons and operations of an encoded transaction without parsing it. Nested transactions are
+/// included. A comparison or operation can be as small as two bytes on the wire but needs about 100 bytes once it is
+/// parsed.
 /// </summary>
 public ref struct TxnOperationCount
 {
-    /// <summary>Protobuf refuses what nests deeper than 100.</summary>
-    const int NestingMax = 128;
+    /// <summary>The maximum nesting depth to follow. Protobuf rejects messages nested deeper than 100 levels.</summary>
+    const int MaxNestingDepth = 128;
 
     SequenceReader<byte> reader;
-    long left;
+    long remaining;
 
-    /// <summary>More than any list may have, since transactions in it have lists of their own.</summary>
-    public static long Most(int operationsMax) => 64L * operationsMax;
+    /// <summary>
+    /// Returns the limit on the total number of comparisons and operations. The total limit is higher than the limit
+    /// for a single list, because each nested transaction has its own lists.
+    /// </summary>
+    public static long MaxCount(int maxOperations) => 64L * maxOperations;
 
-    /// <summary>Counts no further than one more than <paramref name="most"/>.</summary>
-    public static long Count(in ReadOnlySequence<byte> message, long most)
+    /// <summary>
+    /// Counts comparisons and operations, stopping as soon as the count exceeds <paramref name="limit"/>.
+    /// </summary>
+    public static long Count(in ReadOnlySequence<byte> message, long limit)
     {
-        var parts = new TxnOperationCount { reader = new(message), left = most };
+        var parts = new TxnOperationCount { reader = new(message), remaining = limit };
         parts.CountTxn(message.Length, nesting: 0);
-        return most - parts.left;
+        return limit - parts.remaining;
     }
 
-    /// <summary>False when there is nothing more to count: they are too many, or what comes is no message, as who
-    /// parses it will find, too.</summary>
+    /// <summary>
+    /// Counts the fields of one transaction. Returns <c>false</c> if the limit is exceeded or the message is malformed.
+    /// A malformed message is reported later by the protobuf parser.
+    /// </summary>
     bool CountTxn(long end, int nesting)
     {
         while (reader.Consumed < end)
         {
             if (!TryReadField(end, out var field, out var fieldEnd))
                 return false;
-            // Comparisons are 1, and operations 2 and 3.
+            // Field 1 contains the comparisons, and fields 2 and 3 contain the operations.
             if (field is not (2 or 3))
                 reader.Advance(fieldEnd - reader.Consumed);
             else if (!CountOperation(fieldEnd, nesting + 1))
@@ -48,16 +56,17 @@ public ref struct TxnOperationCount
         {
             if (!TryReadField(end, out var field, out var fieldEnd))
                 return false;
-            // A transaction is 4.
+            // Field 4 is a nested transaction.
             if (field != 4)
                 reader.Advance(fieldEnd - reader.Consumed);
-            else if (nesting > NestingMax || !CountTxn(fieldEnd, nesting + 1))
+            else if (nesting > MaxNestingDepth || !CountTxn(fieldEnd, nesting + 1))
                 return false;
         }
         return true;
     }
 
-    /// <param name="field">Zero for what is no message.</param>
+    /// <summary>Reads a field header.</summary>
+    /// <param name="field">The field number, or zero if the field is not length-delimited.</param>
     bool TryReadField(long end, out uint field, out long fieldEnd)
     {
         const int Number = 0,
@@ -66,7 +75,7 @@ public ref struct TxnOperationCount
             Group = 3,
             Fixed32 = 5;
         (field, fieldEnd) = (0, 0);
-        if (--left < 0 || !TryReadNumber(out var tag))
+        if (--remaining < 0 || !TryReadNumber(out var tag))
             return false;
         ulong length = 0;
         switch (tag & 7)
@@ -83,8 +92,9 @@ public ref struct TxnOperationCount
                 length = 4;
                 break;
             case Group:
-                // Nobody sends them, and what stands in one has no length to pass it by.
-                left = -1;
+                // Stop at a protobuf group, which cannot be skipped because it has no length prefix. Clients do not
+                // send groups.
+                remaining = -1;
                 return false;
             default:
                 return false;
@@ -93,7 +103,7 @@ public ref struct TxnOperationCount
         return fieldEnd <= end;
     }
 
-    /// <summary>As protobuf reads tags and lengths: what is above 32 bits does not count.</summary>
+    /// <summary>Reads a varint and discards the bits above 32, as protobuf does for tags and lengths.</summary>
     bool TryReadNumber(out uint number)
     {
         number = 0;

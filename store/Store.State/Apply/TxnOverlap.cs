@@ -4,13 +4,14 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.State;
 
 /// <summary>
-/// A transaction may change a key once: two puts of a key, or a put inside of a deleted range, are refused. The
-/// branches of a nested transaction exclude each other and may touch the same keys.
+/// Checks that a transaction changes each key at most once. A transaction is rejected if it puts the same key twice or
+/// puts a key inside a range that it deletes. The two branches of a nested transaction may change the same keys,
+/// because only one of them runs.
 /// </summary>
 /// <remarks>
-/// A deletion of everything from a key on is in no put's way, before it or behind it, as in etcd: clients empty a store
-/// and fill it again in one transaction. A key may then have two changes of one revision, in the order of the
-/// operations.
+/// As in etcd, a deletion without an upper bound never conflicts with a put. Clients rely on this exception to empty
+/// and refill a store in one transaction. A key can then have two changes in one revision, which are applied in the
+/// order of the operations.
 /// </remarks>
 static class TxnOverlap
 {
@@ -19,7 +20,7 @@ static class TxnOverlap
             ? StoreError.None
             : StoreError.DuplicateKey;
 
-    static bool TryCollect(IReadOnlyCollection<RequestOp> operations, out Changed changed)
+    static bool TryCollect(IReadOnlyCollection<RequestOp> operations, out ChangeSet changed)
     {
         changed = new([], []);
         foreach (var operation in operations)
@@ -34,7 +35,7 @@ static class TxnOverlap
         return true;
     }
 
-    static bool TryCollectNested(TxnRequest nested, Changed changed)
+    static bool TryCollectNested(TxnRequest nested, ChangeSet changed)
     {
         if (!TryCollect(nested.Success, out var success) || !TryCollect(nested.Failure, out var failure))
             return false;
@@ -48,8 +49,10 @@ static class TxnOverlap
         return true;
     }
 
-    /// <summary>At most some hundred operations: a list of ranges is enough.</summary>
-    readonly record struct Changed(HashSet<ByteString> Puts, List<DeleteRangeRequest> Deletes)
+    /// <summary>
+    /// The puts and deletions of one branch. A linear list of ranges is sufficient for a few hundred operations.
+    /// </summary>
+    readonly record struct ChangeSet(HashSet<ByteString> Puts, List<DeleteRangeRequest> Deletes)
     {
         public bool IsDeleted(ByteString key)
         {

@@ -3,8 +3,8 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.State;
 
 /// <summary>
-/// Which way a transaction goes, settled before any of its operations runs: the comparisons of nested transactions do
-/// not see what their parents write.
+/// Records which branches a transaction takes. All branches are selected before any operation runs, so the comparisons
+/// of a nested transaction do not see the writes of the enclosing transactions.
 /// </summary>
 sealed class TxnPlan
 {
@@ -13,25 +13,32 @@ sealed class TxnPlan
 
     TxnPlan() { }
 
-    /// <summary>Something on the taken path puts or deletes.</summary>
+    /// <summary>Whether the selected branches contain a put or a delete.</summary>
     public bool Writes { get; private set; }
 
-    /// <summary>Null when a row to compare was deleted by compaction meanwhile; never so for the writer.</summary>
-    public static TxnPlan? Make(RangeReader reader, TxnRequest request)
+    /// <summary>
+    /// Evaluates the comparisons and creates a plan. Returns <c>null</c> if a concurrent compaction deleted a row that
+    /// a comparison needs. The result is never <c>null</c> on the writer thread.
+    /// </summary>
+    public static TxnPlan? Create(RangeReader reader, TxnRequest request)
     {
         var plan = new TxnPlan();
         return plan.Choose(reader, request) ? plan : null;
     }
 
-    /// <summary>The operations of the branch that the next transaction, in the order of the walk, takes.</summary>
-    public IReadOnlyList<RequestOp> Take(TxnRequest request, out bool succeeded)
+    /// <summary>
+    /// Advances to the next transaction in traversal order and returns the operations of its selected branch.
+    /// </summary>
+    public IReadOnlyList<RequestOp> NextBranch(TxnRequest request, out bool succeeded)
     {
         succeeded = branches[next++];
         return succeeded ? request.Success : request.Failure;
     }
 
-    /// <summary>What stands in the way of the taken path: nothing of it is done then. Puts are looked at before ranges,
-    /// as etcd does.</summary>
+    /// <summary>
+    /// Validates the selected branches. If this method returns an error, no operation is executed. As in etcd, puts are
+    /// checked before ranges.
+    /// </summary>
     public StoreError Check(RangeReader reader, LeaseTable? leases, TxnRequest request)
     {
         List<DeleteRangeRequest> deletions = [];
@@ -53,9 +60,9 @@ sealed class TxnPlan
         var succeeded = true;
         foreach (var compare in request.Compare)
         {
-            if (TxnCompare.Holds(reader, compare) is not { } holds)
+            if (TxnCompare.Evaluate(reader, compare) is not { } isSatisfied)
                 return false;
-            succeeded &= holds;
+            succeeded &= isSatisfied;
         }
         branches.Add(succeeded);
         foreach (var operation in succeeded ? request.Success : request.Failure)
@@ -80,7 +87,7 @@ sealed class TxnPlan
 
     StoreError CheckBranch(TxnRequest request, Func<RequestOp, StoreError> check)
     {
-        foreach (var operation in Take(request, out _))
+        foreach (var operation in NextBranch(request, out _))
         {
             var error = operation.RequestTxn is { } nested ? CheckBranch(nested, check) : check(operation);
             if (error != StoreError.None)
@@ -89,13 +96,18 @@ sealed class TxnPlan
         return StoreError.None;
     }
 
-    /// <summary>As a range by itself, but a negative revision is no "now" here: etcd takes it for one that compaction
-    /// has passed.</summary>
+    /// <summary>
+    /// Validates the revision of a range request inside a transaction. In a standalone range request, a negative
+    /// revision means the current revision. Inside a transaction, etcd treats a negative revision as compacted.
+    /// </summary>
     static StoreError CheckRange(RangeReader reader, RangeRequest range) =>
         range.Revision < 0 && range.Revision < reader.Compacted ? StoreError.Compacted : reader.Check(range.Revision);
 
-    /// <param name="deletions">What the transaction deletes before the put: a value that is gone by then cannot be
-    /// kept. etcd ends here.</param>
+    /// <summary>Validates a put.</summary>
+    /// <param name="deletions">
+    /// The deletions that precede the put in the transaction. A put cannot reuse the current value of a key that the
+    /// transaction has already deleted. etcd crashes in this case.
+    /// </param>
     static StoreError CheckPut(
         RangeReader reader,
         LeaseTable leases,

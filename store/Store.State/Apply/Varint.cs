@@ -1,12 +1,12 @@
 namespace Store.State;
 
-/// <summary>Protobuf's variable-length numbers, for what is read and written by hand.</summary>
+/// <summary>Reads and writes protobuf varints for hand-written encoders and decoders.</summary>
 public static class Varint
 {
-    /// <summary>Bytes that the number takes: 1 to 10.</summary>
+    /// <summary>Returns the encoded size of a number, from 1 to 10 bytes.</summary>
     public static int Size(ulong number) => (63 - System.Numerics.BitOperations.LeadingZeroCount(number | 1)) / 7 + 1;
 
-    /// <returns>How many bytes it took.</returns>
+    /// <summary>Writes a number and returns the number of bytes written.</summary>
     public static int Write(Span<byte> buffer, ulong number)
     {
         var at = 0;
@@ -16,10 +16,12 @@ public static class Varint
         return at;
     }
 
-    /// <summary>Goes on behind the number.</summary>
+    /// <summary>Writes a number and advances the buffer past it.</summary>
     public static void Write(scoped ref Span<byte> buffer, ulong number) => buffer = buffer[Write(buffer, number)..];
 
-    /// <summary>False when the bytes end first, or the number has more than 64 bits.</summary>
+    /// <summary>
+    /// Tries to read a number. Returns <c>false</c> if the input is truncated or the number exceeds 64 bits.
+    /// </summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> bytes, out ulong number)
     {
         number = 0;
@@ -34,13 +36,15 @@ public static class Varint
         return false;
     }
 
-    /// <summary>The next bytes, so many; false when there are fewer.</summary>
-    public static bool TryTake(scoped ref ReadOnlySpan<byte> bytes, ulong length, out ReadOnlySpan<byte> taken)
+    /// <summary>
+    /// Tries to read the next <paramref name="length"/> bytes. Returns <c>false</c> if fewer bytes remain.
+    /// </summary>
+    public static bool TryReadBytes(scoped ref ReadOnlySpan<byte> bytes, ulong length, out ReadOnlySpan<byte> result)
     {
-        taken = default;
+        result = default;
         if (length > (ulong)bytes.Length)
             return false;
-        taken = bytes[..(int)length];
+        result = bytes[..(int)length];
         bytes = bytes[(int)length..];
         return true;
     }

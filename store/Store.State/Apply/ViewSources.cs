@@ -1,19 +1,19 @@
 namespace Store.State;
 
-/// <summary>What views of one state share: the newest view, and the places where rows and events are found.</summary>
+/// <summary>The data shared by all views of one state: the latest view and the sources of rows and events.</summary>
 sealed class ViewSources
 {
     volatile StateView? latest;
-    volatile Succession succession;
+    volatile ActiveStateRef activeState;
 
     public ViewSources(IKeyValueEngine engine, long eventTailBytes, long cacheBytes)
     {
         Engine = engine;
         Cache = new(cacheBytes);
-        Tail = new(eventTailBytes, slabBytesMax: Math.Max(cacheBytes, 4 * eventTailBytes));
+        Tail = new(eventTailBytes, maxSlabBytes: Math.Max(cacheBytes, 4 * eventTailBytes));
         Rows = new(engine, Cache, Missed);
         Events = new(this);
-        succession = new(this);
+        activeState = new(this);
     }
 
     public IKeyValueEngine Engine { get; }
@@ -29,8 +29,9 @@ sealed class ViewSources
     public EventLog Events { get; }
 
     /// <summary>
-    /// Replaced by the writer after the batch that it shows was written, and before any row is deleted that it no
-    /// longer needs: a reader that misses a row finds here the compaction that took it.
+    /// The latest view. The writer publishes a view after writing its batch and before deleting any rows that the view
+    /// marks as compacted. If a reader cannot find a row, this view therefore always reflects the compaction that
+    /// deleted the row.
     /// </summary>
     public StateView Latest
     {
@@ -38,20 +39,27 @@ sealed class ViewSources
         set => latest = value;
     }
 
-    /// <summary>The sources of the state that is in use: these, until a snapshot replaces the state.</summary>
-    public ViewSources InUse => succession.InUse;
+    /// <summary>
+    /// The sources of the active state. This is the current instance until a snapshot replaces the state.
+    /// </summary>
+    public ViewSources InUse => activeState.InUse;
 
-    /// <summary>The engine of a replaced state may be closed at any moment.</summary>
+    /// <summary>
+    /// Whether a snapshot has replaced this state, in which case its engine may be closed at any time.
+    /// </summary>
     public bool IsReplaced => InUse != this;
 
-    public void GiveWayTo(ViewSources next)
+    public void ReplaceWith(ViewSources next)
     {
-        next.succession = succession;
-        succession.InUse = next;
+        next.activeState = activeState;
+        activeState.InUse = next;
     }
 
-    /// <summary>Shared by all states of one replica, so that an old view keeps no state between in memory.</summary>
-    sealed class Succession(ViewSources first)
+    /// <summary>
+    /// Points to the active state. All successive states of a replica share one instance, so that an old view does not
+    /// prevent the states that came after it from being garbage collected.
+    /// </summary>
+    sealed class ActiveStateRef(ViewSources first)
     {
         public volatile ViewSources InUse = first;
     }

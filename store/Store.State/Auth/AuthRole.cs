@@ -4,7 +4,10 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Store.State;
 
-/// <summary>Access to one key, to [key, end), or to everything from a key on (end is one zero byte).</summary>
+/// <summary>
+/// Grants access to a single key or to the range [key, end). If the end is a single zero byte, the range has no upper
+/// bound.
+/// </summary>
 public sealed record RangePermission(PermissionType Type, ByteString Key, ByteString RangeEnd)
 {
     public bool Reads => Type is PermissionType.Read or PermissionType.Readwrite;
@@ -20,17 +23,17 @@ public sealed record RangePermission(PermissionType Type, ByteString Key, ByteSt
         };
 }
 
-/// <param name="Permissions">In the order of their keys; those of one key in the order in which they were
-/// given.</param>
+/// <summary>A named set of permissions.</summary>
+/// <param name="Permissions">The permissions, ordered by key and then by the order in which they were granted.</param>
 public sealed record AuthRole(string Name, ImmutableArray<RangePermission> Permissions)
 {
     const byte Format = 1;
 
-    /// <summary>Memory that it takes, about.</summary>
+    /// <summary>The approximate memory usage, in bytes.</summary>
     public long Bytes =>
         100 + 2L * Name.Length + Permissions.Sum(each => 200L + each.Key.Length + each.RangeEnd.Length);
 
-    /// <summary>etcd's own message, as it stands in its backend.</summary>
+    /// <summary>Converts the role to the message that etcd stores in its backend.</summary>
     public Protocol.Authpb.Role ToMessage() =>
         new()
         {
@@ -38,7 +41,7 @@ public sealed record AuthRole(string Name, ImmutableArray<RangePermission> Permi
             KeyPermission = { Permissions.Select(permission => permission.ToMessage()) },
         };
 
-    public static AuthRole Of(Protocol.Authpb.Role message) =>
+    public static AuthRole FromMessage(Protocol.Authpb.Role message) =>
         new(
             message.Name.ToStringUtf8(),
             [.. message.KeyPermission.Select(each => new RangePermission(each.PermType, each.Key, each.RangeEnd))]
@@ -50,6 +53,6 @@ public sealed record AuthRole(string Name, ImmutableArray<RangePermission> Permi
     {
         if (row.Length == 0 || row[0] != Format)
             throw new StateFormatException(row.Length == 0 ? (byte)0 : row[0], Format);
-        return Of(Protocol.Authpb.Role.Parser.ParseFrom(row.AsSpan(1)));
+        return FromMessage(Protocol.Authpb.Role.Parser.ParseFrom(row.AsSpan(1)));
     }
 }

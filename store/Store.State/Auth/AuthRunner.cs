@@ -6,26 +6,33 @@ using Kind = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>Permission for commands, and the commands that change users and roles.</summary>
+/// <summary>Authorizes commands and applies the commands that change users and roles.</summary>
 sealed class AuthRunner(AuthTable auth, LeaseTable leases)
 {
-    /// <summary>Off: no command is looked at.</summary>
+    /// <summary>Whether authentication is enabled. If it is disabled, permissions are not checked.</summary>
     public bool Enabled => auth.View.Enabled;
 
-    /// <summary>The second of the two checks: between the first, at the door, and here users may have lost their
-    /// rights.</summary>
+    /// <summary>
+    /// Authorizes a command at apply time. The request was already authorized on arrival, but the user may have lost
+    /// permissions since then.
+    /// </summary>
     public StoreError Check(Command command) =>
-        RequiredAccess.Of(command) is { } required
+        RequiredAccess.For(command) is { } required
             ? Authorization.Check(auth.View, new(command.Username, command.AuthRevision), required, leases.Find)
             : StoreError.None;
 
-    /// <summary>Whether the user may read and write each of the keys. <see cref="Check"/> has let the command
-    /// in.</summary>
-    public bool MayRestore(Command command, IEnumerable<byte[]> keys) =>
+    /// <summary>
+    /// Returns whether the user may read and write all of the keys. The command must already have passed
+    /// <see cref="Check"/>.
+    /// </summary>
+    public bool CanRestore(Command command, IEnumerable<byte[]> keys) =>
         auth.View.Users.TryGetValue(command.Username, out var user)
-        && (user.IsRoot || Authorization.MayRestore(auth.View.RightsOf(user), keys));
+        && (user.IsRoot || Authorization.CanRestore(auth.View.PermissionsOf(user), keys));
 
-    /// <summary>False when the command is none of these. The response has its header's revision set.</summary>
+    /// <summary>
+    /// Applies an auth command, or returns <c>false</c> for any other command. The response header has its revision
+    /// set.
+    /// </summary>
     public bool TryRun(Command command, LogIndex index, long revision, out StoreError error, out IMessage? response)
     {
         var header = Responses.Header(revision);
@@ -75,7 +82,9 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
         return response is not null;
     }
 
-    /// <summary>What a grant that was applied at this index gives every member to remember.</summary>
+    /// <summary>
+    /// Returns the auth token that a command issues at the given log index. Every member must store this token.
+    /// </summary>
     public GrantedToken? GrantOf(Command command, LogIndex index) =>
         command.TokenGrant is { } grant
             ? new GrantedToken(TokenOf(grant, index), grant.User, auth.View.Revision)
@@ -85,7 +94,10 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
 
     StoreError ChangePassword(UserPassword user) => auth.ChangePassword(user.Name, user.Hash.Memory);
 
-    /// <summary>The password was checked before the grant was proposed; the user may be gone since.</summary>
+    /// <summary>
+    /// Checks that the user still exists. The password was verified before the grant was proposed, but the user may
+    /// have been deleted since then.
+    /// </summary>
     StoreError CheckGrant(TokenGrant grant) =>
         !auth.View.Enabled ? StoreError.AuthNotEnabled
         : auth.View.Users.TryGetValue(grant.User, out var user) && !user.NoPassword ? StoreError.None
@@ -94,6 +106,8 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
     static string TokenOf(TokenGrant grant, LogIndex index) => $"{grant.Secret}.{index.Value}";
 }
 
-/// <summary>A simple token that a member knows from the log. It is void once <see cref="AuthView.IsLoggedIn"/> says so
-/// of its user and revision.</summary>
+/// <summary>
+/// A simple auth token that was replicated through the Raft log. The token is valid only while
+/// <see cref="AuthView.IsAuthenticated"/> returns <c>true</c> for its user and revision.
+/// </summary>
 public sealed record GrantedToken(string Token, string User, ulong Revision);

@@ -6,8 +6,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Users, roles and permissions as applied state. Each change makes a new <see cref="View"/>
-/// with a higher revision.</summary>
+/// <summary>
+/// Stores the applied users, roles and permissions. Each change creates a new <see cref="View"/> with a higher
+/// revision.
+/// </summary>
 sealed class AuthTable(AppliedBatch batch)
 {
     const byte Format = 1;
@@ -36,9 +38,14 @@ sealed class AuthTable(AppliedBatch batch)
         );
     }
 
-    /// <summary>RootUserNotExist, RootRoleNotExist, AuthRevisionOld. The revision stays, as in etcd.</summary>
-    /// <param name="ifRevision">Unless 0, the revision at which the caller has verified users and roles. Until
-    /// authentication is on, any client can change them.</param>
+    /// <summary>
+    /// Enables authentication. As in etcd, the auth revision does not change. Can return <c>RootUserNotExist</c>,
+    /// <c>RootRoleNotExist</c> or <c>AuthRevisionOld</c>.
+    /// </summary>
+    /// <param name="ifRevision">
+    /// The auth revision at which the caller verified the users and roles, or 0 to skip this check. Any client can
+    /// change users and roles until authentication is enabled.
+    /// </param>
     public StoreError Enable(ulong ifRevision)
     {
         if (ifRevision != 0 && ifRevision != View.Revision)
@@ -60,7 +67,7 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>UserEmpty, UserAlreadyExists.</summary>
+    /// <summary>Adds a user. Can return <c>UserEmpty</c> or <c>UserAlreadyExists</c>.</summary>
     public StoreError AddUser(string name, ReadOnlyMemory<byte> hash, bool noPassword)
     {
         if (name.Length == 0)
@@ -71,7 +78,7 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>UserNotFound.</summary>
+    /// <summary>Changes a user's password. Can return <c>UserNotFound</c>.</summary>
     public StoreError ChangePassword(string name, ReadOnlyMemory<byte> hash)
     {
         if (!View.Users.TryGetValue(name, out var user))
@@ -82,7 +89,7 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>InvalidAuthManagement, UserNotFound.</summary>
+    /// <summary>Deletes a user. Can return <c>InvalidAuthManagement</c> or <c>UserNotFound</c>.</summary>
     public StoreError DeleteUser(string name)
     {
         if (View.Enabled && name == AuthView.Root)
@@ -94,8 +101,10 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>UserNotFound, RoleNotFound. Built-in roles need not exist. Granting a role
-    /// again changes nothing.</summary>
+    /// <summary>
+    /// Grants a role to a user. Built-in roles do not have to be created first, and granting a role twice has no
+    /// effect. Can return <c>UserNotFound</c> or <c>RoleNotFound</c>.
+    /// </summary>
     public StoreError GrantRole(string name, string role)
     {
         if (!View.Users.TryGetValue(name, out var user))
@@ -107,7 +116,10 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>InvalidAuthManagement, UserNotFound, RoleNotGranted.</summary>
+    /// <summary>
+    /// Revokes a role from a user. Can return <c>InvalidAuthManagement</c>, <c>UserNotFound</c> or
+    /// <c>RoleNotGranted</c>.
+    /// </summary>
     public StoreError RevokeRole(string name, string role)
     {
         if (View.Enabled && name == AuthView.Root && role == AuthView.Root)
@@ -120,7 +132,7 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>RoleEmpty, RoleAlreadyExists.</summary>
+    /// <summary>Adds a role. Can return <c>RoleEmpty</c> or <c>RoleAlreadyExists</c>.</summary>
     public StoreError AddRole(string name)
     {
         if (name.Length == 0)
@@ -131,7 +143,9 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>InvalidAuthManagement, RoleNotFound. Users lose the role, too.</summary>
+    /// <summary>
+    /// Deletes a role and revokes it from all users. Can return <c>InvalidAuthManagement</c> or <c>RoleNotFound</c>.
+    /// </summary>
     public StoreError DeleteRole(string name)
     {
         if (View.Enabled && name == AuthView.Root)
@@ -147,18 +161,22 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>PermissionNotGiven, InvalidAuthManagement for a range that could hold nothing, RoleNotFound. A
-    /// permission for the same range is replaced.</summary>
+    /// <summary>
+    /// Grants a permission to a role, replacing any permission for the same range. Can return
+    /// <c>PermissionNotGiven</c>, <c>RoleNotFound</c>, or <c>InvalidAuthManagement</c> if the range is empty.
+    /// </summary>
     public StoreError GrantPermission(AuthRoleGrantPermissionRequest request)
     {
-        if (request.Perm is not { } given)
+        if (request.Perm is not { } requested)
             return StoreError.PermissionNotGiven;
-        if (!IsRange(given.Key.Span, given.RangeEnd.Span))
+        if (!IsRange(requested.Key.Span, requested.RangeEnd.Span))
             return StoreError.InvalidAuthManagement;
         if (!View.Roles.TryGetValue(request.Name, out var role))
             return StoreError.RoleNotFound;
-        var permission = new RangePermission(given.PermType, given.Key, given.RangeEnd);
-        var same = role.Permissions.FirstOrDefault(each => each.Key == given.Key && each.RangeEnd == given.RangeEnd);
+        var permission = new RangePermission(requested.PermType, requested.Key, requested.RangeEnd);
+        var same = role.Permissions.FirstOrDefault(each =>
+            each.Key == requested.Key && each.RangeEnd == requested.RangeEnd
+        );
         var all = same is null
             ? [.. role.Permissions.Append(permission).OrderBy(each => each.Key, KeyOrder)]
             : role.Permissions.Replace(same, permission);
@@ -166,7 +184,9 @@ sealed class AuthTable(AppliedBatch batch)
         return StoreError.None;
     }
 
-    /// <summary>RoleNotFound, PermissionNotGranted.</summary>
+    /// <summary>
+    /// Revokes a permission from a role. Can return <c>RoleNotFound</c> or <c>PermissionNotGranted</c>.
+    /// </summary>
     public StoreError RevokePermission(AuthRoleRevokePermissionRequest request)
     {
         if (!View.Roles.TryGetValue(request.Role, out var role))
@@ -206,5 +226,10 @@ sealed class AuthTable(AppliedBatch batch)
     }
 
     internal static byte[] Encode(AuthView view) =>
-        [Format, view.Enabled ? (byte)1 : (byte)0, .. BigEndian.Of(view.Revision), .. BigEndian.Of(view.EnabledSince)];
+        [
+            Format,
+            view.Enabled ? (byte)1 : (byte)0,
+            .. BigEndian.GetBytes(view.Revision),
+            .. BigEndian.GetBytes(view.EnabledSince),
+        ];
 }

@@ -5,12 +5,18 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <param name="PasswordHash">bcrypt; empty for users that log in by certificate.</param>
-/// <param name="NoPassword">Logs in by certificate alone.</param>
-/// <param name="Roles">In the order of their bytes, each once. A role may be gone, or ("root") never have been
-/// made.</param>
-/// <param name="PasswordSince">The auth revision that made the user or set its password last: tokens from before are
-/// void.</param>
+/// <summary>A user account.</summary>
+/// <param name="PasswordHash">
+/// The bcrypt hash. It is empty for users that authenticate with a client certificate.
+/// </param>
+/// <param name="NoPassword">Whether the user can authenticate only with a client certificate.</param>
+/// <param name="Roles">
+/// The distinct role names in byte order. A listed role does not have to exist. It may have been deleted, or it may be
+/// a built-in role such as "root".
+/// </param>
+/// <param name="PasswordSince">
+/// The auth revision at which the user was created or the password was last set. Older tokens are invalid.
+/// </param>
 public sealed record AuthUser(
     string Name,
     ReadOnlyMemory<byte> PasswordHash,
@@ -22,13 +28,13 @@ public sealed record AuthUser(
     const byte Format = 1;
     const int HeaderBytes = 1 + sizeof(ulong);
 
-    /// <summary>Memory that it takes, about.</summary>
+    /// <summary>The approximate memory usage, in bytes.</summary>
     public long Bytes => 200 + 2L * Name.Length + PasswordHash.Length + Roles.Sum(role => 50 + 2L * role.Length);
 
-    /// <summary>May do everything.</summary>
+    /// <summary>Whether the user has the root role, which grants all permissions.</summary>
     public bool IsRoot => Roles.Contains(AuthView.Root);
 
-    /// <summary>etcd's own message, as it stands in its backend.</summary>
+    /// <summary>Converts the user to the message that etcd stores in its backend.</summary>
     public Protocol.Authpb.User ToMessage() =>
         new()
         {
@@ -38,7 +44,7 @@ public sealed record AuthUser(
             Options = new() { NoPassword = NoPassword },
         };
 
-    public static AuthUser Of(Protocol.Authpb.User message, ulong passwordSince) =>
+    public static AuthUser FromMessage(Protocol.Authpb.User message, ulong passwordSince) =>
         new(
             message.Name.ToStringUtf8(),
             message.Password.Memory,
@@ -47,15 +53,15 @@ public sealed record AuthUser(
             passwordSince
         );
 
-    /// <summary>Format, <see cref="PasswordSince"/>, then the message.</summary>
-    internal byte[] Encode() => [Format, .. BigEndian.Of(PasswordSince), .. ToMessage().ToByteArray()];
+    /// <summary>Encodes the format byte, <see cref="PasswordSince"/> and the protobuf message, in that order.</summary>
+    internal byte[] Encode() => [Format, .. BigEndian.GetBytes(PasswordSince), .. ToMessage().ToByteArray()];
 
     internal static AuthUser Decode(byte[] row)
     {
         if (row.Length == 0 || row[0] != Format)
             throw new StateFormatException(row.Length == 0 ? (byte)0 : row[0], Format);
         Invariant.Require(row.Length >= HeaderBytes);
-        return Of(
+        return FromMessage(
             Protocol.Authpb.User.Parser.ParseFrom(row.AsSpan(HeaderBytes)),
             BinaryPrimitives.ReadUInt64BigEndian(row.AsSpan(1))
         );

@@ -5,11 +5,16 @@ using Google.Protobuf;
 
 namespace Store.State;
 
-/// <summary>Users, roles and whether they count, at one moment. Part of every <see cref="StateView"/>, so that a read
-/// and its permission are of the same state.</summary>
-/// <param name="Revision">Rises with every change of users, roles and permissions; starts at 1.</param>
-/// <param name="EnabledSince">The revision at which authentication was last turned on: tokens from before are
-/// void.</param>
+/// <summary>
+/// An immutable view of the users, the roles, and whether authentication is enabled. It is part of every
+/// <see cref="StateView"/>, so that a read and its permission check use the same state.
+/// </summary>
+/// <param name="Revision">
+/// The auth revision, which starts at 1 and increases with every change to users, roles or permissions.
+/// </param>
+/// <param name="EnabledSince">
+/// The auth revision at which authentication was last enabled. Older tokens are invalid.
+/// </param>
 public sealed record AuthView(
     bool Enabled,
     ulong Revision,
@@ -18,25 +23,26 @@ public sealed record AuthView(
     ImmutableDictionary<string, AuthRole> Roles
 )
 {
-    /// <summary>The name of the user that must exist, and of the role that may do everything.</summary>
+    /// <summary>The name of the mandatory administrator user and of the role that grants all permissions.</summary>
     public const string Root = "root";
 
     /// <summary>
-    /// The role of backup agents: whoever has it may take copies of everything, and gets no right to a key by it. It is
-    /// a role like any other, in etcd's clusters too, and only the name means something. The colon is there because a
-    /// role "backup" may exist already, and its users must not gain anything.
+    /// The role for backup agents. It allows a user to back up all data but grants no key permissions. The role is
+    /// recognized by its name alone, so it can also be created as an ordinary role in an etcd cluster. The name
+    /// contains a colon so that users of an existing role named "backup" do not gain access.
     /// </summary>
     public const string Backup = "store:backup";
 
     /// <summary>
-    /// A built-in role that may read and write every key, and compact. kube-apiserver needs exactly that, and etcd has
-    /// no way to grant compaction short of the role root.
+    /// A built-in role that may read and write every key and run compactions. kube-apiserver needs exactly these
+    /// permissions, and etcd allows compaction only for the root role.
     /// </summary>
     public const string ReadWrite = "store:readwrite";
 
     /// <summary>
-    /// A built-in role that may read compacted history from backups, of the keys that the user may read. Compaction is
-    /// how a deleted secret is removed from a store, so a permission on the key alone must not bring it back.
+    /// A built-in role that may read compacted history from backups, but only for keys that the user is allowed to
+    /// read. A separate role is required because administrators rely on compaction to remove deleted secrets.
+    /// Permission to read a key must not be enough to recover such a secret.
     /// </summary>
     public const string History = "store:history";
 
@@ -54,13 +60,16 @@ public sealed record AuthView(
         ImmutableDictionary<string, AuthRole>.Empty
     );
 
-    /// <summary>etcd lists and stores names in the order of their bytes.</summary>
+    /// <summary>Orders names by their UTF-8 bytes, which is how etcd lists and stores them.</summary>
     public static readonly IComparer<string> NameOrder = Comparer<string>.Create(
         (a, b) => Encoding.UTF8.GetBytes(a).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(b))
     );
 
-    /// <summary>Merged when a user first asks; a change of users or roles begins with an empty one.</summary>
-    readonly ConcurrentDictionary<string, KeyPermissions> rights = new(StringComparer.Ordinal);
+    /// <summary>
+    /// The merged permissions of each user, computed on first use. Every change to users or roles creates a new view
+    /// with an empty cache.
+    /// </summary>
+    readonly ConcurrentDictionary<string, KeyPermissions> permissionCache = new(StringComparer.Ordinal);
 
     AuthView(AuthView other)
     {
@@ -71,10 +80,10 @@ public sealed record AuthView(
             other.Users,
             other.Roles
         );
-        rights = new(StringComparer.Ordinal);
+        permissionCache = new(StringComparer.Ordinal);
     }
 
-    /// <summary>Estimated memory of users and roles. Computed once for each view.</summary>
+    /// <summary>The estimated memory usage of users and roles, in bytes. It is computed once per view.</summary>
     public long Bytes =>
         field != 0 ? field : field = 1 + Users.Values.Sum(user => user.Bytes) + Roles.Values.Sum(role => role.Bytes);
 
@@ -82,40 +91,44 @@ public sealed record AuthView(
 
     public IEnumerable<AuthRole> RolesInOrder => Roles.Values.OrderBy(role => role.Name, NameOrder);
 
-    /// <summary>Whether somebody who logged in as the user at the auth revision is still logged in.</summary>
-    public bool IsLoggedIn(string user, ulong revision) =>
+    /// <summary>Returns whether a user who authenticated at the given auth revision is still authenticated.</summary>
+    public bool IsAuthenticated(string user, ulong revision) =>
         Enabled
         && revision >= EnabledSince
         && Users.TryGetValue(user, out var known)
         && revision >= known.PasswordSince;
 
-    /// <summary>Whether the user has the role <see cref="Backup"/> and no other.</summary>
-    public bool OnlyBacksUp(string? user) =>
+    /// <summary>Returns whether <see cref="Backup"/> is the user's only role.</summary>
+    public bool IsBackupOnly(string? user) =>
         user is not null && Users.TryGetValue(user, out var known) && known.Roles is [Backup];
 
-    /// <summary>Whether a user who was let in by the earlier view may still do all that.</summary>
-    public bool KeepsRights(AuthView earlier, string user)
+    /// <summary>Returns whether the user still has all permissions that the earlier view granted.</summary>
+    public bool RetainsPermissions(AuthView earlier, string user)
     {
         if (!Enabled)
             return true;
         if (!earlier.Enabled || EnabledSince != earlier.EnabledSince)
             return false;
         return Users.TryGetValue(user, out var now)
-            && earlier.Users.TryGetValue(user, out var then)
-            && now.PasswordSince == then.PasswordSince
-            && then.Roles.All(role => now.Roles.Contains(role) && KeepsPermissions(earlier, role));
+            && earlier.Users.TryGetValue(user, out var previous)
+            && now.PasswordSince == previous.PasswordSince
+            && previous.Roles.All(role => now.Roles.Contains(role) && RoleRetainsPermissions(earlier, role));
     }
 
-    bool KeepsPermissions(AuthView earlier, string role)
+    bool RoleRetainsPermissions(AuthView earlier, string role)
     {
-        var then = earlier.Roles.GetValueOrDefault(role);
+        var previous = earlier.Roles.GetValueOrDefault(role);
         var now = Roles.GetValueOrDefault(role);
-        return ReferenceEquals(now, then)
-            || (then?.Permissions.All(each => now?.Permissions.Contains(each) == true) ?? true);
+        return ReferenceEquals(now, previous)
+            || (previous?.Permissions.All(each => now?.Permissions.Contains(each) == true) ?? true);
     }
 
-    internal KeyPermissions RightsOf(AuthUser user) =>
-        rights.GetOrAdd(user.Name, static (_, given) => given.View.Merge(given.User), (View: this, User: user));
+    internal KeyPermissions PermissionsOf(AuthUser user) =>
+        permissionCache.GetOrAdd(
+            user.Name,
+            static (_, state) => state.View.Merge(state.User),
+            (View: this, User: user)
+        );
 
     KeyPermissions Merge(AuthUser user)
     {
@@ -125,8 +138,8 @@ public sealed record AuthView(
         if (user.Roles.Contains(ReadWrite))
             permissions.Add(EveryKey);
         return new(
-            KeyRanges.Of(permissions.Where(each => each.Reads)),
-            KeyRanges.Of(permissions.Where(each => each.Writes))
+            KeyRanges.FromPermissions(permissions.Where(each => each.Reads)),
+            KeyRanges.FromPermissions(permissions.Where(each => each.Writes))
         );
     }
 }

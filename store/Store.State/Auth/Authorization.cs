@@ -1,69 +1,77 @@
 namespace Store.State;
 
-/// <summary>Who asks, and the auth revision at which that was established; nobody has an empty name and revision
-/// 0.</summary>
+/// <summary>
+/// The identity of a caller and the auth revision at which the caller was authenticated. An anonymous caller has an
+/// empty name and revision 0.
+/// </summary>
 public readonly record struct Credentials(string? User, ulong Revision)
 {
-    public static readonly Credentials Nobody;
+    public static readonly Credentials Anonymous;
 
-    public bool IsNobody => string.IsNullOrEmpty(User);
+    public bool IsAnonymous => string.IsNullOrEmpty(User);
 }
 
-/// <summary>The one rule of who may do what: asked at the door, and again when the command is applied,
-/// by then perhaps of other users and roles.</summary>
+/// <summary>
+/// Implements all authorization rules. A request is checked on arrival and again when its command is applied, because
+/// users and roles can change in between.
+/// </summary>
 public static class Authorization
 {
     /// <summary>
-    /// UserEmpty, AuthRevisionOld, PermissionDenied. That the revision is old is only held against accesses to keys, as
-    /// in etcd: changes of users and roles that one administrator makes at a time would get into each other's way.
+    /// Authorizes a request. Can return <c>UserEmpty</c>, <c>AuthRevisionOld</c> or <c>PermissionDenied</c>. As in
+    /// etcd, a stale auth revision is an error only for requests that access keys. Otherwise, an administrator's
+    /// concurrent changes to users and roles would cause each other to fail.
     /// </summary>
-    /// <param name="findLease">Null when there is no such lease.</param>
+    /// <param name="findLease">Returns the lease with the given ID, or <c>null</c> if it does not exist.</param>
     public static StoreError Check(
         AuthView auth,
-        Credentials who,
+        Credentials caller,
         RequiredAccess required,
         Func<LeaseId, LeaseInfo?> findLease
     )
     {
         if (!auth.Enabled || required.Kind == AccessKind.Open)
             return StoreError.None;
-        if (who.IsNobody || who.Revision == 0)
+        if (caller.IsAnonymous || caller.Revision == 0)
             return StoreError.UserEmpty;
-        if (required.Kind == AccessKind.Keys && who.Revision < auth.Revision)
+        if (required.Kind == AccessKind.Keys && caller.Revision < auth.Revision)
             return StoreError.AuthRevisionOld;
-        if (!auth.Users.TryGetValue(who.User!, out var user))
+        if (!auth.Users.TryGetValue(caller.User!, out var user))
             return StoreError.PermissionDenied;
         if (user.IsRoot)
             return StoreError.None;
         var allowed = required.Kind switch
         {
             AccessKind.Authenticated => true,
-            AccessKind.BackUp => user.Roles.Contains(AuthView.Backup),
+            AccessKind.Backup => user.Roles.Contains(AuthView.Backup),
             AccessKind.Compact => user.Roles.Contains(AuthView.ReadWrite),
             AccessKind.ReadCompacted => user.Roles.Contains(AuthView.History),
             AccessKind.ReadUser => user.Name == required.Name,
             AccessKind.ReadRole => user.Roles.Contains(required.Name),
-            AccessKind.ReadAnyKey => !auth.RightsOf(user).Readable.IsEmpty,
-            AccessKind.Keys => MayAccess(auth.RightsOf(user), required, findLease),
+            AccessKind.ReadAnyKey => !auth.PermissionsOf(user).Readable.IsEmpty,
+            AccessKind.Keys => CanAccess(auth.PermissionsOf(user), required, findLease),
             _ => false,
         };
         return allowed ? StoreError.None : StoreError.PermissionDenied;
     }
 
-    static bool MayAccess(KeyPermissions rights, RequiredAccess required, Func<LeaseId, LeaseInfo?> findLease)
+    static bool CanAccess(KeyPermissions permissions, RequiredAccess required, Func<LeaseId, LeaseInfo?> findLease)
     {
         foreach (var (writes, key, rangeEnd) in required.Keys)
-            if (!Ranges(rights, writes).Cover(key.Span, rangeEnd.Span))
+            if (!Ranges(permissions, writes).Covers(key.Span, rangeEnd.Span))
                 return false;
         foreach (var (writes, id) in required.Leases)
-            if (findLease(id) is { } lease && !Ranges(rights, writes).Cover(lease))
+            if (findLease(id) is { } lease && !Ranges(permissions, writes).Covers(lease))
                 return false;
         return true;
     }
 
-    /// <summary>Who puts an old value back writes it, and has to have been able to read it.</summary>
-    internal static bool MayRestore(KeyPermissions rights, IEnumerable<byte[]> keys) =>
-        keys.All(key => rights.Readable.Cover(key, []) && rights.Writable.Cover(key, []));
+    /// <summary>
+    /// Returns whether the user may restore the keys. Restoring an old value requires both read and write permission.
+    /// </summary>
+    internal static bool CanRestore(KeyPermissions permissions, IEnumerable<byte[]> keys) =>
+        keys.All(key => permissions.Readable.Covers(key, []) && permissions.Writable.Covers(key, []));
 
-    static KeyRanges Ranges(KeyPermissions rights, bool writes) => writes ? rights.Writable : rights.Readable;
+    static KeyRanges Ranges(KeyPermissions permissions, bool writes) =>
+        writes ? permissions.Writable : permissions.Readable;
 }

@@ -1,18 +1,25 @@
 namespace Store.State;
 
 /// <summary>
-/// A set of keys as disjoint ranges in order, so that many permissions are asked at once: [a,c) and [c,f) are one range
-/// [a,f), and a read of [b,d) is covered though neither permission covers it alone.
+/// A set of keys stored as sorted, disjoint ranges, so that many permissions can be checked at once. For example,
+/// permissions for [a,c) and [c,f) merge into [a,f). The merged range allows a read of [b,d), although neither
+/// permission alone would allow that read.
 /// </summary>
 sealed class KeyRanges
 {
-    /// <summary>From the first byte string to before the second; null has no end.</summary>
+    /// <summary>
+    /// The ranges, each with an inclusive start and an exclusive end. A <c>null</c> end means that the range is
+    /// unbounded.
+    /// </summary>
     readonly (byte[] From, byte[]? To)[] ranges;
 
     KeyRanges((byte[] From, byte[]? To)[] ranges) => this.ranges = ranges;
 
-    /// <summary>Keys and range ends as on the wire; ranges that hold nothing are left out.</summary>
-    public static KeyRanges Of(IEnumerable<RangePermission> permissions)
+    /// <summary>
+    /// Merges the ranges of the given permissions and omits empty ranges. Keys and range ends follow the etcd API
+    /// conventions.
+    /// </summary>
+    public static KeyRanges FromPermissions(IEnumerable<RangePermission> permissions)
     {
         var sorted = permissions
             .Select(each => (From: each.Key.ToByteArray(), To: EndOf(each.Key.Span, each.RangeEnd.Span)))
@@ -23,7 +30,7 @@ sealed class KeyRanges
         foreach (var range in sorted)
         {
             if (merged.Count > 0 && (merged[^1].To is not { } end || Compare(range.From, end) <= 0))
-                merged[^1] = (merged[^1].From, Further(merged[^1].To, range.To));
+                merged[^1] = (merged[^1].From, MaxEnd(merged[^1].To, range.To));
             else
                 merged.Add(range);
         }
@@ -32,27 +39,32 @@ sealed class KeyRanges
 
     public bool IsEmpty => ranges.Length == 0;
 
-    /// <summary>Whether every key of the range, given as on the wire, is in the set. Of a range without keys, such as
-    /// [b,a), its start must be.</summary>
-    public bool Cover(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
-        Hold(key, out var to)
+    /// <summary>
+    /// Returns whether the set contains every key of a range given in etcd API form. For an empty range, such as [b,a),
+    /// the set must contain the start key.
+    /// </summary>
+    public bool Covers(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+        Contains(key, out var to)
         && (to is null || rangeEnd.IsEmpty || (rangeEnd is not [0] && Compare(rangeEnd, to) <= 0));
 
-    /// <summary>Whether every key that hangs on the lease is in the set. A client may hang very many there: only the
-    /// first in each range is looked at.</summary>
-    public bool Cover(LeaseInfo lease)
+    /// <summary>
+    /// Returns whether the set contains every key attached to the lease. A lease can have a very large number of keys,
+    /// so only the first attached key in each permitted range is checked.
+    /// </summary>
+    public bool Covers(LeaseInfo lease)
     {
         for (var key = lease.FirstFrom([]); key is not null; )
         {
-            if (!Hold(key, out var to))
+            if (!Contains(key, out var to))
                 return false;
             key = to is null ? null : lease.FirstFrom(to);
         }
         return true;
     }
 
-    /// <param name="to">Where the key's range ends; null has no end.</param>
-    bool Hold(ReadOnlySpan<byte> key, out byte[]? to)
+    /// <summary>Returns whether the set contains the key.</summary>
+    /// <param name="to">The end of the range that contains the key, or <c>null</c> if that range is unbounded.</param>
+    bool Contains(ReadOnlySpan<byte> key, out byte[]? to)
     {
         var (low, high) = (0, ranges.Length);
         while (low < high)
@@ -75,7 +87,7 @@ sealed class KeyRanges
             _ => rangeEnd.ToArray(),
         };
 
-    static byte[]? Further(byte[]? a, byte[]? b) =>
+    static byte[]? MaxEnd(byte[]? a, byte[]? b) =>
         a is null || b is null ? null
         : Compare(a, b) >= 0 ? a
         : b;

@@ -6,57 +6,61 @@ using Case = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>What somebody must be, or be allowed, to have an operation done.</summary>
+/// <summary>The role or permission that an operation requires.</summary>
 public enum AccessKind
 {
-    /// <summary>Nothing: answered to anybody.</summary>
+    /// <summary>No authentication is required.</summary>
     Open,
 
-    /// <summary>Any user.</summary>
+    /// <summary>Requires any authenticated user.</summary>
     Authenticated,
 
-    /// <summary>A user with the role root.</summary>
+    /// <summary>Requires the root role.</summary>
     Administrative,
 
-    /// <summary>A user with the role <see cref="AuthView.Backup"/>, or root.</summary>
-    BackUp,
+    /// <summary>Requires the <see cref="AuthView.Backup"/> role or the root role.</summary>
+    Backup,
 
-    /// <summary>A user with the role <see cref="AuthView.ReadWrite"/>, or root.</summary>
+    /// <summary>Requires the <see cref="AuthView.ReadWrite"/> role or the root role.</summary>
     Compact,
 
-    /// <summary>A user with the role <see cref="AuthView.History"/>, or root.</summary>
+    /// <summary>Requires the <see cref="AuthView.History"/> role or the root role.</summary>
     ReadCompacted,
 
-    /// <summary>The user of that name, or root.</summary>
+    /// <summary>Requires the caller to be the named user or to have the root role.</summary>
     ReadUser,
 
-    /// <summary>A user with the role of that name, or root.</summary>
+    /// <summary>Requires the named role or the root role.</summary>
     ReadRole,
 
-    /// <summary>A user who may read some key, whichever.</summary>
+    /// <summary>Requires read permission for at least one key.</summary>
     ReadAnyKey,
 
-    /// <summary>Permissions for all keys and leases named.</summary>
+    /// <summary>Requires permission for all listed keys and leases.</summary>
     Keys,
 }
 
-/// <param name="RangeEnd">As on the wire: empty for a single key, one zero byte for no end.</param>
+/// <summary>Describes read or write access to a key or a key range.</summary>
+/// <param name="RangeEnd">
+/// The end of the range. As in the etcd API, it is empty for a single key, and a single zero byte means that the range
+/// has no upper bound.
+/// </param>
 public readonly record struct KeyAccess(bool Writes, ByteString Key, ByteString RangeEnd);
 
-/// <summary>All keys that hang on the lease when it is checked.</summary>
+/// <summary>Describes access to all keys that are attached to a lease at the time of the check.</summary>
 public readonly record struct LeaseAccess(bool Writes, LeaseId Lease);
 
 /// <summary>
-/// A request as far as permission goes. Transactions are flattened: whoever may not do one of the operations, in
-/// whichever branch and however deep, may do none. The door and the state machine make it from the same requests and
-/// ask <see cref="Authorization"/>.
+/// The permissions that a request requires. Transactions are flattened, so the whole transaction is denied if any
+/// operation in any branch or at any depth is denied. The RPC layer and the state machine both build this object from
+/// the same request and pass it to <see cref="Authorization"/>.
 /// </summary>
 public sealed record RequiredAccess(AccessKind Kind)
 {
     public static readonly RequiredAccess Open = new(AccessKind.Open);
     public static readonly RequiredAccess Authenticated = new(AccessKind.Authenticated);
     public static readonly RequiredAccess Administrative = new(AccessKind.Administrative);
-    public static readonly RequiredAccess BackUp = new(AccessKind.BackUp);
+    public static readonly RequiredAccess Backup = new(AccessKind.Backup);
     public static readonly RequiredAccess Compact = new(AccessKind.Compact);
     public static readonly RequiredAccess ReadCompacted = new(AccessKind.ReadCompacted);
     public static readonly RequiredAccess ReadAnyKey = new(AccessKind.ReadAnyKey);
@@ -67,22 +71,26 @@ public sealed record RequiredAccess(AccessKind Kind)
 
     public ImmutableArray<LeaseAccess> Leases { get; init; } = [];
 
-    /// <summary>Whoever checks asks about all leases there are.</summary>
+    /// <summary>
+    /// Whether the request requires access to all existing leases. <see cref="Authorization"/> does not check this
+    /// requirement, so the calling code must check it separately.
+    /// </summary>
     public bool EveryLease { get; init; }
 
     /// <summary>
-    /// Any user may grant leases, and renew and revoke those without keys. The door makes an exception:
-    /// <see cref="AuthView.OnlyBacksUp"/>.
+    /// Whether the operation changes leases. Any user may grant leases and may renew or revoke leases that have no
+    /// keys. The only exception is backup-only users, which the RPC layer denies (see
+    /// <see cref="AuthView.IsBackupOnly"/>).
     /// </summary>
     public bool WritesLeases { get; init; }
 
-    /// <summary>The operation is on keys or leases, and writes none of them.</summary>
-    public bool OnlyReads =>
+    /// <summary>Whether the operation accesses keys or leases without modifying them.</summary>
+    public bool IsReadOnly =>
         Kind is AccessKind.Keys or AccessKind.Open
         && !Keys.Any(key => key.Writes)
         && !Leases.Any(lease => lease.Writes);
 
-    /// <summary>Of the user or role that is looked at.</summary>
+    /// <summary>The name of the user or role that is being read.</summary>
     public string Name { get; init; } = "";
 
     public static RequiredAccess ReadUser(string name) => new(AccessKind.ReadUser) { Name = name };
@@ -92,23 +100,27 @@ public sealed record RequiredAccess(AccessKind Kind)
     public static RequiredAccess Read(ByteString key, ByteString rangeEnd) =>
         new(AccessKind.Keys) { Keys = [new(false, key, rangeEnd)] };
 
-    public static RequiredAccess Of(RangeRequest request) => Read(request.Key, request.RangeEnd);
+    public static RequiredAccess For(RangeRequest request) => Read(request.Key, request.RangeEnd);
 
-    public static RequiredAccess Of(PutRequest request) => Collect(found => found.Add(request));
+    public static RequiredAccess For(PutRequest request) => Collect(found => found.Add(request));
 
-    public static RequiredAccess Of(DeleteRangeRequest request) => Collect(found => found.Add(request));
+    public static RequiredAccess For(DeleteRangeRequest request) => Collect(found => found.Add(request));
 
-    /// <summary>The whole range is needed for a moment. One revision may have changed keys far apart: its keys are
-    /// looked at one by one.</summary>
-    public static RequiredAccess Of(Restore request) =>
-        request.UndoneRevision != 0 ? new(AccessKind.Keys) : Restore(request.Key, request.RangeEnd);
+    /// <summary>
+    /// Returns the access that a restore requires. A point-in-time restore requires access to the whole range. Undoing
+    /// a single revision can affect keys anywhere in the store, so those keys are checked individually instead.
+    /// </summary>
+    public static RequiredAccess For(Restore request) =>
+        request.RevertedRevision != 0 ? new(AccessKind.Keys) : Restore(request.Key, request.RangeEnd);
 
-    /// <summary>Who puts an old value back writes it, and has to be able to read it.</summary>
+    /// <summary>Returns the access that restoring a range requires, which is both read and write permission.</summary>
     public static RequiredAccess Restore(ByteString key, ByteString rangeEnd) =>
         new(AccessKind.Keys) { Keys = [new(false, key, rangeEnd), new(true, key, rangeEnd)] };
 
-    /// <summary>A transaction without operations is nobody's concern, as in etcd.</summary>
-    public static RequiredAccess Of(TxnRequest request)
+    /// <summary>
+    /// Returns the access that a transaction requires. As in etcd, an empty transaction requires no permissions.
+    /// </summary>
+    public static RequiredAccess For(TxnRequest request)
     {
         var operation = Collect(found => found.Add(request));
         return operation.Keys.IsEmpty ? Open : operation;
@@ -121,16 +133,17 @@ public sealed record RequiredAccess(AccessKind Kind)
         new(AccessKind.Keys) { Leases = [.. leases.Select(lease => new LeaseAccess(false, lease))] };
 
     /// <summary>
-    /// Of a command in the log; null for what nobody has to be asked about. Revocations, compactions, alarms and grants
-    /// without a user are the cluster's own, or were let in by a door behind which authentication was still off.
+    /// Returns the access that a logged command requires, or <c>null</c> if no check is needed. Lease revocations,
+    /// lease grants, compactions and alarms are not checked if they have no user. Such commands were either issued by
+    /// the cluster itself or accepted while authentication was disabled.
     /// </summary>
-    internal static RequiredAccess? Of(Command command) =>
+    internal static RequiredAccess? For(Command command) =>
         command.OperationCase switch
         {
-            Case.Put => Of(command.Put),
-            Case.DeleteRange => Of(command.DeleteRange),
-            Case.Txn => Of(command.Txn),
-            Case.Restore => Of(command.Restore),
+            Case.Put => For(command.Put),
+            Case.DeleteRange => For(command.DeleteRange),
+            Case.Txn => For(command.Txn),
+            Case.Restore => For(command.Restore),
             Case.LeaseRevoke when command.Username.Length > 0 => WriteLease(new(command.LeaseRevoke.ID)),
             Case.LeaseGrant when command.Username.Length > 0 => Authenticated,
             Case.Compaction when command.Username.Length > 0 => Compact,
@@ -160,13 +173,17 @@ public sealed record RequiredAccess(AccessKind Kind)
     {
         public ImmutableArray<KeyAccess>.Builder Keys { get; } = ImmutableArray.CreateBuilder<KeyAccess>();
 
-        /// <summary>Each once: all keys of a lease are looked at for it.</summary>
+        /// <summary>
+        /// The distinct leases. Duplicates are removed because checking a lease requires checking all of its keys.
+        /// </summary>
         public ImmutableArray<LeaseAccess>.Builder Leases { get; } = ImmutableArray.CreateBuilder<LeaseAccess>();
 
         readonly HashSet<long> leases = [];
 
-        /// <summary>Who may not write the keys of a lease could not revoke it, and so must not hang a further key on
-        /// it.</summary>
+        /// <summary>
+        /// Adds the access that a put requires. Attaching a key to a lease requires write permission for all keys of
+        /// that lease. Revoking the lease requires the same permission.
+        /// </summary>
         public void Add(PutRequest put)
         {
             Keys.Add(new(true, put.Key, ByteString.Empty));
@@ -183,7 +200,10 @@ public sealed record RequiredAccess(AccessKind Kind)
                 Keys.Add(new(false, delete.Key, delete.RangeEnd));
         }
 
-        /// <summary>A comparison tells about a key, too.</summary>
+        /// <summary>
+        /// Adds the access that a transaction requires. Comparisons count as reads because they reveal information
+        /// about keys.
+        /// </summary>
         public void Add(TxnRequest txn)
         {
             foreach (var compare in txn.Compare)

@@ -4,8 +4,8 @@ using System.Numerics;
 namespace Store.State;
 
 /// <summary>
-/// The batch of one apply. Everything that goes in is also folded into the running hash of the state, in
-/// the order of the log and independent of how entries were grouped into batches.
+/// Collects the engine writes for one batch of applied entries and adds each write to the running state hash. The hash
+/// follows log order and does not depend on how entries are grouped into batches.
 /// </summary>
 sealed class AppliedBatch
 {
@@ -26,9 +26,9 @@ sealed class AppliedBatch
     }
 
     /// <summary>
-    /// Never changed: members of different versions run beside each other, and whoever folded otherwise would seem to
-    /// have diverged. A few hundred cycles for a value of a kilobyte: multiply and rotate per word. It guards against
-    /// accidents, not against forgers.
+    /// Folds bytes into the hash with one multiplication and rotation per word, which costs a few hundred cycles per
+    /// kilobyte. The function must never change, or members in a mixed-version cluster would appear to have diverged.
+    /// It detects accidental differences and is not cryptographic.
     /// </summary>
     static ulong Fold(ulong hash, ReadOnlySpan<byte> bytes)
     {

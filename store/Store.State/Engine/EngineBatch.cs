@@ -1,6 +1,6 @@
 namespace Store.State;
 
-/// <summary>Writes that take effect together, in the order they were added.</summary>
+/// <summary>A list of writes that are applied atomically, in the order in which they were added.</summary>
 public sealed class EngineBatch
 {
     readonly List<Operation> operations = [];
@@ -9,7 +9,8 @@ public sealed class EngineBatch
 
     public long SizeBytes { get; private set; }
 
-    /// <param name="value">Not changed until <see cref="Clear"/>.</param>
+    /// <summary>Adds a put.</summary>
+    /// <param name="value">The value, which must not be modified until <see cref="Clear"/> is called.</param>
     public void Put(Table table, byte[] key, ReadOnlyMemory<byte> value)
     {
         operations.Add(new(table, key, value, null));
@@ -22,8 +23,10 @@ public sealed class EngineBatch
         SizeBytes += key.Length;
     }
 
-    /// <summary>Deletes from &lt;= key &lt; to. The end must not lie below the start: engines differ on what that would
-    /// mean.</summary>
+    /// <summary>
+    /// Deletes the keys in [from, to). The end must not precede the start, because engines handle that case
+    /// differently.
+    /// </summary>
     public void DeleteRange(Table table, byte[] from, byte[] to)
     {
         Raft.Invariant.Require(from.AsSpan().SequenceCompareTo(to) <= 0);
@@ -31,15 +34,15 @@ public sealed class EngineBatch
         SizeBytes += from.Length + to.Length;
     }
 
-    /// <summary>Takes out what concerns the table.</summary>
-    public EngineBatch Take(Table table)
+    /// <summary>Removes the operations for one table and returns them as a new batch.</summary>
+    public EngineBatch Extract(Table table)
     {
-        var taken = new EngineBatch();
-        taken.AddRange(operations.Where(operation => operation.Table == table));
+        var extracted = new EngineBatch();
+        extracted.AddRange(operations.Where(operation => operation.Table == table));
         var left = operations.FindAll(operation => operation.Table != table);
         Clear();
         AddRange(left);
-        return taken;
+        return extracted;
     }
 
     void AddRange(IEnumerable<Operation> added)
@@ -57,7 +60,8 @@ public sealed class EngineBatch
         SizeBytes = 0;
     }
 
-    /// <param name="Value">Null deletes.</param>
-    /// <param name="RangeEnd">Set for a range deletion.</param>
+    /// <summary>A single put, delete or range deletion.</summary>
+    /// <param name="Value">The value to write, or <c>null</c> for a deletion.</param>
+    /// <param name="RangeEnd">The exclusive end key. Set only for a range deletion.</param>
     public readonly record struct Operation(Table Table, byte[] Key, ReadOnlyMemory<byte>? Value, byte[]? RangeEnd);
 }

@@ -1,9 +1,12 @@
 namespace Store.State;
 
-/// <summary>A storage operation failed.</summary>
+/// <summary>The exception that is thrown when a storage operation fails.</summary>
 public class EngineException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>The disk did not return what was written: a checksum mismatch, a missing or truncated file, or a read
-    /// error. An engine that throws this reports <see cref="IKeyValueEngine.IsCorrupt"/>.</summary>
+    /// <summary>
+    /// Whether the disk failed to return the data that was written, because of a checksum mismatch, a missing or
+    /// truncated file, or a read error. An engine that throws such an exception also reports
+    /// <see cref="IKeyValueEngine.IsCorrupt"/>.
+    /// </summary>
     public bool IsCorruption { get; init; }
 }

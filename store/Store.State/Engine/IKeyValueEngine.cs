@@ -1,54 +1,67 @@
 namespace Store.State;
 
-/// <summary>The tables of the engine. Values are stable: they name what stands on disk.</summary>
+/// <summary>The tables of the engine. The numeric values are persisted and must not change.</summary>
 public enum Table : byte
 {
-    /// <summary>Big-endian (main revision, sub) to the encoded change: the values and the event log in one.</summary>
+    /// <summary>
+    /// Maps a big-endian (main revision, sub revision) pair to the encoded change. This table is both the value store
+    /// and the event log.
+    /// </summary>
     Revisions = 0,
 
-    /// <summary>Everything small: applied index and term, compacted revision, leases, members, alarms, versions. Keys
-    /// are listed in MetaKeys.</summary>
+    /// <summary>
+    /// Contains the metadata: applied index and term, compacted revision, leases, members, alarms and versions.
+    /// <see cref="MetaKeys"/> lists the keys.
+    /// </summary>
     Meta = 1,
 }
 
 /// <summary>
-/// An ordered, atomic, crash-safe map of bytes per <see cref="Table"/>. One writer; any number of concurrent readers.
-/// Writes are durable only once the implementation has flushed them; a crash loses a suffix of the writes, never part
-/// of a batch, across all tables. Two implementations: RocksDB for disks, a managed one for the simulator; both pass
-/// the same contract tests. A closed engine throws <see cref="ObjectDisposedException"/>; snapshots and scans that have
-/// begun go on.
+/// A storage engine that provides an ordered, crash-safe key-value map for each <see cref="Table"/>. It supports atomic
+/// batches, one writer and any number of concurrent readers. Writes are durable only after the engine flushes them. A
+/// crash can lose the most recent batches, but it never loses part of a batch or leaves a gap in the sequence of writes
+/// to any table. The RocksDB implementation and the simulator's managed implementation pass the same contract tests. A
+/// closed engine throws <see cref="ObjectDisposedException"/>, but open snapshots and scans remain usable.
 /// </summary>
 public interface IKeyValueEngine
 {
     /// <summary>Applies the batch atomically. The batch may be reused after <see cref="EngineBatch.Clear"/>.</summary>
     void Write(EngineBatch batch);
 
-    /// <summary>The value, or null.</summary>
+    /// <summary>Returns the value of a key, or <c>null</c> if the key does not exist.</summary>
     byte[]? Get(Table table, ReadOnlySpan<byte> key);
 
-    /// <summary>Rows with from &lt;= key &lt; to in key order, as of one moment; <paramref name="to"/> null reads to
-    /// the end.</summary>
+    /// <summary>
+    /// Returns a consistent view of the rows in [from, to), in key order. If <paramref name="to"/> is <c>null</c>,
+    /// reads to the end of the table.
+    /// </summary>
     IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to);
 
-    /// <summary>A frozen view of all tables; dispose it soon, it holds space.</summary>
+    /// <summary>
+    /// Creates a read-only snapshot of all tables. Dispose it promptly, because it prevents space from being reclaimed.
+    /// </summary>
     IEngineSnapshot Snapshot();
 
     /// <summary>
-    /// Keeps the pieces beside the tables, durably, in the place of those of the call before: what could be made anew
-    /// from the tables, but not soon. It may be lost. Beside readers and writers; takes as long as the disk does.
-    /// The memory of a piece is good until the next one is asked for.
+    /// Durably stores a sequence of chunks outside the tables and replaces any previously saved chunks. The engine is
+    /// allowed to lose the chunks, so use this method only for data that can be rebuilt from the tables but is slow to
+    /// rebuild. The method runs concurrently with readers and writers and blocks on disk I/O. The memory of each chunk
+    /// is valid only until the next chunk is requested.
     /// </summary>
-    void Save(IEnumerable<ReadOnlyMemory<byte>> pieces);
+    void Save(IEnumerable<ReadOnlyMemory<byte>> chunks);
 
-    /// <summary>The pieces of the last <see cref="Save"/>, in their order. They end at the first that is
-    /// damaged.</summary>
-    IEnumerable<byte[]> Saved();
+    /// <summary>
+    /// Returns the chunks of the last <see cref="Save"/> in order, stopping at the first corrupt chunk.
+    /// </summary>
+    IEnumerable<byte[]> ReadSaved();
 
-    /// <summary>On disk, and in memory until it is written there.</summary>
+    /// <summary>The bytes used on disk, plus the bytes in memory that have not been flushed yet.</summary>
     long AllocatedBytes { get; }
 
-    /// <summary>True once any reader, background job or verification has found corruption in this engine. It survives
-    /// a restart. Reads that do not touch the corrupt data still succeed. Never blocks.</summary>
+    /// <summary>
+    /// Whether a reader, background job or verification has found corruption in this engine. The flag persists across
+    /// restarts, and reading it never blocks. Reads that do not touch the corrupt data still succeed.
+    /// </summary>
     bool IsCorrupt => false;
 }
 
@@ -56,12 +69,14 @@ public interface IEngineSnapshot : IDisposable
 {
     byte[]? Get(Table table, ReadOnlySpan<byte> key);
 
-    /// <summary>The values of keys that come in ascending order, null for one that is not there: in one pass, which
-    /// takes a fraction of what as many calls of <see cref="Get"/> would.</summary>
+    /// <summary>
+    /// Returns the values for keys given in ascending order, with <c>null</c> for each missing key. It uses a single
+    /// scan, which is much faster than calling <see cref="Get"/> for each key.
+    /// </summary>
     IEnumerable<byte[]?> Values(Table table, IEnumerable<byte[]> keys);
 
     IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to);
 }
 
-/// <summary>The memory belongs to the receiver.</summary>
+/// <summary>A key-value pair read from the engine. The caller owns both arrays.</summary>
 public readonly record struct EngineRow(byte[] Key, byte[] Value);

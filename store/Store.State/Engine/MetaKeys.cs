@@ -2,29 +2,39 @@ using System.Buffers.Binary;
 
 namespace Store.State;
 
-/// <summary>The keys of <see cref="Table.Meta"/>. The first byte names the kind; they stand on disk and never change
-/// their meaning.</summary>
+/// <summary>
+/// Defines the keys of <see cref="Table.Meta"/>. The first byte identifies the kind of row. The keys are persisted, so
+/// their meaning must never change.
+/// </summary>
 public static class MetaKeys
 {
-    /// <summary>The row of <c>StateMetadata</c>: applied index and term, revisions, space, hash.</summary>
+    /// <summary>
+    /// The key of the <c>StateMetadata</c> row, which contains the applied index and term, revisions, space usage and
+    /// hash.
+    /// </summary>
     public static readonly byte[] Applied = [1];
 
-    /// <summary>How far compaction has physically deleted; the only row that members may have differently.</summary>
+    /// <summary>
+    /// The key of the row that stores the progress of physical compaction. This is the only row that may differ between
+    /// members.
+    /// </summary>
     public static readonly byte[] CompactionProgress = [2];
 
-    /// <summary>The cluster version, in ASCII.</summary>
+    /// <summary>The key of the cluster version, stored in ASCII.</summary>
     public static readonly byte[] ClusterVersion = [3];
 
-    /// <summary>The version that a downgrade under way goes to, in ASCII; no row when there is none.</summary>
+    /// <summary>
+    /// The key of the downgrade target version, stored in ASCII. The row exists only during a downgrade.
+    /// </summary>
     public static readonly byte[] DowngradeTarget = [8];
 
-    /// <summary>The cluster's incarnation: 8 bytes.</summary>
+    /// <summary>The key of the cluster's 8-byte incarnation ID.</summary>
     public static readonly byte[] Incarnation = [9];
 
-    /// <summary>The incarnations that the cluster was restored from: 8 bytes each.</summary>
+    /// <summary>The key of the list of 8-byte incarnation IDs that the cluster was restored from.</summary>
     public static readonly byte[] FormerIncarnations = [10];
 
-    /// <summary>Whether authentication is on, and the revision of users and roles.</summary>
+    /// <summary>The key of the row that stores the auth revision and whether authentication is enabled.</summary>
     public static readonly byte[] Auth = [4];
 
     const byte LeaseKind = 16,
@@ -33,7 +43,7 @@ public static class MetaKeys
         AlarmKind = 19,
         UserKind = 20,
         RoleKind = 21,
-        TimeKind = 22,
+        RevisionTimeKind = 22,
         DiskKind = 23;
 
     public static readonly byte[] Leases = [LeaseKind];
@@ -44,33 +54,33 @@ public static class MetaKeys
     public static readonly byte[] Users = [UserKind];
     public static readonly byte[] Roles = [RoleKind];
 
-    /// <summary>Pairs of revision and time: see <see cref="RevisionTimeReader"/>.</summary>
-    public static readonly byte[] Times = [TimeKind];
+    /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
+    public static readonly byte[] RevisionTimes = [RevisionTimeKind];
 
-    /// <summary>Lease ids sort as unsigned numbers here.</summary>
-    public static byte[] Lease(LeaseId id) => Numbered(LeaseKind, (ulong)id.Value);
+    /// <summary>Returns the key of a lease. Lease IDs sort as unsigned numbers.</summary>
+    public static byte[] Lease(LeaseId id) => CreateKey(LeaseKind, (ulong)id.Value);
 
-    public static byte[] Member(Raft.NodeId id) => Numbered(MemberKind, id.Value);
+    public static byte[] Member(Raft.NodeId id) => CreateKey(MemberKind, id.Value);
 
-    public static byte[] RemovedMember(Raft.NodeId id) => Numbered(RemovedKind, id.Value);
+    public static byte[] RemovedMember(Raft.NodeId id) => CreateKey(RemovedKind, id.Value);
 
-    public static byte[] Alarm(Raft.NodeId member, int type) => [.. Numbered(AlarmKind, member.Value), (byte)type];
+    public static byte[] Alarm(Raft.NodeId member, int type) => [.. CreateKey(AlarmKind, member.Value), (byte)type];
 
-    public static byte[] Disk(Raft.NodeId member) => Numbered(DiskKind, member.Value);
+    public static byte[] Disk(Raft.NodeId member) => CreateKey(DiskKind, member.Value);
 
     public static byte[] User(string name) => [UserKind, .. System.Text.Encoding.UTF8.GetBytes(name)];
 
     public static byte[] Role(string name) => [RoleKind, .. System.Text.Encoding.UTF8.GetBytes(name)];
 
-    public static byte[] Time(Revision revision) => Numbered(TimeKind, (ulong)revision.Value);
+    public static byte[] RevisionTime(Revision revision) => CreateKey(RevisionTimeKind, (ulong)revision.Value);
 
-    /// <summary>The end of the rows that begin with the kind.</summary>
+    /// <summary>Returns the exclusive upper bound of all keys with the given kind prefix.</summary>
     public static byte[] EndOf(byte[] kind) => [(byte)(kind[0] + 1)];
 
-    /// <summary>The number in a key of kind and number.</summary>
-    public static ulong NumberIn(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1));
+    /// <summary>Extracts the number from a key that consists of a one-byte kind prefix and a number.</summary>
+    public static ulong ReadNumber(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1));
 
-    static byte[] Numbered(byte kind, ulong number)
+    static byte[] CreateKey(byte kind, ulong number)
     {
         var key = new byte[9];
         key[0] = kind;

@@ -4,7 +4,10 @@ using Store.Protocol.Authpb;
 
 namespace Store.State;
 
-/// <summary>Users, roles and permissions of an etcd backend. Throws <see cref="BackendFormatException"/>.</summary>
+/// <summary>
+/// Restores users, roles and permissions from an etcd backend. Throws <see cref="BackendFormatException"/> on invalid
+/// data.
+/// </summary>
 static class AuthRestore
 {
     public static void Run(Func<string, IEnumerable<BackendPair>> read, AppliedBatch batch)
@@ -12,7 +15,7 @@ static class AuthRestore
         var (enabled, revision) = (false, AuthView.Initial.Revision);
         foreach (var (key, value) in read(BackendKeys.Auth))
         {
-            // Reading a malformed row as false would restore a cluster without authentication.
+            // Reject a malformed value. Treating it as false would restore the cluster with authentication disabled.
             if (key.Span.SequenceEqual(BackendKeys.AuthEnabled))
                 enabled = value.Span is [0 or 1]
                     ? value.Span[0] == 1
@@ -21,14 +24,16 @@ static class AuthRestore
                 revision =
                     BinaryPrimitives.TryReadUInt64BigEndian(value.Span, out var number)
                     && value.Length == sizeof(ulong)
-                    && number <= BackendRows.RevisionMax
+                    && number <= BackendRows.MaxRevision
                         ? number
                         : throw BackendRows.Malformed(BackendKeys.Auth, key.Span);
         }
         var users = read(BackendKeys.AuthUsers)
-            .Select(pair => AuthUser.Of(Parse(User.Parser, pair.Value), revision))
+            .Select(pair => AuthUser.FromMessage(Parse(User.Parser, pair.Value), revision))
             .ToList();
-        var roles = read(BackendKeys.AuthRoles).Select(pair => AuthRole.Of(Parse(Role.Parser, pair.Value))).ToList();
+        var roles = read(BackendKeys.AuthRoles)
+            .Select(pair => AuthRole.FromMessage(Parse(Role.Parser, pair.Value)))
+            .ToList();
         var view = AuthView.Initial with { Enabled = enabled, Revision = revision, EnabledSince = revision };
         if (!enabled && users.Count == 0 && roles.Count == 0 && view.Revision == AuthView.Initial.Revision)
             return;
@@ -48,7 +53,9 @@ static class AuthRestore
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new BackendFormatException($"a row of users and roles is no {typeof(TMessage).Name}: {e.Message}");
+            throw new BackendFormatException(
+                $"a row in the auth buckets is not a valid {typeof(TMessage).Name}: {e.Message}"
+            );
         }
     }
 }

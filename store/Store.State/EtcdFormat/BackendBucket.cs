@@ -1,10 +1,14 @@
 namespace Store.State;
 
-/// <summary>A named set of sorted pairs, as etcd's backend is made of. Enumerating the pairs again gives the same
-/// ones.</summary>
+/// <summary>
+/// A bucket of etcd's backend, which is a named set of sorted key-value pairs. The pairs can be enumerated repeatedly
+/// with the same result.
+/// </summary>
 public sealed record BackendBucket(string Name, IEnumerable<BackendPair> Pairs);
 
 public readonly record struct BackendPair(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
-/// <summary>A backend that etcd would not have written: the message is one line that says what is wrong.</summary>
+/// <summary>
+/// The exception that is thrown when a backend is not valid etcd data. The message describes the problem in one line.
+/// </summary>
 public sealed class BackendFormatException(string message) : Exception(message);

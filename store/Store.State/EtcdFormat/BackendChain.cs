@@ -2,29 +2,32 @@ using System.Buffers.Binary;
 
 namespace Store.State;
 
-/// <param name="Read">The pairs of a bucket in order; none when there is no such bucket.</param>
-/// <param name="To">The revision of the state that it was taken from.</param>
+/// <summary>One full or incremental backup in a <see cref="BackendChain"/>.</summary>
+/// <param name="Read">
+/// Returns the pairs of a bucket in order, or an empty sequence if the bucket does not exist.
+/// </param>
+/// <param name="To">The revision at which the backup was taken.</param>
 public sealed record ChainLink(Func<string, IEnumerable<BackendPair>> Read, Revision To);
 
 /// <summary>
-/// A whole backend, and behind it what came later, read as the backend of any revision in between. Every link is the
-/// buckets of one moment (<see cref="EtcdBackend"/>); those of the later ones begin their rows where the link before
-/// them ended, or earlier.
+/// Combines a full backup and the subsequent incremental backups into an etcd backend for any revision that the backups
+/// cover. Each backup in the chain contains the buckets of one point in time (see <see cref="EtcdBackend"/>). The rows
+/// of each incremental backup start at or before the end of the previous backup.
 /// </summary>
 /// <remarks>
-/// What is exact: the rows, at every revision. Leases, users and roles are small, stand whole in each link, and have no
-/// revision of their own: they are those of the link's end. So a key of an earlier revision may name a lease that is
-/// gone by then (<see cref="RestoreOptions.FormerLeases"/>).
+/// Keys are restored exactly at every revision. Leases, users and roles have no revisions. They are small and are
+/// stored in full in each backup, so they reflect the time at which that backup was taken. A key at an earlier revision
+/// can therefore reference a lease that the backup no longer contains (see <see cref="RestoreOptions.FormerLeases"/>).
 /// <code>
-/// full    to 100   rows 1..100      leases at 100
-/// delta   to 130   rows 101..130    leases at 130
-/// delta   to 150   rows 131..150    leases at 150
-/// until   140      rows 1..140      leases at 150, and those at 130 that a key of 140 names
+///   full          to 100   rows 1..100     leases at 100
+///   incremental   to 130   rows 101..130   leases at 130
+///   incremental   to 150   rows 131..150   leases at 150
+///   read at       140      rows 1..140     leases at 150, plus leases at 130 that keys reference at 140
 /// </code>
 /// </remarks>
 public sealed class BackendChain
 {
-    /// <summary>In the order of their names.</summary>
+    /// <summary>The bucket names in sorted order.</summary>
     static readonly string[] NamesInOrder =
     [
         BackendKeys.Alarm,
@@ -42,8 +45,9 @@ public sealed class BackendChain
     readonly IReadOnlyList<ChainLink> links;
     readonly Revision until;
 
-    /// <param name="links">Oldest first; at least one.</param>
-    /// <param name="until">Rows after it are left out. Not after the last link's end.</param>
+    /// <summary>Creates a chain that is read at the given revision.</summary>
+    /// <param name="links">The backups, oldest first. At least one backup is required.</param>
+    /// <param name="until">The last revision to include. It must not exceed the revision of the last backup.</param>
     public BackendChain(IReadOnlyList<ChainLink> links, Revision until)
     {
         Raft.Invariant.Require(links.Count > 0 && until <= links[^1].To);
@@ -51,14 +55,18 @@ public sealed class BackendChain
         this.until = until;
     }
 
-    /// <summary>Compacted no further than the first link was: what the later ones had compacted by their time is here
-    /// all the same.</summary>
+    /// <summary>
+    /// Whether to ignore the compactions that are recorded in later backups. If <c>true</c>, all history since the
+    /// compacted revision of the first backup is available.
+    /// </summary>
     public bool KeepsHistory { get; init; }
 
     public IReadOnlyList<BackendBucket> Buckets =>
         [.. NamesInOrder.Select(name => new BackendBucket(name, Read(name)))];
 
-    /// <summary>For <see cref="RestoreOptions.FormerLeases"/>.</summary>
+    /// <summary>
+    /// The leases from earlier backups in the chain, for use as <see cref="RestoreOptions.FormerLeases"/>.
+    /// </summary>
     public IReadOnlyList<BackendPair>? FormerLeases
     {
         get
@@ -76,12 +84,12 @@ public sealed class BackendChain
     public IEnumerable<BackendPair> Read(string bucket) =>
         bucket switch
         {
-            BackendKeys.Key => Rows(),
+            BackendKeys.Key => ReadRows(),
             BackendKeys.Meta => Meta(),
             _ => links[^1].Read(bucket),
         };
 
-    IEnumerable<BackendPair> Rows()
+    IEnumerable<BackendPair> ReadRows()
     {
         var seen = Revision.None;
         foreach (var link in links)
@@ -100,15 +108,16 @@ public sealed class BackendChain
     }
 
     /// <summary>
-    /// The last link may have been compacted to behind the revision that is read; then the compaction of an earlier one
-    /// counts, whose rows are all there.
+    /// Returns the meta bucket. If the last backup was compacted beyond the requested revision, the compacted revision
+    /// of an earlier backup is reported instead. This is valid because the chain contains all rows since that earlier
+    /// revision.
     /// </summary>
     IEnumerable<BackendPair> Meta()
     {
         var compacted = KeepsHistory
-            ? CompactedOf(links[0])
-            : links.Select(CompactedOf).LastOrDefault(revision => revision <= until);
-        var times = Times().ToList();
+            ? CompactRevisionOf(links[0])
+            : links.Select(CompactRevisionOf).LastOrDefault(revision => revision <= until);
+        var times = RevisionTimes().ToList();
         foreach (var pair in links[^1].Read(BackendKeys.Meta))
         {
             if (BackendKeys.ReadTime(pair.Key.Span) is not null)
@@ -132,9 +141,12 @@ public sealed class BackendChain
         }
     }
 
-    /// <summary>Each link has those of its own rows. The last revision may have been made within the second that ends
-    /// with the first one behind it.</summary>
-    IEnumerable<BackendPair> Times()
+    /// <summary>
+    /// Returns the revision timestamps from all backups in the chain. If history is kept, the result also includes the
+    /// first timestamp after the requested revision. That timestamp marks the end of the one-second interval in which
+    /// the revision may have been created.
+    /// </summary>
+    IEnumerable<BackendPair> RevisionTimes()
     {
         var seen = Revision.None;
         foreach (var link in links)
@@ -153,7 +165,7 @@ public sealed class BackendChain
         }
     }
 
-    static Revision CompactedOf(ChainLink link)
+    static Revision CompactRevisionOf(ChainLink link)
     {
         foreach (var pair in link.Read(BackendKeys.Meta))
             if (pair.Key.Span.SequenceEqual(BackendKeys.ScheduledCompact))

@@ -2,8 +2,9 @@ using System.Buffers.Binary;
 
 namespace Store.State;
 
-/// <summary>Names of etcd's buckets and of the single rows in them (etcd server/storage/schema), and its row
-/// keys.</summary>
+/// <summary>
+/// Defines etcd's bucket names, well-known keys and revision key encoding (see server/storage/schema in etcd).
+/// </summary>
 static class BackendKeys
 {
     public const string Alarm = "alarm",
@@ -27,17 +28,24 @@ static class BackendKeys
     public static ReadOnlySpan<byte> AuthEnabled => "authEnabled"u8;
     public static ReadOnlySpan<byte> AuthRevision => "authRevision"u8;
 
-    /// <summary>Ours, with the revision behind it: when it was made. etcd passes over what it does not know in this
-    /// bucket.</summary>
+    /// <summary>
+    /// The prefix of StoreCluster's revision timestamp keys, which is followed by the revision. etcd ignores unknown
+    /// keys in the meta bucket.
+    /// </summary>
     static ReadOnlySpan<byte> TimePrefix => "revisionTime"u8;
 
-    /// <summary>Ours, too: that of the cluster, and those before it.</summary>
+    /// <summary>
+    /// The StoreCluster-specific key that stores the current and previous incarnations of the cluster.
+    /// </summary>
     public static ReadOnlySpan<byte> Incarnations => "incarnations"u8;
 
     const int RevisionBytes = 17;
     const byte TombstoneMark = (byte)'t';
 
-    /// <summary>Main, an underscore, sub, and a 't' behind those of tombstones.</summary>
+    /// <summary>
+    /// Encodes a revision key as the main revision, an underscore and the sub revision, followed by 't' for a
+    /// tombstone.
+    /// </summary>
     public static byte[] Revision(RowId id, bool tombstone = false)
     {
         var key = new byte[tombstone ? RevisionBytes + 1 : RevisionBytes];
@@ -50,28 +58,31 @@ static class BackendKeys
     }
 
     public static (RowId Id, bool Tombstone) ReadRevision(ReadOnlySpan<byte> key) =>
-        TryReadRevision(key) is { Id.IsNone: false } read ? read : throw Broken(key);
+        TryReadRevision(key) is { Id.IsNone: false } read ? read : throw InvalidRevision(key);
 
-    /// <summary>Null if malformed. Accepts revision 0, to which etcd can be compacted.</summary>
+    /// <summary>
+    /// Parses a revision key, or returns <c>null</c> if it is malformed. Revision 0 is accepted because etcd can be
+    /// compacted to it.
+    /// </summary>
     public static (RowId Id, bool Tombstone)? TryReadRevision(ReadOnlySpan<byte> key)
     {
         var tombstone = key.Length == RevisionBytes + 1 && key[RevisionBytes] == TombstoneMark;
         if ((key.Length != RevisionBytes && !tombstone) || key[8] != (byte)'_')
             return null;
         var (main, sub) = (BinaryPrimitives.ReadInt64BigEndian(key), BinaryPrimitives.ReadInt64BigEndian(key[9..]));
-        return main is >= 0 and <= BackendRows.RevisionMax && sub is >= 0 and <= int.MaxValue
+        return main is >= 0 and <= BackendRows.MaxRevision && sub is >= 0 and <= int.MaxValue
             ? (new(new(main), (int)sub), tombstone)
             : null;
     }
 
-    public static byte[] Time(Revision revision) => [.. TimePrefix, .. BigEndian.Of(revision.Value)];
+    public static byte[] Time(Revision revision) => [.. TimePrefix, .. BigEndian.GetBytes(revision.Value)];
 
-    /// <summary>Null for another key.</summary>
+    /// <summary>Returns the revision of a timestamp key, or <c>null</c> for any other key.</summary>
     public static Revision? ReadTime(ReadOnlySpan<byte> key) =>
         key.Length == TimePrefix.Length + sizeof(long) && key.StartsWith(TimePrefix)
             ? new Revision(BinaryPrimitives.ReadInt64BigEndian(key[TimePrefix.Length..]))
             : null;
 
-    static BackendFormatException Broken(ReadOnlySpan<byte> key) =>
-        new($"'{Convert.ToHexString(key[..Math.Min(key.Length, 32)])}' is no revision");
+    static BackendFormatException InvalidRevision(ReadOnlySpan<byte> key) =>
+        new($"'{Convert.ToHexString(key[..Math.Min(key.Length, 32)])}' is not a valid revision key");
 }

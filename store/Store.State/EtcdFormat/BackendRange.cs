@@ -2,13 +2,21 @@ using Google.Protobuf;
 
 namespace Store.State;
 
-/// <summary>A backend of which only the keys of a range are of interest. The revisions of others stay, without their
-/// content, so that the counting has no gap.</summary>
+/// <summary>
+/// Filters a backend to the keys of one range. Rows of other keys are kept with empty values, so that the revision
+/// sequence has no gaps.
+/// </summary>
 public static class BackendRange
 {
-    /// <param name="read">The pairs of a bucket in order; none when there is no such bucket.</param>
-    /// <param name="key">As in etcd's RangeRequest, like <paramref name="rangeEnd"/>.</param>
-    public static Func<string, IEnumerable<BackendPair>> Of(
+    /// <summary>Returns a bucket reader that is filtered to a key range.</summary>
+    /// <param name="read">
+    /// Returns the pairs of a bucket in order, or an empty sequence if the bucket does not exist.
+    /// </param>
+    /// <param name="key">
+    /// The start of the range. This argument and <paramref name="rangeEnd"/> have the same meaning as in etcd's
+    /// RangeRequest.
+    /// </param>
+    public static Func<string, IEnumerable<BackendPair>> Filter(
         Func<string, IEnumerable<BackendPair>> read,
         ByteString key,
         ByteString rangeEnd

@@ -6,19 +6,24 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Decodes the rows of an etcd backend. A snapshot is untrusted input, and a member relies on its state without further
-/// checks, so every row is validated here. Throws <see cref="BackendFormatException"/>.
+/// Decodes and validates the rows of an etcd backend. Every row is validated here, because a snapshot is untrusted
+/// input and a member uses the restored state without further checks. Invalid rows cause a
+/// <see cref="BackendFormatException"/>.
 /// </summary>
 public static class BackendRows
 {
-    /// <summary>Leaves room for any number of further writes.</summary>
-    internal const long RevisionMax = long.MaxValue / 2;
+    /// <summary>The highest accepted revision, which is low enough that later writes cannot overflow.</summary>
+    internal const long MaxRevision = long.MaxValue / 2;
 
-    /// <summary>The end of the year 9999, in milliseconds since 1970.</summary>
-    const long TimeMsMax = 253_402_300_799_999;
+    /// <summary>The end of the year 9999, in milliseconds since the Unix epoch.</summary>
+    const long MaxTimeMs = 253_402_300_799_999;
 
-    /// <summary>Decodes every row that a restore uses, in constant memory apart from users and roles.</summary>
-    /// <param name="read">Returns the pairs of a bucket in order; none if the bucket does not exist.</param>
+    /// <summary>
+    /// Validates every row that a restore uses. Memory usage is constant, except for users and roles.
+    /// </summary>
+    /// <param name="read">
+    /// Returns the pairs of a bucket in order, or an empty sequence if the bucket does not exist.
+    /// </param>
     public static void Validate(Func<string, IEnumerable<BackendPair>> read)
     {
         _ = Meta(read(BackendKeys.Meta));
@@ -30,15 +35,15 @@ public static class BackendRows
         AuthRestore.Run(read, new());
     }
 
-    /// <summary>Also validates the rows that <see cref="Times"/> returns.</summary>
-    /// <returns>The compacted revision or -1, and the row of incarnations if there is one.</returns>
+    /// <summary>Decodes the meta bucket and validates the rows that <see cref="RevisionTimes"/> returns.</summary>
+    /// <returns>The compacted revision (-1 if there is none) and the incarnations row, if present.</returns>
     internal static (long Compacted, byte[]? Incarnations) Meta(IEnumerable<BackendPair> meta)
     {
         var (compacted, incarnations) = (StateMetadata.New.Compacted, default(byte[]));
         foreach (var pair in meta)
         {
             var key = pair.Key.Span;
-            // A scheduled compaction counts: etcd also finishes it before it serves.
+            // A scheduled compaction is treated as finished, because etcd also completes it before serving requests.
             if (key.SequenceEqual(BackendKeys.ScheduledCompact) || key.SequenceEqual(BackendKeys.FinishedCompact))
                 compacted = Math.Max(
                     compacted,
@@ -56,10 +61,10 @@ public static class BackendRows
         return (compacted, incarnations);
     }
 
-    internal static IEnumerable<TimedRevision> Times(IEnumerable<BackendPair> meta) =>
+    internal static IEnumerable<TimedRevision> RevisionTimes(IEnumerable<BackendPair> meta) =>
         meta.Select(Time).OfType<TimedRevision>();
 
-    /// <summary>The value is empty in the row that etcdutl writes for a bumped revision.</summary>
+    /// <summary>Decodes the key bucket. The row that etcdutl writes for a bumped revision has an empty value.</summary>
     internal static IEnumerable<(RowId Id, bool Tombstone, ReadOnlyMemory<byte> Value)> Changes(
         IEnumerable<BackendPair> rows
     )
@@ -68,9 +73,12 @@ public static class BackendRows
         foreach (var (key, value) in rows)
         {
             var (id, tombstone) = BackendKeys.ReadRevision(key.Span);
-            // The keys of a put and a deletion differ even if their revisions are equal.
+            // Check for duplicate revisions explicitly. A put and a tombstone at the same revision have different
+            // bucket keys, so unique keys do not guarantee unique revisions.
             if (id.CompareTo(previous) <= 0)
-                throw new BackendFormatException($"revision {id.Main} has more than one change number {id.Sub}");
+                throw new BackendFormatException(
+                    $"revision {id.Main} has more than one change with sub revision {id.Sub}"
+                );
             previous = id;
             yield return (id, tombstone, value);
         }
@@ -85,15 +93,18 @@ public static class BackendRows
         }
         catch (InvariantException)
         {
-            // The decoder is shared with the engine, whose rows are trusted. Reported below.
+            // The decoder treats malformed input as an invariant violation, because it normally reads trusted engine
+            // rows. The malformed row is reported below.
         }
         if (fields.Key.IsEmpty)
-            throw new BackendFormatException($"the row of revision {id.Main} holds no key and value");
+            throw new BackendFormatException($"the row at revision {id.Main} does not contain a valid key-value pair");
         if (tombstone)
             return new() { Key = fields.Key, Mod = id.Main.Value };
         return fields.Mod == id.Main.Value
             ? fields
-            : throw new BackendFormatException($"the row of revision {id.Main} says that it is of {fields.Mod}");
+            : throw new BackendFormatException(
+                $"the row at revision {id.Main} has mismatched mod revision {fields.Mod}"
+            );
     }
 
     /// <summary>Decodes leasepb.Lease.</summary>
@@ -123,7 +134,10 @@ public static class BackendRows
             : throw Malformed(BackendKeys.Lease, pair.Key.Span);
     }
 
-    /// <summary>The message is printed, so it shows the key shortened and in ASCII.</summary>
+    /// <summary>
+    /// Creates the exception for a malformed row. The key is truncated and escaped because the message is shown to the
+    /// user.
+    /// </summary>
     internal static BackendFormatException Malformed(string bucket, ReadOnlySpan<byte> key)
     {
         var name = new StringBuilder();
@@ -132,16 +146,16 @@ public static class BackendRows
         return new($"row '{name}' of bucket '{bucket}' is malformed");
     }
 
-    static bool IsTtl(long seconds) => seconds is >= 0 and <= RequestValidation.LeaseTtlMaxSeconds;
+    static bool IsTtl(long seconds) => seconds is >= 0 and <= RequestValidation.MaxLeaseTtlSeconds;
 
-    /// <summary>Null for other rows.</summary>
+    /// <summary>Decodes a revision timestamp, or returns <c>null</c> if the row is not a timestamp.</summary>
     static TimedRevision? Time(BackendPair pair)
     {
         if (BackendKeys.ReadTime(pair.Key.Span) is not { } revision)
             return null;
         return
-            revision.Value is > 0 and <= RevisionMax
-            && TimedRevision.TryDecode(revision, pair.Value.Span) is { TimeMs: >= 0 and <= TimeMsMax } time
+            revision.Value is > 0 and <= MaxRevision
+            && TimedRevision.TryDecode(revision, pair.Value.Span) is { TimeMs: >= 0 and <= MaxTimeMs } time
             ? time
             : throw Malformed(BackendKeys.Meta, pair.Key.Span);
     }

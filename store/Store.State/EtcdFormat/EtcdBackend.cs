@@ -8,27 +8,32 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The state as etcd keeps it in its backend: the buckets, keys and values of etcd 3.6. Rows of the log
-/// of events are etcd's rows but for their header, so a snapshot of ours is one of etcd's.
+/// Exports the state in the backend layout of etcd 3.6. Event log rows match etcd's rows except for their header, so a
+/// StoreCluster snapshot is a valid etcd snapshot.
 /// </summary>
 public static class EtcdBackend
 {
-    /// <summary>Whose layout it is. etcd 3.5 does not look at it; later ones migrate it.</summary>
+    /// <summary>
+    /// The etcd version whose layout is written. etcd 3.5 ignores this value, and later versions migrate from it.
+    /// </summary>
     public const string StorageVersion = "3.6.0";
 
     /// <summary>
-    /// The cluster version that a snapshot claims: the lowest of the etcds that read this layout, since an etcd may
-    /// refuse one above its own. A cluster raises it by itself once its members agree.
+    /// The cluster version recorded in a snapshot. It is the lowest etcd version that reads this layout, because etcd
+    /// may reject a cluster version above its own. A cluster raises the version automatically once its members agree.
     /// </summary>
     const string ClusterVersion = "3.5.0";
 
-    const int NumberFieldBytesMax = 11;
+    const int MaxNumberFieldBytes = 11;
 
-    /// <summary>In the order of their names. The pairs are read while they are enumerated; the view must stay
-    /// pinned.</summary>
-    /// <param name="after">Leaves the rows up to this revision out, for one who has them (<see cref="BackendChain"/>).
-    /// At or above the compacted revision, or none.</param>
-    public static IReadOnlyList<BackendBucket> Of(PinnedView view, Revision after = default) =>
+    /// <summary>
+    /// Returns the buckets sorted by name. The pairs are read lazily, so the view must stay pinned during enumeration.
+    /// </summary>
+    /// <param name="after">
+    /// The revision after which an incremental backup starts (see <see cref="BackendChain"/>). If it is set, it must
+    /// not be lower than the compacted revision.
+    /// </param>
+    public static IReadOnlyList<BackendBucket> Buckets(PinnedView view, Revision after = default) =>
         [
             new(
                 BackendKeys.Alarm,
@@ -38,7 +43,7 @@ public static class EtcdBackend
                 BackendKeys.Auth,
                 [
                     new(BackendKeys.AuthEnabled.ToArray(), new byte[] { view.View.Auth.Enabled ? (byte)1 : (byte)0 }),
-                    new(BackendKeys.AuthRevision.ToArray(), BigEndian.Of(view.View.Auth.Revision)),
+                    new(BackendKeys.AuthRevision.ToArray(), BigEndian.GetBytes(view.View.Auth.Revision)),
                 ]
             ),
             new(
@@ -66,7 +71,7 @@ public static class EtcdBackend
                 Sorted(
                     view.View.Cluster.Members.Values.Select(member => new BackendPair(
                         Hexadecimal(member.Id),
-                        Describe(member)
+                        EncodeMember(member)
                     ))
                 )
             ),
@@ -77,16 +82,19 @@ public static class EtcdBackend
             new(BackendKeys.Meta, Meta(view, after)),
         ];
 
-    /// <summary>An alarm for the files of one member says nothing about this data. In etcd it would stop all writes of
-    /// the restored cluster.</summary>
+    /// <summary>
+    /// Returns the alarms to export. Alarms about corrupt files on a single member are omitted, because they do not
+    /// apply to the exported data. In etcd, such an alarm would block all writes to the restored cluster.
+    /// </summary>
     static IEnumerable<Protocol.Etcdserverpb.AlarmMember> ClusterAlarms(ClusterView cluster) =>
         cluster.Alarms.Where(alarm =>
             alarm.Alarm != Protocol.Etcdserverpb.AlarmType.Corrupt || !cluster.NeedsRebuild(new(alarm.MemberID))
         );
 
     /// <summary>
-    /// The rows that compaction leaves, however far it has physically come here: of those up to the compacted revision
-    /// only the newest of each key, and a deletion only exactly there.
+    /// Returns the rows that survive compaction, regardless of this member's physical compaction progress. At or below
+    /// the compacted revision, only the latest row of each key is kept. A tombstone is kept only if it is not older
+    /// than the compacted revision.
     /// </summary>
     static IEnumerable<BackendPair> Rows(PinnedView view, Revision after)
     {
@@ -94,7 +102,7 @@ public static class EtcdBackend
         foreach (var (id, row) in view.Rows(after))
         {
             var tombstone = Row.IsTombstone(row.Span);
-            if (id.Main.Value <= reader.Compacted && !IsKept(reader, id, tombstone, row.Span))
+            if (id.Main.Value <= reader.Compacted && !IsRetained(reader, id, tombstone, row.Span))
                 continue;
             var encoded = Row.KeyValue(row);
             yield return new(
@@ -104,7 +112,7 @@ public static class EtcdBackend
         }
     }
 
-    static bool IsKept(RangeReader reader, RowId id, bool tombstone, ReadOnlySpan<byte> row)
+    static bool IsRetained(RangeReader reader, RowId id, bool tombstone, ReadOnlySpan<byte> row)
     {
         if (tombstone && id.Main.Value < reader.Compacted)
             return false;
@@ -114,15 +122,15 @@ public static class EtcdBackend
         return newest == id;
     }
 
-    /// <summary>leasepb.Lease.</summary>
+    /// <summary>Encodes a lease as leasepb.Lease.</summary>
     static BackendPair Lease(LeaseInfo lease)
     {
-        var value = new byte[3 * NumberFieldBytesMax];
+        var value = new byte[3 * MaxNumberFieldBytes];
         var left = value.AsSpan();
         KeyValueCodec.WriteNumber(ref left, 1 << 3, lease.Id.Value);
         KeyValueCodec.WriteNumber(ref left, 2 << 3, lease.GrantedSeconds);
         KeyValueCodec.WriteNumber(ref left, 3 << 3, lease.RemainingSeconds);
-        return new(BigEndian.Of(lease.Id.Value), value.AsMemory(0, value.Length - left.Length));
+        return new(BigEndian.GetBytes(lease.Id.Value), value.AsMemory(0, value.Length - left.Length));
     }
 
     static IEnumerable<BackendPair> Meta(PinnedView view, Revision after)
@@ -130,20 +138,20 @@ public static class EtcdBackend
         var compacted = BackendKeys.Revision(new(view.View.Compacted, 0));
         var wasCompacted = view.View.Compacted > Revision.None;
         yield return new(BackendKeys.ConfState.ToArray(), ConfState(view.View.Cluster));
-        yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.Of(view.View.Applied.Value));
+        yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.GetBytes(view.View.Applied.Value));
         if (wasCompacted)
             yield return new(BackendKeys.FinishedCompact.ToArray(), compacted);
-        if (Incarnations.Of(view.View.Cluster) is { Length: > 0 } incarnations)
+        if (Incarnations.Encode(view.View.Cluster) is { Length: > 0 } incarnations)
             yield return new(BackendKeys.Incarnations.ToArray(), incarnations);
         foreach (var pair in view.TimedRevisions(after))
             yield return new(BackendKeys.Time(pair.Revision), pair.Encode());
         if (wasCompacted)
             yield return new(BackendKeys.ScheduledCompact.ToArray(), compacted);
         yield return new(BackendKeys.StorageVersion.ToArray(), Encoding.ASCII.GetBytes(StorageVersion));
-        yield return new(BackendKeys.Term.ToArray(), BigEndian.Of(view.AppliedTerm.Value));
+        yield return new(BackendKeys.Term.ToArray(), BigEndian.GetBytes(view.AppliedTerm.Value));
     }
 
-    /// <summary>raftpb.ConfState in Go's JSON.</summary>
+    /// <summary>Encodes raftpb.ConfState as JSON, in the form that Go produces.</summary>
     static byte[] ConfState(ClusterView cluster) =>
         Json(json =>
         {
@@ -163,20 +171,20 @@ public static class EtcdBackend
         json.WriteEndArray();
     }
 
-    static byte[] Describe(ClusterMember member) =>
+    static byte[] EncodeMember(ClusterMember member) =>
         Json(json =>
         {
             json.WriteNumber("id", member.Id.Value);
-            WriteTexts(json, "peerURLs", member.PeerUrls);
+            WriteStrings(json, "peerURLs", member.PeerUrls);
             if (member.IsLearner)
                 json.WriteBoolean("isLearner", true);
             if (member.Name.Length > 0)
                 json.WriteString("name", member.Name);
             if (!member.ClientUrls.IsDefaultOrEmpty)
-                WriteTexts(json, "clientURLs", member.ClientUrls);
+                WriteStrings(json, "clientURLs", member.ClientUrls);
         });
 
-    static void WriteTexts(Utf8JsonWriter json, string name, IEnumerable<string> texts)
+    static void WriteStrings(Utf8JsonWriter json, string name, IEnumerable<string> texts)
     {
         json.WriteStartArray(name);
         foreach (var text in texts)

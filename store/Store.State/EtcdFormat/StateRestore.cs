@@ -1,40 +1,48 @@
 namespace Store.State;
 
-/// <summary>How a restored state differs from what stands in the snapshot.</summary>
-/// <param name="BumpRevision">Added to the newest revision.</param>
-/// <param name="MarkCompacted">Everything up to the new revision counts as compacted.</param>
+/// <summary>Controls how the restored state differs from the snapshot.</summary>
+/// <param name="BumpRevision">The amount to add to the latest revision.</param>
+/// <param name="MarkCompacted">Whether to mark all revisions up to the new revision as compacted.</param>
 public sealed record RestoreOptions(long BumpRevision, bool MarkCompacted)
 {
-    /// <summary>What a key's lease gets that was granted and gone again between two looks at the leases: its keys go
-    /// soon, as they did then.</summary>
+    /// <summary>
+    /// The TTL, in seconds, for a lease that must be recreated because it was granted and removed between two backups.
+    /// The TTL is short so that the lease's keys expire soon, as they did in the original cluster.
+    /// </summary>
     public const long LostLeaseSeconds = 60;
 
     /// <summary>
-    /// The lease bucket of a moment before, for leases that keys still name and that are in the bucket no more; null
-    /// when rows and leases are of one moment, and a key whose lease is missing stays for ever.
+    /// The lease bucket from an earlier point in time. It supplies any leases that keys still reference but that are
+    /// missing from the current bucket. The value is <c>null</c> if the keys and the leases are from the same point in
+    /// time. In that case, a key whose lease is missing never expires.
     /// </summary>
     public IReadOnlyList<BackendPair>? FormerLeases { get; init; }
 
-    /// <summary>A revision that was handed out already, by the cluster that goes back: the snapshot's is raised to it
-    /// before <see cref="BumpRevision"/> is added. Twice back to the same snapshot would else hand out the same
-    /// revisions twice.</summary>
+    /// <summary>
+    /// The highest revision that the cluster being restored has already issued. The snapshot's revision is raised to
+    /// this value before <see cref="BumpRevision"/> is added. Otherwise, restoring the same snapshot twice would reuse
+    /// revisions.
+    /// </summary>
     public long AboveRevision { get; init; }
 
-    /// <summary>The rows come from <see cref="BackendRange"/>. Such a state can be read, but not compacted.</summary>
+    /// <summary>
+    /// Whether the rows were filtered by <see cref="BackendRange"/>. A partial state can be read but not compacted.
+    /// </summary>
     public bool IsPartial { get; init; }
 
     /// <summary>
-    /// A cluster that goes back in time must not hand out revisions twice: clients that saw later ones would wait for
-    /// ever, or take other changes for those that they know. So the revision jumps ahead of everything that could have
-    /// been written since the snapshot (a billion: 1,500 writes a second for a week), and is marked as compacted, which
-    /// makes every watcher begin anew.
+    /// The default options, which bump the revision by one billion and mark it as compacted. A restored cluster must
+    /// not reuse revisions. Otherwise, clients that saw later revisions would wait forever or treat new changes as
+    /// already seen. One billion revisions cover more than a week at 1,500 writes per second. Marking the revision as
+    /// compacted forces every watcher to resync.
     /// </summary>
     public static readonly RestoreOptions Default = new(1_000_000_000, MarkCompacted: true);
 }
 
-/// <param name="Revision">Of the restored state.</param>
-/// <param name="SnapshotRevision">As the snapshot had it.</param>
-/// <param name="DroppedAlarms">Alarms of members that are no more are not taken over.</param>
+/// <summary>Summarizes a completed restore.</summary>
+/// <param name="Revision">The revision of the restored state.</param>
+/// <param name="SnapshotRevision">The original revision of the snapshot.</param>
+/// <param name="DroppedAlarms">The number of alarms that were dropped because their members no longer exist.</param>
 public readonly record struct RestoredState(
     Revision Revision,
     Revision SnapshotRevision,
@@ -44,9 +52,10 @@ public readonly record struct RestoredState(
 );
 
 /// <summary>
-/// Makes our state of an etcd backend's buckets: rows with what each supersedes, leases, and the numbers of the state.
-/// Members are left out: a new cluster has its own. The same buckets and options give the same rows and hash
-/// everywhere. Throws <see cref="BackendFormatException"/>.
+/// Builds a StoreCluster state from the buckets of an etcd backend. The state includes the key rows, leases and state
+/// metadata, and each row is linked to the row that it supersedes. Members are not restored, because the new cluster
+/// has its own membership. The same buckets and options always produce the same rows and hash. Invalid data causes a
+/// <see cref="BackendFormatException"/>.
 /// </summary>
 public sealed class StateRestore
 {
@@ -54,7 +63,7 @@ public sealed class StateRestore
 
     readonly IKeyValueEngine engine;
     readonly AppliedBatch batch = new();
-    readonly Dictionary<byte[], Newest> keys = new(KeyBytes.Instance);
+    readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
     long compacted;
     long latest = StateMetadata.New.Revision;
     long rows;
@@ -62,8 +71,11 @@ public sealed class StateRestore
 
     StateRestore(IKeyValueEngine engine) => this.engine = engine;
 
-    /// <param name="read">The pairs of a bucket in order; none when there is no such bucket.</param>
-    /// <param name="engine">Empty.</param>
+    /// <summary>Restores a backend into an engine.</summary>
+    /// <param name="read">
+    /// Returns the pairs of a bucket in order, or an empty sequence if the bucket does not exist.
+    /// </param>
+    /// <param name="engine">The destination engine, which must be empty.</param>
     public static RestoredState Run(
         Func<string, IEnumerable<BackendPair>> read,
         RestoreOptions options,
@@ -77,8 +89,8 @@ public sealed class StateRestore
         var leases = restore.AddLeases(read(BackendKeys.Lease), options.FormerLeases);
         AuthRestore.Run(read, restore.batch);
         if (!options.MarkCompacted)
-            foreach (var time in BackendRows.Times(read(BackendKeys.Meta)))
-                restore.batch.Writes.Put(Table.Meta, MetaKeys.Time(time.Revision), time.Encode());
+            foreach (var time in BackendRows.RevisionTimes(read(BackendKeys.Meta)))
+                restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
         return restore.Finish(options) with { Leases = leases, DroppedAlarms = read(BackendKeys.Alarm).Count() };
@@ -96,8 +108,10 @@ public sealed class StateRestore
             Write();
     }
 
-    /// <summary>Every revision above the compacted one has its first change in the backend. Without it a later
-    /// compaction could not be counted.</summary>
+    /// <summary>
+    /// Verifies that the backend contains the first change of every revision above the compacted revision. The space
+    /// accounting of later compactions depends on those rows.
+    /// </summary>
     void RequireNoGap(RowId id, bool isMissing, RestoreOptions options)
     {
         var previous = Math.Max(latest, compacted);
@@ -105,8 +119,8 @@ public sealed class StateRestore
             return;
         if (id.Main.Value > previous + 1 || id.Sub != 0 || isMissing)
             throw new BackendFormatException(
-                $"the rows between revision {previous} and {id.Main} are missing; restore with"
-                    + " --mark-compacted and a bumped revision"
+                $"the rows between revision {previous} and {id.Main} are missing; restore with --mark-compacted and a"
+                    + $" --bump-revision greater than 0"
             );
     }
 
@@ -151,8 +165,10 @@ public sealed class StateRestore
     {
         var snapshot = Math.Max(latest, compacted);
         var floor = Math.Max(snapshot, options.AboveRevision);
-        if (options.BumpRevision > BackendRows.RevisionMax - floor)
-            throw new BackendFormatException($"revision {floor} cannot be raised by {options.BumpRevision}");
+        if (options.BumpRevision > BackendRows.MaxRevision - floor)
+            throw new BackendFormatException(
+                $"cannot bump revision {floor} by {options.BumpRevision}; the result would exceed the maximum revision"
+            );
         var revision = floor + options.BumpRevision;
         if (options.MarkCompacted)
         {
@@ -182,12 +198,13 @@ public sealed class StateRestore
         batch.Writes.Clear();
     }
 
-    /// <param name="Id">Of the newest put; none when the key is deleted.</param>
-    readonly record struct Newest(RowId Id, int Cost, long Lease);
+    /// <summary>The latest put of a key.</summary>
+    /// <param name="Id">The row ID of the put. Not set if the key is deleted.</param>
+    readonly record struct LatestPut(RowId Id, int Cost, long Lease);
 
-    sealed class KeyBytes : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+    sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
     {
-        public static readonly KeyBytes Instance = new();
+        public static readonly KeyComparer Instance = new();
 
         public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 

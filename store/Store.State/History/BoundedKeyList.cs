@@ -1,10 +1,10 @@
 namespace Store.State;
 
-/// <summary>The first keys that a restore leaves unchanged, as many as fit into one response.</summary>
+/// <summary>Collects the keys that a restore leaves unchanged, up to the number that fits in one response.</summary>
 public sealed class BoundedKeyList<T>
 {
-    const int Max = 1_000,
-        NamesBytesMax = 256 << 10;
+    const int MaxKeys = 1_000,
+        MaxNamesBytes = 256 << 10;
 
     readonly List<T> first = [];
     long namesBytes;
@@ -14,7 +14,7 @@ public sealed class BoundedKeyList<T>
     public void Add(T key, int nameBytes)
     {
         namesBytes += nameBytes;
-        if (first.Count < Max && namesBytes <= NamesBytesMax)
+        if (first.Count < MaxKeys && namesBytes <= MaxNamesBytes)
             first.Add(key);
     }
 }

@@ -3,11 +3,11 @@ using System.Buffers;
 namespace Store.State;
 
 /// <summary>
-/// A key that differs between two revisions. Before and After are encoded KeyValue messages, and are empty if the key
-/// did not exist.
+/// A key that differs between two revisions. <paramref name="Before"/> and <paramref name="After"/> are encoded
+/// KeyValue messages. Each is empty if the key did not exist at the corresponding revision.
 /// </summary>
-/// <param name="Id">Of the newest write that made the difference.</param>
-/// <param name="TimeMs">Zero where nobody knows.</param>
+/// <param name="Id">The row ID of the latest write that contributed to the difference.</param>
+/// <param name="TimeMs">The time of that write in Unix milliseconds, or zero if it is unknown.</param>
 public readonly record struct EncodedChange(
     RowId Id,
     long TimeMs,
@@ -15,7 +15,7 @@ public readonly record struct EncodedChange(
     ReadOnlyMemory<byte> After
 )
 {
-    // Fields of storecluster.history.Change and Position, and the changes of a DifferenceResponse.
+    // These are the field tags of storecluster.history.Change and Position, and of DifferenceResponse.changes.
     const byte KindTag = 1 << 3,
         KeyTag = 2 << 3 | 2,
         PositionTag = 3 << 3 | 2,
@@ -31,19 +31,21 @@ public readonly record struct EncodedChange(
         : After.IsEmpty ? Protocol.History.ChangeKind.Deleted
         : Protocol.History.ChangeKind.Changed;
 
-    /// <summary>What it takes as a field of an answer.</summary>
+    /// <summary>The encoded size of this change as a field of a response, in bytes.</summary>
     public int FieldBytes => KeyValueCodec.FieldSize(ContentBytes(Key.Length));
 
     ReadOnlySpan<byte> Key => KeyValueCodec.Read(After.IsEmpty ? Before.Span : After.Span).Key;
 
     int PositionBytes => KeyValueCodec.NumberSize(Id.Main.Value) + KeyValueCodec.NumberSize(Id.Sub);
 
-    /// <summary>Writes the field `changes` of a DifferenceResponse, which has one for each change.</summary>
-    public void WriteTo(IBufferWriter<byte> answer)
+    /// <summary>
+    /// Writes this change as one element of the repeated <c>changes</c> field of a DifferenceResponse.
+    /// </summary>
+    public void WriteTo(IBufferWriter<byte> response)
     {
         var key = Key;
         var size = ContentBytes(key.Length);
-        var field = answer.GetSpan(KeyValueCodec.FieldSize(size));
+        var field = response.GetSpan(KeyValueCodec.FieldSize(size));
         KeyValueCodec.WriteNumber(ref field, ChangesTag, size);
         KeyValueCodec.WriteNumber(ref field, KindTag, (long)Kind);
         KeyValueCodec.WriteBytes(ref field, KeyTag, key);
@@ -53,7 +55,7 @@ public readonly record struct EncodedChange(
         KeyValueCodec.WriteNumber(ref field, TimeTag, TimeMs);
         KeyValueCodec.WriteBytes(ref field, BeforeTag, Before.Span);
         KeyValueCodec.WriteBytes(ref field, AfterTag, After.Span);
-        answer.Advance(KeyValueCodec.FieldSize(size));
+        response.Advance(KeyValueCodec.FieldSize(size));
     }
 
     int ContentBytes(int keyBytes) =>

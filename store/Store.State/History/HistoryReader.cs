@@ -4,40 +4,44 @@ using Store.Protocol.Mvccpb;
 
 namespace Store.State;
 
-/// <summary>Why a point in time does not resolve to a readable revision.</summary>
+/// <summary>The reasons why a point in time cannot be resolved to a readable revision.</summary>
 public enum ResolveError
 {
     None,
 
-    /// <summary>Before <see cref="HistoryReader.Oldest"/>.</summary>
+    /// <summary>The requested point in time is earlier than <see cref="HistoryReader.Oldest"/>.</summary>
     TooOld,
 
-    /// <summary>Nothing has been written then, yet.</summary>
+    /// <summary>The requested point in time is in the future.</summary>
     InTheFuture,
 
-    /// <summary>A clock was wrong around that time: see <see cref="HistoryReader.Candidates"/>.</summary>
+    /// <summary>
+    /// The requested point in time matches several revisions, because a clock was wrong at that time. See
+    /// <see cref="HistoryReader.Candidates"/>.
+    /// </summary>
     Ambiguous,
 }
 
 /// <summary>
-/// Reads changes and their times from one view. Results are read lazily, so the view must stay pinned while they are
-/// enumerated. At most <paramref name="pageBytes"/> of rows are in memory.
+/// Reads changes and their timestamps from one view. Results are read lazily, so the view must stay pinned while they
+/// are enumerated.
 /// </summary>
-/// <param name="nowMs">Milliseconds since 1970.</param>
-/// <param name="pageBytes">Of rows that are read together in the order of their revisions, and returned in the order of
-/// their keys.</param>
-public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = HistoryReader.PageBytesMax)
+/// <param name="nowMs">The current time in Unix milliseconds.</param>
+/// <param name="pageBytes">
+/// The maximum size of the rows kept in memory. Each page is read in revision order and returned in key order.
+/// </param>
+public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = HistoryReader.MaxPageBytes)
 {
-    public const int PageBytesMax = 32 << 20;
+    public const int MaxPageBytes = 32 << 20;
 
     const int PageKeys = 256,
-        PageKeysMax = 128 << 10;
+        MaxPageKeys = 128 << 10;
 
-    readonly RevisionTimeCache times = new(view.Times, view.View.Compacted.Value, nowMs);
+    readonly RevisionTimeCache times = new(view.RevisionTimes, view.View.Compacted.Value, nowMs);
 
     RangeReader Reader => view.Reader;
 
-    /// <summary>The reading that the current time was taken from.</summary>
+    /// <summary>The clock reading that supplied the current time.</summary>
     public ClockReading Clock { get; init; } = new(nowMs);
 
     /// <summary>The oldest revision that can be read.</summary>
@@ -49,7 +53,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             return new()
             {
                 Revision = revision,
-                TimeMs = view.Times.From(new(revision))?.TimeMs ?? nowMs,
+                TimeMs = view.RevisionTimes.From(new(revision))?.TimeMs ?? nowMs,
                 Source = Source.Store,
             };
         }
@@ -57,7 +61,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     public ResolvedRevision Newest => Resolved(new(Reader.Current));
 
-    /// <summary>Resolves a point in time; null is the current revision.</summary>
+    /// <summary>Resolves a point in time to a revision. A <c>null</c> point selects the current revision.</summary>
     public ResolveError Find(PointInTime? point, out ResolvedRevision found)
     {
         var problem = Find(point, out Revision revision);
@@ -65,7 +69,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         return problem;
     }
 
-    /// <summary>What differs between two revisions, neither of which is compacted, in the order of keys.</summary>
+    /// <summary>Returns the differences between two uncompacted revisions, in key order.</summary>
     public IEnumerable<EncodedChange> Difference(
         ByteString key,
         ByteString rangeEnd,
@@ -83,29 +87,31 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             size = NextSize(size, Math.Max(BytesOf(before), BytesOf(after)), pageBytes / 2);
             for (var i = 0; i < page.Count; i++)
             {
-                if (Of(page[i], before[i], after[i], keysOnly) is { } change)
+                if (ToChange(page[i], before[i], after[i], keysOnly) is { } change)
                     yield return change;
                 (before[i], after[i]) = (null, null);
             }
         }
     }
 
-    /// <summary>As many keys as have room together, by what those before took: rows that are left out are looked for
-    /// one by one.</summary>
-    static int NextSize(int size, long bytes, long bytesMax)
+    /// <summary>
+    /// Estimates how many keys fit in the next page, based on the previous page. Rows that do not fit must be looked up
+    /// individually.
+    /// </summary>
+    static int NextSize(int size, long bytes, long maxBytes)
     {
-        var fitting = bytesMax * 3 / 4 * size / Math.Max(1, bytes);
-        return (int)Math.Clamp(fitting, PageKeys, Math.Min(4 * size, PageKeysMax));
+        var fitting = maxBytes * 3 / 4 * size / Math.Max(1, bytes);
+        return (int)Math.Clamp(fitting, PageKeys, Math.Min(4 * size, MaxPageKeys));
     }
 
     static long BytesOf(ReadOnlyMemory<byte>?[] rows) => rows.Sum(row => row?.Length ?? 0L);
 
     ReadOnlyMemory<byte>?[] Rows(List<ChangedKey> keys, Func<ChangedKey, RowId> idOf) =>
-        view.RowsOf([.. keys.Select(idOf)], pageBytes / 2);
+        view.ReadRows([.. keys.Select(idOf)], pageBytes / 2);
 
     /// <summary>
-    /// How many keys differ, page by page. Only the index is looked at: a key counts as changed that was written again
-    /// with the same value.
+    /// Counts the keys that differ, one page at a time. Only the index is read, so a key that was rewritten with the
+    /// same value counts as changed.
     /// </summary>
     public IEnumerable<DifferenceTotals> Count(ByteString key, ByteString rangeEnd, Revision from, Revision to)
     {
@@ -120,14 +126,14 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             };
     }
 
-    /// <summary>What is there at a revision that is not compacted, in the order of keys.</summary>
-    public IEnumerable<KeyValue> Content(ByteString key, ByteString rangeEnd, Revision at)
+    /// <summary>Returns the key-value pairs at an uncompacted revision, in key order.</summary>
+    public IEnumerable<KeyValue> KeyValuesAt(ByteString key, ByteString rangeEnd, Revision at)
     {
         var next = key.Memory;
         for (var size = PageKeys; ; )
         {
             var page = Reader.Page(new(next.Span, rangeEnd.Span), at.Value, size);
-            var rows = view.RowsOf([.. page.Select(found => found.Id)], pageBytes);
+            var rows = view.ReadRows([.. page.Select(found => found.Id)], pageBytes);
             var bytes = BytesOf(rows);
             for (var i = 0; i < page.Count; i++)
             {
@@ -141,7 +147,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         }
     }
 
-    /// <summary>What was written to a range, newest first.</summary>
+    /// <summary>Returns the changes to a range, newest first.</summary>
     public IEnumerable<Change> Changes(ChangeQuery query, out int count, out bool more)
     {
         var found = RecentChangeFinder.Find(Reader, query);
@@ -151,21 +157,23 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     IEnumerable<Change> Read(IEnumerable<FoundRow> changes, bool keysOnly)
     {
-        foreach (var some in changes.Chunk(PageKeys))
+        foreach (var chunk in changes.Chunk(PageKeys))
         {
-            var rows = view.RowsOf([.. some.Select(found => found.Id)], pageBytes / 2);
-            var before = view.RowsOf(
+            var rows = view.ReadRows([.. chunk.Select(found => found.Id)], pageBytes / 2);
+            var before = view.ReadRows(
                 [.. rows.Select(row => row is { } known ? Row.Superseded(known.Span) : RowId.None)],
                 pageBytes / 2
             );
-            for (var i = 0; i < some.Length; i++)
-                yield return Of(some[i], rows[i], before[i], keysOnly);
+            for (var i = 0; i < chunk.Length; i++)
+                yield return ToChange(chunk[i], rows[i], before[i], keysOnly);
         }
     }
 
-    /// <summary>What a revision has changed, in order, without keys that were neither there before nor
-    /// after.</summary>
-    public IEnumerable<ByteString> KeysOf(Revision revision)
+    /// <summary>
+    /// Returns the keys that a revision changed, in order. Keys that were created and deleted within that revision are
+    /// omitted.
+    /// </summary>
+    public IEnumerable<ByteString> KeysChangedAt(Revision revision)
     {
         var keys = new ChangedKeyScanner(Reader, new byte[1], new byte[1], revision.Value - 1, revision.Value);
         while (keys.Next(PageKeys) is { Count: > 0 } page)
@@ -173,7 +181,10 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 yield return UnsafeByteOperations.UnsafeWrap(key.Entry.Key);
     }
 
-    /// <summary>What a restore does, key by key; <paramref name="plan"/> has the sums when all are read.</summary>
+    /// <summary>
+    /// Returns the changes that a restore would make. The totals in <paramref name="plan"/> are complete only after the
+    /// result has been enumerated.
+    /// </summary>
     public IEnumerable<Change> Changes(RestorePlan plan)
     {
         while (plan.Next(PageKeys) is { } page)
@@ -183,7 +194,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                     Kind = kind,
                     Key = UnsafeByteOperations.UnsafeWrap(key.Entry.Key),
                     Position = PositionOf(key.After),
-                    TimeMs = times.Of(key.After.Main),
+                    TimeMs = times.TimeOf(key.After.Main),
                     Before = key.Exists ? Responses.KeyValueOf(Reader.LoadPinned(key.Entry.Found(key.After))) : null,
                     After =
                         kind != ChangeKind.Deleted
@@ -192,15 +203,19 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 };
     }
 
-    /// <summary>The newest writes of keys that a restore leaves as they are, when its plan has been read.</summary>
+    /// <summary>
+    /// Returns the latest writes of the keys that a restore leaves unchanged. The plan must have been enumerated first.
+    /// </summary>
     public IEnumerable<Change> Kept(RestorePlan plan) =>
         plan.Kept.Select(kept => LastWrite(kept.Kind, UnsafeByteOperations.UnsafeWrap(kept.Key.Entry.Key)));
 
-    /// <summary>When a key was written or deleted last, without its value.</summary>
+    /// <summary>Describes the latest write or deletion of a key, without its value.</summary>
     public Change LastWrite(ChangeKind kind, ByteString key) => Describe(kind, key, null, null, new(Reader.Current));
 
-    /// <summary>A change that was found by comparing states, as of a revision: with its position and time, as far as
-    /// they are known here.</summary>
+    /// <summary>
+    /// Describes a change that was found by comparing two states. The result includes the position and time of the
+    /// key's last change at or before the <paramref name="at"/> revision, if this view contains that change.
+    /// </summary>
     public Change Describe(ChangeKind kind, ByteString key, KeyValue? before, KeyValue? after, Revision at)
     {
         var id = RowId.None;
@@ -210,16 +225,17 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             Kind = kind,
             Key = key,
             Position = id.IsNone ? null : PositionOf(id),
-            TimeMs = id.IsNone ? 0 : times.Of(id.Main),
+            TimeMs = id.IsNone ? 0 : times.TimeOf(id.Main),
             Before = before,
             After = after,
         };
     }
 
-    /// <summary>What the newest revision has there; null for nothing.</summary>
-    public KeyValue? Current(ByteString key) => Content(key, ByteString.Empty, new(Reader.Current)).FirstOrDefault();
+    /// <summary>Returns the current value of a key, or <c>null</c> if the key does not exist.</summary>
+    public KeyValue? Current(ByteString key) =>
+        KeyValuesAt(key, ByteString.Empty, new(Reader.Current)).FirstOrDefault();
 
-    /// <summary>Of a restore to a revision that is not compacted.</summary>
+    /// <summary>Creates the plan for a restore to an uncompacted revision.</summary>
     public RestorePlan Plan(Protocol.Replicated.Restore restore) => new(Reader, restore);
 
     ResolveError Find(PointInTime? point, out Revision revision)
@@ -244,20 +260,22 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         }
     }
 
-    /// <summary>The revisions that a time or an age may stand for. Revision 0 is before the oldest known
-    /// time.</summary>
+    /// <summary>
+    /// Returns the revisions that match an absolute or relative time. Revision 0 represents any time before the oldest
+    /// timestamp.
+    /// </summary>
     public IReadOnlyList<PositionRange> Candidates(PointInTime point)
     {
         var isAge = point.PointCase == PointInTime.PointOneofCase.AgeMs;
         var timeMs = isAge ? nowMs - point.AgeMs : point.TimeMs;
         if (isAge && point.AgeMs == 0)
-            return [PositionRange.Of(Reader.Current)];
-        // A store whose first time is that of its initial revision was empty before.
-        var oldest = view.Times.From(Revision.None)?.Revision == Revision.Initial ? Revision.Initial.Value : 0;
+            return [PositionRange.Single(Reader.Current)];
+        // If the first timestamp belongs to the initial revision, the store was empty at all earlier times.
+        var oldest = view.RevisionTimes.From(Revision.None)?.Revision == Revision.Initial ? Revision.Initial.Value : 0;
         return
         [
             .. view
-                .Times.At(timeMs, isAge, new(Reader.Current), Clock)
+                .RevisionTimes.At(timeMs, isAge, new(Reader.Current), Clock)
                 .Select(range => new PositionRange(Math.Max(oldest, range.First), Math.Max(oldest, range.Last)))
                 .Distinct(),
         ];
@@ -267,13 +285,21 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         new()
         {
             Revision = revision.Value,
-            TimeMs = times.Of(revision),
+            TimeMs = times.TimeOf(revision),
             Source = Source.Store,
         };
 
-    /// <summary>Null where the same value was written again.</summary>
-    /// <param name="rowBefore">If it was read already, like <paramref name="rowAfter"/>.</param>
-    EncodedChange? Of(ChangedKey key, ReadOnlyMemory<byte>? rowBefore, ReadOnlyMemory<byte>? rowAfter, bool keysOnly)
+    /// <summary>
+    /// Encodes the change of a key, or returns <c>null</c> if the key was rewritten with the same value.
+    /// </summary>
+    /// <param name="rowBefore">The earlier row, if it has already been read.</param>
+    /// <param name="rowAfter">The later row, if it has already been read.</param>
+    EncodedChange? ToChange(
+        ChangedKey key,
+        ReadOnlyMemory<byte>? rowBefore,
+        ReadOnlyMemory<byte>? rowAfter,
+        bool keysOnly
+    )
     {
         var before = key.Existed ? Row.KeyValue(rowBefore ?? Reader.LoadPinned(key.Entry.Found(key.Before))) : default;
         var after = key.Exists ? Row.KeyValue(rowAfter ?? Reader.LoadPinned(key.Entry.Found(key.After))) : default;
@@ -284,17 +310,19 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             return null;
         if (keysOnly)
             (before, after) = (KeyValueCodec.WithoutValue(before.Span), KeyValueCodec.WithoutValue(after.Span));
-        return new(key.After, times.Of(key.After.Main), before, after);
+        return new(key.After, times.TimeOf(key.After.Main), before, after);
     }
 
-    /// <param name="knownRow">If it was read already, like <paramref name="knownBefore"/>.</param>
-    Change Of(FoundRow found, ReadOnlyMemory<byte>? knownRow, ReadOnlyMemory<byte>? knownBefore, bool keysOnly)
+    /// <summary>Builds the change that a row represents.</summary>
+    /// <param name="knownRow">The row, if it has already been read.</param>
+    /// <param name="knownBefore">The key's previous row, if it has already been read.</param>
+    Change ToChange(FoundRow found, ReadOnlyMemory<byte>? knownRow, ReadOnlyMemory<byte>? knownBefore, bool keysOnly)
     {
         var row = knownRow ?? Reader.LoadPinned(found);
         var isDeleted = Row.IsTombstone(row.Span);
         var fields = Row.Fields(row.Span);
         var superseded = Row.Superseded(row.Span);
-        // Of what compaction has passed, some rows may still be here and not on other members.
+        // Compacted rows may still exist on this member but not on others, so they are never returned.
         var before =
             found.Id.Main.Value > Reader.Compacted && !superseded.IsNone
                 ? knownBefore ?? Reader.Rows.Load(superseded)
@@ -307,7 +335,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 : ChangeKind.Changed,
             Key = UnsafeByteOperations.UnsafeWrap(found.Entry.Key),
             Position = PositionOf(found.Id),
-            TimeMs = times.Of(found.Id.Main),
+            TimeMs = times.TimeOf(found.Id.Main),
             Before = before is { } known ? KeyValueOf(known, keysOnly) : null,
             After = isDeleted ? null : KeyValueOf(row, keysOnly),
         };

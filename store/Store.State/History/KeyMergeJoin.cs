@@ -3,17 +3,22 @@ using Store.Protocol.Mvccpb;
 
 namespace Store.State;
 
-/// <summary>A key in two states of the store. At most one of its versions is null.</summary>
+/// <summary>
+/// The versions of one key in two states of the store. At least one of the two versions is not <c>null</c>.
+/// </summary>
 public readonly record struct KeyVersions(KeyValue? Old, KeyValue? New)
 {
     public ByteString Key => (Old ?? New)!.Key;
 
-    /// <summary>The same value may have been written again.</summary>
+    /// <summary>
+    /// Whether the key was created, deleted or given a different value. Rewriting the same value does not count.
+    /// </summary>
     public bool Differs => Old is null || New is null || Old.Value != New.Value;
 }
 
 /// <summary>
-/// Joins two states that are sorted by key, in constant memory. One of them usually comes from a backup.
+/// Performs a merge join of two key-value sequences that are sorted by key, using constant memory. One of the sequences
+/// usually comes from a backup.
 /// </summary>
 public static class KeyMergeJoin
 {

@@ -1,14 +1,14 @@
 namespace Store.State;
 
 /// <summary>
-/// The keys under which Kubernetes stores its objects. Writing them directly bypasses the API server, and with it
-/// admission, quotas and conversion.
+/// Identifies the keys under which Kubernetes stores its objects. Writing these keys directly bypasses the API server,
+/// including admission control, quotas and conversion.
 /// </summary>
 public static class KubernetesKeys
 {
     /// <summary>
-    /// Objects that tell of a past runtime: a pod of then names a node and an address that have been given away.
-    /// Kubernetes makes them anew from the objects that own them.
+    /// The prefixes of objects that describe transient runtime state. For example, an old pod refers to a node and an
+    /// IP address that may have been reassigned. Kubernetes recreates these objects from their owners.
     /// </summary>
     static readonly byte[][] EphemeralPrefixes =
     [
@@ -22,7 +22,7 @@ public static class KubernetesKeys
             "ranges",
             "replicasets",
             "services/endpoints",
-        }.Select(folder => (byte[])[.. Prefix, .. System.Text.Encoding.ASCII.GetBytes(folder), (byte)'/']),
+        }.Select(resource => (byte[])[.. Prefix, .. System.Text.Encoding.ASCII.GetBytes(resource), (byte)'/']),
     ];
 
     public static ReadOnlySpan<byte> Prefix => "/registry/"u8;
@@ -32,8 +32,8 @@ public static class KubernetesKeys
     public static bool IsEphemeral(ReadOnlySpan<byte> key)
     {
         if (Contains(key))
-            foreach (var folder in EphemeralPrefixes)
-                if (key.StartsWith(folder))
+            foreach (var resource in EphemeralPrefixes)
+                if (key.StartsWith(resource))
                     return true;
         return false;
     }

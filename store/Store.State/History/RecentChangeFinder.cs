@@ -1,8 +1,8 @@
 namespace Store.State;
 
-/// <summary>Selects changes of a key range.</summary>
-/// <param name="After">Only what was written after this revision.</param>
-/// <param name="Before">Only what stands before this change; none for everything.</param>
+/// <summary>Selects changes in a key range.</summary>
+/// <param name="After">Only changes after this revision are returned.</param>
+/// <param name="Before">If set, only changes before this position are returned.</param>
 public sealed record ChangeQuery(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> RangeEnd,
@@ -14,8 +14,7 @@ public sealed record ChangeQuery(
 );
 
 /// <summary>
-/// Finds the newest changes of a range in the index, without reading rows. Its memory is bounded by the limit of the
-/// query.
+/// Finds the most recent changes in a range using only the index. Memory usage is bounded by the query's limit.
 /// </summary>
 struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
 {
@@ -34,23 +33,26 @@ struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
 
     public bool Visit(in KeyEntry entry)
     {
-        var goesOn = Take(entry, entry.Id, entry.Tombstone);
-        for (var i = entry.Older.Count - 1; i >= 0 && goesOn; i--)
-            goesOn = Take(entry, entry.Older[i].Id, entry.Older[i].Tombstone);
+        var shouldContinue = Consider(entry, entry.Id, entry.Tombstone);
+        for (var i = entry.Older.Count - 1; i >= 0 && shouldContinue; i--)
+            shouldContinue = Consider(entry, entry.Older[i].Id, entry.Older[i].Tombstone);
         return true;
     }
 
-    /// <summary>False: of this key nothing older counts.</summary>
-    bool Take(in KeyEntry entry, RowId id, bool isDeletion)
+    /// <summary>
+    /// Considers one change of a key. Returns <c>false</c> if the key's older changes can be skipped.
+    /// </summary>
+    bool Consider(in KeyEntry entry, RowId id, bool isDeletion)
     {
         var main = id.Main.Value;
-        // Of what is compacted the change in force then is left, and a deletion only exactly there.
+        // Skip deletions that are older than the compacted revision, because compaction removes them. Of a key's
+        // earlier changes, compaction keeps only the change that was current at the compacted revision.
         if (main <= query.After.Value || (isDeletion && main < compacted))
             return false;
-        var isWanted = (isDeletion || !query.DeletionsOnly) && (query.Before.IsNone || id.CompareTo(query.Before) < 0);
-        if (isWanted && newest.Count < query.Limit)
+        var isMatch = (isDeletion || !query.DeletionsOnly) && (query.Before.IsNone || id.CompareTo(query.Before) < 0);
+        if (isMatch && newest.Count < query.Limit)
             newest.Enqueue(entry.Found(id), id);
-        else if (isWanted)
+        else if (isMatch)
         {
             more = true;
             if (newest.Peek().Id.CompareTo(id) > 0)

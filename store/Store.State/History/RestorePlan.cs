@@ -3,18 +3,18 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>What a restore does to one key.</summary>
-/// <param name="Kind">Created for one that is put back.</param>
+/// <summary>The change that a restore makes to one key.</summary>
+/// <param name="Kind">The kind of change. It is <c>Created</c> for a deleted key that is restored.</param>
 readonly record struct RestoredKey(ChangedKey Key, ChangeKind Kind);
 
 /// <summary>
-/// Which keys a restore writes: made from a view to show it, and again from the same command when it is applied. A page
-/// at a time, with the sums so far.
+/// Determines which keys a restore writes. The plan is computed twice from the same command: once for the preview and
+/// once at apply time. It is produced one page at a time with running totals.
 /// </summary>
 /// <remarks>
-/// What people must be able to rely on: a key that has changed since the plan was shown is never written
-/// (<see cref="IsOutdated"/>), and neither is one that hangs on a lease, now or then. It would be a lock or a leader
-/// that is dead, back for good.
+/// The plan provides two guarantees. First, the restore never writes a key that has changed since the preview (see
+/// <see cref="IsOutdated"/>). Second, it never writes a key that is or was attached to a lease, because that would
+/// permanently restore a stale lock or leader election key.
 /// </remarks>
 public sealed class RestorePlan
 {
@@ -34,77 +34,84 @@ public sealed class RestorePlan
 
     public RestoreTotals Totals { get; } = new();
 
-    /// <summary>With the kind of what was done to them since.</summary>
+    /// <summary>
+    /// The keys that the restore leaves unchanged. Each entry also records how the key has changed since the target
+    /// revision.
+    /// </summary>
     internal IReadOnlyList<RestoredKey> Kept => kept.First;
 
-    /// <summary>What the quota needs to have room for.</summary>
+    /// <summary>The number of quota bytes that the restore needs.</summary>
     public long Cost { get; private set; }
 
-    /// <summary>What applying it takes in memory.</summary>
+    /// <summary>The memory needed to apply the restore, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>A key would be written that a Kubernetes keeps an object under.</summary>
-    public bool WritesObjects { get; private set; }
+    /// <summary>Whether the restore would write a key that stores a Kubernetes object.</summary>
+    public bool WritesKubernetesObjects { get; private set; }
 
-    /// <summary>A key would be written that has changed since the plan that was agreed to.</summary>
+    /// <summary>Whether the restore would write a key that has changed since the user confirmed the plan.</summary>
     public bool IsOutdated { get; private set; }
 
-    /// <summary>Goes through all of it, for the sums.</summary>
-    public void Measure()
+    /// <summary>Enumerates the rest of the plan to compute the totals.</summary>
+    public void ComputeTotals()
     {
         while (Next(PageKeys) is not null) { }
     }
 
-    /// <summary>The next keys to write; null after the last.</summary>
-    internal List<RestoredKey>? Next(int keysMax)
+    /// <summary>Returns the next page of keys to write, or <c>null</c> after the last page.</summary>
+    internal List<RestoredKey>? Next(int maxKeys)
     {
-        var page = keys.Next(keysMax);
+        var page = keys.Next(maxKeys);
         if (page.Count == 0)
             return null;
         var restored = new List<RestoredKey>(page.Count);
         foreach (var key in page)
         {
-            var then = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
+            var oldRow = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
             var keptBefore = Totals.Kept;
-            if (Classify(key, then) is { } kind)
-                restored.Add(Take(key, then, kind));
+            if (Classify(key, oldRow) is { } kind)
+                restored.Add(Include(key, oldRow, kind));
             else if (Totals.Kept > keptBefore)
                 kept.Add(new(key, KindOfKept(key)), key.Entry.Key.Length);
         }
         return restored;
     }
 
-    /// <summary>Null for a key that stays as it is.</summary>
-    ChangeKind? Classify(ChangedKey key, ReadOnlyMemory<byte> then)
+    /// <summary>Returns the change to make to a key, or <c>null</c> if the key is left unchanged.</summary>
+    ChangeKind? Classify(ChangedKey key, ReadOnlyMemory<byte> oldRow)
     {
-        if (restore.UndoneRevision != 0 && key.After.Main.Value != restore.UndoneRevision)
+        if (restore.RevertedRevision != 0 && key.After.Main.Value != restore.RevertedRevision)
         {
-            // Those of HistoryReader.KeysOf: for other keys nobody was asked for a right.
-            if (key.Entry.ChangedBy(restore.UndoneRevision))
+            // Count a key only if the revision being undone changed it, because permissions were not checked for any
+            // other keys.
+            if (key.Entry.ChangedBy(restore.RevertedRevision))
                 Totals.Kept++;
             return null;
         }
-        var isLeased = (key.Exists && key.Entry.Change.Lease != 0) || (key.Existed && Row.Fields(then.Span).Lease != 0);
+        var isLeased =
+            (key.Exists && key.Entry.Change.Lease != 0) || (key.Existed && Row.Fields(oldRow.Span).Lease != 0);
         var kind = RestoreRules.Classify(restore, Totals, key.Entry.Key, key.Existed, key.Exists, isLeased);
         if (kind != ChangeKind.Changed)
             return kind;
-        var now = reader.LoadPinned(key.Entry.Found(key.After));
-        return Row.Fields(now.Span).Value.SequenceEqual(Row.Fields(then.Span).Value) ? null : ChangeKind.Changed;
+        var currentRow = reader.LoadPinned(key.Entry.Found(key.After));
+        return Row.Fields(currentRow.Span).Value.SequenceEqual(Row.Fields(oldRow.Span).Value)
+            ? null
+            : ChangeKind.Changed;
     }
 
     ChangeKind KindOfKept(ChangedKey key) =>
         !key.Exists ? ChangeKind.Deleted
-        : restore.UndoneRevision != 0 ? ChangeKind.Changed
+        : restore.RevertedRevision != 0 ? ChangeKind.Changed
         : ChangeKind.Created;
 
-    RestoredKey Take(ChangedKey key, ReadOnlyMemory<byte> then, ChangeKind kind)
+    RestoredKey Include(ChangedKey key, ReadOnlyMemory<byte> oldRow, ChangeKind kind)
     {
         IsOutdated |= restore.PlannedRevision != 0 && key.After.Main.Value > restore.PlannedRevision;
-        WritesObjects |= KubernetesKeys.Contains(key.Entry.Key);
-        Bytes += ResponseCost.Of(then.Length);
+        WritesKubernetesObjects |= KubernetesKeys.Contains(key.Entry.Key);
+        Bytes += ResponseCost.ForRow(oldRow.Length);
         if (kind != ChangeKind.Deleted)
         {
-            var fields = Row.Fields(then.Span);
+            var fields = Row.Fields(oldRow.Span);
             Cost += SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length);
         }
         RestoreRules.Count(Totals, kind);

@@ -3,18 +3,21 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>What a restore does, wherever the values come from.</summary>
+/// <summary>Defines how a restore treats each key, whether the values come from the store or from a backup.</summary>
 public static class RestoreRules
 {
-    /// <summary>Compacted, FutureRevision.</summary>
+    /// <summary>Validates the revisions of a restore. Can return <c>Compacted</c> or <c>FutureRevision</c>.</summary>
     internal static StoreError Check(Revision newest, Revision compacted, Restore restore) =>
         restore.ToRevision < Math.Max(compacted.Value, 0) ? StoreError.Compacted
-        : restore.ToRevision > newest.Value || restore.UndoneRevision > newest.Value ? StoreError.FutureRevision
+        : restore.ToRevision > newest.Value || restore.RevertedRevision > newest.Value ? StoreError.FutureRevision
         : StoreError.None;
 
-    /// <summary>Null for a key that stays as it is, which is counted. One that is there and was there has yet to be
-    /// compared.</summary>
-    /// <param name="isLeased">Now or then.</param>
+    /// <summary>
+    /// Returns the change to make to a key, or <c>null</c> if the key is skipped. Skipped keys are counted in
+    /// <paramref name="totals"/> where applicable. If the key exists in both states, the caller must still compare the
+    /// values.
+    /// </summary>
+    /// <param name="isLeased">Whether the key is attached to a lease in either state.</param>
     public static ChangeKind? Classify(
         Restore restore,
         RestoreTotals totals,

@@ -4,12 +4,15 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>Applies a restore: all of its plan in one revision, or nothing.</summary>
+/// <summary>Applies a restore atomically in a single revision.</summary>
 sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
 {
     const int PageKeys = 1_000;
 
-    /// <summary>Compacted, FutureRevision, PermissionDenied, PlanOutdated, NoSpace.</summary>
+    /// <summary>
+    /// Applies a restore command. Can return <c>Compacted</c>, <c>FutureRevision</c>, <c>PermissionDenied</c>,
+    /// <c>PlanOutdated</c> or <c>NoSpace</c>.
+    /// </summary>
     public StoreError Run(Command command, out IMessage? response)
     {
         response = null;
@@ -21,7 +24,7 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
         var keys = new List<RestoredKey>();
         while (plan.Next(PageKeys) is { } page)
             keys.AddRange(page);
-        if (auth.Enabled && !auth.MayRestore(command, keys.Select(key => key.Key.Entry.Key)))
+        if (auth.Enabled && !auth.CanRestore(command, keys.Select(key => key.Key.Entry.Key)))
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
@@ -34,7 +37,10 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
         return StoreError.None;
     }
 
-    /// <summary>No lease is touched: the plan leaves out the keys that hang on one.</summary>
+    /// <summary>
+    /// Writes one restored key. The lease table does not need to be updated, because the plan excludes keys that are
+    /// attached to a lease.
+    /// </summary>
     void Write(RestoredKey restored)
     {
         var entry = restored.Key.Entry;

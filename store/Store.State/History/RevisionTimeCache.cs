@@ -1,35 +1,38 @@
 namespace Store.State;
 
 /// <summary>
-/// Looks up the times of many revisions in any order. Adjacent revisions share a pair of <see
-/// cref="RevisionTimeReader"/>, so a million changes within a minute take 60 lookups.
+/// Looks up the times of many revisions in any order. Adjacent revisions share a timestamp (see
+/// <see cref="RevisionTimeReader"/>), so a million changes within one minute need only 60 lookups.
 /// </summary>
-/// <param name="compacted">The times of earlier revisions are gone.</param>
-/// <param name="nowMs">For a revision of the last second.</param>
+/// <param name="compacted">The compacted revision. Timestamps of earlier revisions have been deleted.</param>
+/// <param name="nowMs">The time to report for recent revisions that have no timestamp yet.</param>
 sealed class RevisionTimeCache(RevisionTimeReader times, long compacted, long nowMs)
 {
-    const int KnownMax = 4096;
+    const int MaxEntries = 4096;
 
-    /// <summary>By the revision of their pair: from which revision on it holds, as far as it was asked.</summary>
+    /// <summary>
+    /// The cached timestamps, indexed by revision. Each entry also records the lowest revision that the timestamp is
+    /// known to cover.
+    /// </summary>
     readonly SortedList<long, (long From, long TimeMs)> known = [];
 
-    /// <summary>Zero where nobody knows.</summary>
-    public long Of(Revision revision)
+    /// <summary>Returns the time of a revision in Unix milliseconds, or zero if it is unknown.</summary>
+    public long TimeOf(Revision revision)
     {
         if (revision.Value < compacted)
             return 0;
-        var at = FirstFrom(revision.Value);
+        var at = LowerBound(revision.Value);
         if (at < known.Count && known.GetValueAtIndex(at).From <= revision.Value)
             return known.GetValueAtIndex(at).TimeMs;
         var pair = times.From(revision);
-        var time = RevisionTimeReader.Of(pair, nowMs) ?? 0;
-        if (known.Count == KnownMax)
+        var time = RevisionTimeReader.TimeOf(pair, nowMs) ?? 0;
+        if (known.Count == MaxEntries)
             known.Clear();
         known[pair?.Revision.Value ?? long.MaxValue] = (revision.Value, time);
         return time;
     }
 
-    int FirstFrom(long revision)
+    int LowerBound(long revision)
     {
         var (low, high) = (0, known.Count);
         while (low < high)

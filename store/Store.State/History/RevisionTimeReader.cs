@@ -1,12 +1,14 @@
 namespace Store.State;
 
 /// <summary>
-/// When revisions were made: from pairs of revision and time, one a second while there are writes. Within a run both
-/// increase, so each is found from the other by binary search. <see cref="Timeline"/> relates the runs.
+/// Maps between revisions and wall-clock times. The mapping uses timestamps that are recorded once per second while
+/// there are writes. A clock run is a period during which the clock does not jump. Within a run, revisions and times
+/// both increase, so lookups in either direction use binary search. <see cref="Timeline"/> resolves times across runs.
 /// </summary>
 /// <example>
-/// Pairs (10, 08:00:00), (14, 08:00:01), (15, 09:30:00). Revisions 11 to 14 were made within the second before
-/// 08:00:01, and 15 shortly before 09:30:00. At 08:45 the newest revision was 14.
+/// Suppose that the timestamps are (10, 08:00:00), (14, 08:00:01) and (15, 09:30:00). Revisions 11 to 14 were then
+/// created in the second before 08:00:01, and revision 15 was created shortly before 09:30:00. At 08:45, the current
+/// revision was 14.
 /// </example>
 public readonly struct RevisionTimeReader
 {
@@ -14,36 +16,41 @@ public readonly struct RevisionTimeReader
 
     internal RevisionTimeReader(Func<byte[], byte[], IEnumerable<EngineRow>> scan) => this.scan = scan;
 
-    /// <summary>The first pair at or after the revision; null for a revision of the last second.</summary>
+    /// <summary>
+    /// Returns the first timestamp at or after a revision, or <c>null</c> if no such timestamp has been recorded yet.
+    /// </summary>
     public TimedRevision? From(Revision revision)
     {
-        foreach (var (key, row) in scan(MetaKeys.Time(revision), MetaKeys.EndOf(MetaKeys.Times)))
-            return TimedRevision.Decode(new((long)MetaKeys.NumberIn(key)), row);
+        foreach (var (key, row) in scan(MetaKeys.RevisionTime(revision), MetaKeys.EndOf(MetaKeys.RevisionTimes)))
+            return TimedRevision.Decode(new((long)MetaKeys.ReadNumber(key)), row);
         return null;
     }
 
-    /// <summary>When the revision was made, to the second. Null when nobody knows.</summary>
-    /// <param name="nowMs">For a revision of the last second.</param>
-    public long? Of(Revision revision, long nowMs) => Of(From(revision), nowMs);
+    /// <summary>
+    /// Returns the time at which a revision was created, with one-second precision, or <c>null</c> if it is unknown.
+    /// </summary>
+    /// <param name="nowMs">The time to report for a recent revision that has no timestamp yet.</param>
+    public long? TimeOf(Revision revision, long nowMs) => TimeOf(From(revision), nowMs);
 
-    /// <param name="pair">What <see cref="From"/> tells of a revision.</param>
-    internal static long? Of(TimedRevision? pair, long nowMs) =>
+    /// <summary>Returns the time of a revision from its timestamp.</summary>
+    /// <param name="pair">The result of <see cref="From"/> for the revision.</param>
+    internal static long? TimeOf(TimedRevision? pair, long nowMs) =>
         pair is not { } known ? nowMs
         : known.IsFirst ? null
         : known.TimeMs;
 
-    /// <summary>Stands for a time after now among the results of <see cref="At"/>.</summary>
+    /// <summary>The value that <see cref="At"/> returns for a time in the future.</summary>
     public const long Future = long.MaxValue;
 
-    /// <summary>The last pair; null if there is none.</summary>
+    /// <summary>Returns the latest timestamp, or <c>null</c> if no timestamp has been recorded.</summary>
     /// <param name="newest">The store's current revision.</param>
     public TimedRevision? Last(Revision newest) => LastWhere(Revision.None, newest, static _ => true);
 
     /// <summary>
-    /// The revisions that may have been the newest at a time, to the second: exactly one unless a clock was wrong.
-    /// Revision 0 stands for a time before the first pair.
+    /// Returns the revisions that may have been current at a given time, with one-second precision. There is exactly
+    /// one result unless a clock was wrong. Revision 0 represents a time before the first timestamp.
     /// </summary>
-    /// <param name="isAge">The time was computed from <paramref name="now"/>.</param>
+    /// <param name="isAge">Whether the time was computed relative to <paramref name="now"/>.</param>
     /// <param name="newest">The store's current revision.</param>
     public IReadOnlyList<PositionRange> At(long timeMs, bool isAge, Revision newest, ClockReading now)
     {
@@ -54,7 +61,8 @@ public readonly struct RevisionTimeReader
             next = From(ends[^1].Last.Revision.Next)
         )
             ends.Add((first, LastWhere(first.Revision, newest, pair => pair.Run == first.Run) ?? first));
-        // The clock may have stepped since the last pair, and it dates the revisions that have no pair yet.
+        // Revisions that have no timestamp yet use the current clock, which may have jumped since the last timestamp
+        // was recorded.
         var current = TimedRevision.After(ends.Count > 0 ? ends[^1].Last : null, newest, now);
         var future = current with { Revision = new(Future), TimeMs = current.TimeMs + 1 };
         ends.AddRange((current, current), (future, future));
@@ -83,15 +91,18 @@ public readonly struct RevisionTimeReader
             : found;
     }
 
-    /// <param name="holds">True for a prefix of the pairs between the two revisions.</param>
-    TimedRevision? LastWhere(Revision from, Revision to, Func<TimedRevision, bool> holds)
+    /// <summary>Returns the last timestamp in a revision range that satisfies a predicate.</summary>
+    /// <param name="predicate">
+    /// The condition to test. Once it is false for a timestamp, it must be false for all later timestamps in the range.
+    /// </param>
+    TimedRevision? LastWhere(Revision from, Revision to, Func<TimedRevision, bool> predicate)
     {
         TimedRevision? found = null;
         var (low, high) = (from.Value, to.Value);
         while (low <= high)
         {
             var middle = low + (high - low) / 2;
-            if (From(new(middle)) is { } pair && pair.Revision <= to && holds(pair))
+            if (From(new(middle)) is { } pair && pair.Revision <= to && predicate(pair))
             {
                 found = pair;
                 low = pair.Revision.Value + 1;

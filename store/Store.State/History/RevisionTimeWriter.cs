@@ -1,15 +1,18 @@
 namespace Store.State;
 
 /// <summary>
-/// Writes the pairs that <see cref="RevisionTimeReader"/> reads. They are not part of the running hash, because the way
-/// in which a member deletes them depends on when it last started.
+/// Writes the timestamps that <see cref="RevisionTimeReader"/> reads. Timestamps are excluded from the running state
+/// hash, because the operations that delete them depend on when the member last started.
 /// </summary>
 sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
 {
-    /// <summary>Pairs are a second apart, so a range deletion covers at least 16 minutes of writes.</summary>
-    const int SingleDeletionsMax = 1_000;
+    /// <summary>
+    /// The maximum number of timestamps to delete individually. Timestamps are at least one second apart, so a range
+    /// deletion covers at least 16 minutes of writes.
+    /// </summary>
+    const int MaxSingleDeletions = 1_000;
 
-    /// <summary>Revisions of the pairs that are only in the batch so far.</summary>
+    /// <summary>The revisions of timestamps that are in the batch but not yet in the engine.</summary>
     readonly List<Revision> unwritten = [];
     Revision deletedBelow = Revision.None;
 
@@ -23,18 +26,23 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         if (revision == Newest?.Revision)
             return;
         var pair = TimedRevision.After(Newest, revision, clock);
-        batch.Writes.Put(Table.Meta, MetaKeys.Time(revision), pair.Encode());
+        batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(revision), pair.Encode());
         unwritten.Add(revision);
         Newest = pair;
     }
 
-    /// <summary>The batch has been written to the engine.</summary>
-    public void Written() => unwritten.Clear();
+    /// <summary>Records that the batch has been written to the engine.</summary>
+    public void OnBatchWritten() => unwritten.Clear();
 
-    /// <summary>Removes the pairs of compacted revisions, in constant time. The newest pair stays, so that the next one
-    /// is not marked as the first.</summary>
-    /// <remarks>RocksDB reprocesses all range deletions in its memtable on the first read after each new one, in
-    /// quadratic space if they overlap. So ranges never overlap, and a few pairs are deleted individually.</remarks>
+    /// <summary>
+    /// Removes the timestamps of compacted revisions in constant time. The latest timestamp is always kept. Otherwise,
+    /// the next timestamp would be marked as the first in the history.
+    /// </summary>
+    /// <remarks>
+    /// After each new range deletion, the first read makes RocksDB reprocess all range deletions in its memtable. That
+    /// step needs quadratic space if the ranges overlap. This method therefore never deletes overlapping ranges, and it
+    /// deletes small numbers of timestamps individually.
+    /// </remarks>
     public void Compact(Revision compacted)
     {
         if (Newest is not { } newest)
@@ -42,11 +50,13 @@ sealed class RevisionTimeWriter(AppliedBatch batch, IKeyValueEngine engine)
         var end = newest.Revision < compacted ? newest.Revision : compacted;
         if (end <= deletedBelow)
             return;
-        var (from, to) = (MetaKeys.Time(deletedBelow), MetaKeys.Time(end));
+        var (from, to) = (MetaKeys.RevisionTime(deletedBelow), MetaKeys.RevisionTime(end));
         var stored = engine.Scan(Table.Meta, from, to).Select(row => row.Key);
-        var pending = unwritten.Where(revision => revision >= deletedBelow && revision < end).Select(MetaKeys.Time);
-        var keys = stored.Concat(pending).Take(SingleDeletionsMax + 1).ToList();
-        if (keys.Count > SingleDeletionsMax)
+        var pending = unwritten
+            .Where(revision => revision >= deletedBelow && revision < end)
+            .Select(MetaKeys.RevisionTime);
+        var keys = stored.Concat(pending).Take(MaxSingleDeletions + 1).ToList();
+        if (keys.Count > MaxSingleDeletions)
             batch.Writes.DeleteRange(Table.Meta, from, to);
         else
             keys.ForEach(key => batch.Writes.Delete(Table.Meta, key));

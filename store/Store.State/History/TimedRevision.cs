@@ -3,34 +3,47 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>By the leader's clock, this was the newest revision at that time.</summary>
-/// <param name="TimeMs">Milliseconds since 1970.</param>
-/// <param name="IsFirst">The first one of this history. Of the revisions up to it nobody knows when they were
-/// made.</param>
+/// <summary>
+/// A timestamp that records which revision was current at a given time, according to the leader's clock.
+/// </summary>
+/// <param name="TimeMs">The time in Unix milliseconds.</param>
+/// <param name="IsFirst">
+/// Whether this is the first timestamp in the history. The creation times of revisions up to this one are unknown.
+/// </param>
 public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool IsFirst)
 {
     const byte Format = 2;
     const int Bytes = 42;
 
-    /// <summary>Increases at every step of the clock, so the times of one run never decrease.</summary>
+    /// <summary>
+    /// The number of the clock run. It is incremented whenever the wall clock jumps, so times never decrease within a
+    /// run.
+    /// </summary>
     public uint Run { get; init; }
 
-    /// <summary>Increases when the time elapsed since the previous pair is unknown, as after a reboot of all
-    /// members.</summary>
+    /// <summary>
+    /// The epoch number. It is incremented when the time elapsed since the previous timestamp is unknown, such as after
+    /// all members reboot.
+    /// </summary>
     public uint Epoch { get; init; }
 
-    /// <summary>The sum of all measured steps of the clock. Only differences within an epoch are meaningful.</summary>
+    /// <summary>
+    /// The sum of all measured wall-clock jumps, in milliseconds. Offsets are comparable only within the same epoch.
+    /// </summary>
     public long OffsetMs { get; init; }
 
-    /// <summary>The time without the measured steps. Within an epoch, differences are elapsed time.</summary>
+    /// <summary>
+    /// The time in milliseconds, corrected for the measured wall-clock jumps. Within an epoch, the difference between
+    /// two values equals the elapsed time.
+    /// </summary>
     public long SteadyMs => TimeMs - OffsetMs;
 
     ulong BootId { get; init; }
 
     long MonotonicMs { get; init; }
 
-    /// <summary>The pair that records a reading of the clock.</summary>
-    /// <param name="previous">The newest pair; null if there is none.</param>
+    /// <summary>Creates the timestamp for a clock reading.</summary>
+    /// <param name="previous">The latest timestamp, or <c>null</c> if this is the first.</param>
     public static TimedRevision After(TimedRevision? previous, Revision revision, ClockReading clock)
     {
         var pair = new TimedRevision(revision, clock.WallMs, IsFirst: previous is null)
@@ -54,7 +67,10 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         };
     }
 
-    /// <summary>How far the wall clock has moved beyond the elapsed time; null if that is unknown.</summary>
+    /// <summary>
+    /// Returns how far the wall clock has jumped since this timestamp, in milliseconds, or <c>null</c> if that is
+    /// unknown. The jump is the change in wall-clock time minus the time that actually elapsed.
+    /// </summary>
     long? StepTo(ClockReading clock) =>
         clock.BootId != 0 && clock.BootId == BootId && clock.MonotonicMs >= MonotonicMs
             ? clock.WallMs - TimeMs - (clock.MonotonicMs - MonotonicMs)
@@ -76,7 +92,7 @@ public readonly record struct TimedRevision(Revision Revision, long TimeMs, bool
         return row;
     }
 
-    /// <summary>For untrusted rows: null if the row is malformed.</summary>
+    /// <summary>Decodes an untrusted row, or returns <c>null</c> if it is malformed.</summary>
     internal static TimedRevision? TryDecode(Revision revision, ReadOnlySpan<byte> row) =>
         row is [Format, ..] && row.Length == Bytes ? Decode(revision, row) : null;
 

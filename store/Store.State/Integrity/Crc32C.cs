@@ -3,20 +3,20 @@ using System.Runtime.InteropServices;
 
 namespace Store.State;
 
-/// <summary>CRC-32C (Castagnoli), by the processor's instruction where it has one.</summary>
+/// <summary>Computes CRC-32C (Castagnoli) checksums, using the CPU's CRC instruction if available.</summary>
 public static class Crc32C
 {
-    /// <summary>What the first <see cref="Add"/> goes on from.</summary>
+    /// <summary>The initial value to pass to <see cref="Add"/>.</summary>
     public const uint Start = uint.MaxValue;
 
-    /// <summary>Of all of it at once.</summary>
+    /// <summary>Computes the checksum of a single buffer.</summary>
     public static uint Compute(ReadOnlySpan<byte> data) => Finish(Add(Start, data));
 
-    /// <summary>Of the eight bytes of the salt, then the data.</summary>
+    /// <summary>Computes the checksum of an 8-byte salt followed by the data.</summary>
     public static uint Compute(ulong salt, ReadOnlySpan<byte> data) =>
         Finish(Add(BitOperations.Crc32C(Start, salt), data));
 
-    /// <summary>Goes on with more data; <see cref="Finish"/> ends it.</summary>
+    /// <summary>Adds data to a running checksum. Call <see cref="Finish"/> to get the final value.</summary>
     public static uint Add(uint crc, ReadOnlySpan<byte> data)
     {
         var words = MemoryMarshal.Cast<byte, ulong>(data);

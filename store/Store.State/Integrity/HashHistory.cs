@@ -3,7 +3,7 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The running hash after each of the newest entries, so that members can be compared at a common index.
+/// Stores the running hash after each recent entry, so that members can be compared at a common index.
 /// </summary>
 sealed class HashHistory
 {
@@ -13,7 +13,9 @@ sealed class HashHistory
     LogIndex oldest;
     LogIndex newest;
 
-    /// <summary>Indexes follow each other; the first may be any.</summary>
+    /// <summary>
+    /// Records the hash at an index. Indexes are expected to be consecutive, starting from any value.
+    /// </summary>
     public void Add(LogIndex index, ulong hash)
     {
         if (index != newest.Next || newest == LogIndex.Zero)

@@ -3,36 +3,39 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// A comparison of the members' state hashes at one log index. The majority of the voters decides which hash is
-/// correct; a tie is undecided.
+/// Compares the state hashes of the members at one log index. The hash that a majority of the voters report is
+/// considered correct. A tie is inconclusive.
 /// </summary>
-/// <example>Three voters say 7, 7 and 9: the third has diverged. Two voters say 7 and 9: undecidable. One voter says 7
-/// and a learner 9: the learner has.</example>
+/// <example>
+/// If three voters report the hashes 7, 7 and 9, the third voter has diverged. If two voters report 7 and 9, the result
+/// is inconclusive. If a single voter reports 7 and a learner reports 9, the learner has diverged.
+/// </example>
 public sealed class StateComparison(LogIndex index)
 {
-    readonly SortedDictionary<NodeId, ulong> told = [];
+    readonly SortedDictionary<NodeId, ulong> hashes = [];
 
     public LogIndex Index => index;
 
-    /// <summary>Members that have told.</summary>
-    public int Count => told.Count;
+    /// <summary>The number of members that have reported a hash.</summary>
+    public int Count => hashes.Count;
 
-    public bool HasTold(NodeId member) => told.ContainsKey(member);
+    public bool HasReported(NodeId member) => hashes.ContainsKey(member);
 
-    public void Tell(NodeId member, ulong hash) => told[member] = hash;
+    public void Record(NodeId member, ulong hash) => hashes[member] = hash;
 
-    public StateVerdict Judge(MembershipConfig config)
+    public StateVerdict Evaluate(MembershipConfig config)
     {
-        var voters = config.Voters.Where(told.ContainsKey).ToList();
+        var voters = config.Voters.Where(hashes.ContainsKey).ToList();
         var votes = voters
-            .GroupBy(voter => told[voter])
+            .GroupBy(voter => hashes[voter])
             .Select(group => (Hash: group.Key, Count: group.Count()))
             .ToList();
         var majority = Quorum.Size(config.Voters.Count);
-        if (votes.FirstOrDefault(vote => vote.Count >= majority) is { Count: > 0 } right)
+        if (votes.FirstOrDefault(vote => vote.Count >= majority) is { Count: > 0 } winner)
         {
-            var present = told.Where(member => config.Contains(member.Key))
-                .ToLookup(member => member.Value == right.Hash, member => member.Key);
+            var present = hashes
+                .Where(member => config.Contains(member.Key))
+                .ToLookup(member => member.Value == winner.Hash, member => member.Key);
             return new([.. present[false]], [.. present[true]], Undecidable: false);
         }
 
@@ -40,9 +43,10 @@ public sealed class StateComparison(LogIndex index)
     }
 }
 
-/// <param name="Undecidable">All voters have responded, and no hash has a majority.</param>
+/// <summary>The outcome of a <see cref="StateComparison"/>.</summary>
+/// <param name="Undecidable">Whether all voters have responded and no hash has a majority.</param>
 public sealed record StateVerdict(IReadOnlyList<NodeId> Diverged, IReadOnlyList<NodeId> Agreed, bool Undecidable)
 {
-    /// <summary>Voters differ, and no hash has a majority yet.</summary>
+    /// <summary>Whether voters disagree and no hash has a majority yet.</summary>
     public bool Disputed { get; init; }
 }

@@ -3,13 +3,14 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.State;
 
 /// <summary>
-/// Leases with very many keys. All keys of a lease go in one revision, which takes memory for each of them on every
-/// member, and no member may refuse that once the lease has run out. So whoever serves clients refuses the next key
-/// while there still is enough. Most stores have no such lease.
+/// Tracks leases that have a very large number of keys. When a lease expires, all of its keys are deleted in one
+/// revision. That deletion needs memory for each key on every member, and it cannot be rejected. The serving member
+/// therefore stops attaching keys to a lease before the deletion would need too much memory. Most stores have no such
+/// leases.
 /// </summary>
 public sealed class LargeLeases
 {
-    internal const int KeysMin = 50_000;
+    internal const int MinKeys = 50_000;
 
     public static readonly LargeLeases None = new([]);
 
@@ -22,31 +23,31 @@ public sealed class LargeLeases
     internal LargeLeases Without(LeaseInfo lease) =>
         leases.Contains(lease) ? new([.. leases.Where(other => other != lease)]) : this;
 
-    /// <summary>Keys that hang on the lease; zero if it has not very many.</summary>
-    public long KeysOf(long lease)
+    /// <summary>Returns the number of keys attached to the lease, or zero if it is not a large lease.</summary>
+    public long KeyCountOf(long lease)
     {
-        foreach (var crowded in leases)
-            if (crowded.Id.Value == lease)
-                return crowded.KeyCount;
+        foreach (var large in leases)
+            if (large.Id.Value == lease)
+                return large.KeyCount;
         return 0;
     }
 
-    /// <summary>Of the most crowded lease on which the transaction hangs a key.</summary>
-    public long KeysOf(TxnRequest request)
+    /// <summary>Returns the key count of the largest lease that the transaction attaches a key to.</summary>
+    public long KeyCountOf(TxnRequest request)
     {
         if (leases.Length == 0)
             return 0;
-        var most = 0L;
+        var largest = 0L;
         foreach (var operation in request.Success.Concat(request.Failure))
         {
             var keys = operation.RequestCase switch
             {
-                RequestOp.RequestOneofCase.RequestPut => KeysOf(operation.RequestPut.Lease),
-                RequestOp.RequestOneofCase.RequestTxn => KeysOf(operation.RequestTxn),
+                RequestOp.RequestOneofCase.RequestPut => KeyCountOf(operation.RequestPut.Lease),
+                RequestOp.RequestOneofCase.RequestTxn => KeyCountOf(operation.RequestTxn),
                 _ => 0,
             };
-            most = Math.Max(most, keys);
+            largest = Math.Max(largest, keys);
         }
-        return most;
+        return largest;
     }
 }

@@ -1,6 +1,8 @@
 namespace Store.State;
 
-/// <summary>A lease; zero stands for "no lease". Printed in hexadecimal, as etcdctl prints it.</summary>
+/// <summary>
+/// Identifies a lease. Zero means no lease. Like etcdctl, <see cref="ToString"/> formats the ID in hexadecimal.
+/// </summary>
 public readonly record struct LeaseId(long Value) : IComparable<LeaseId>
 {
     public static readonly LeaseId None;

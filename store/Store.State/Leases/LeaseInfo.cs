@@ -1,6 +1,6 @@
 namespace Store.State;
 
-/// <summary>A lease as the log tells of it; when it runs out is the leader's affair.</summary>
+/// <summary>The replicated state of a lease. Only the leader tracks its expiration time.</summary>
 public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSeconds)
 {
     static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
@@ -11,24 +11,28 @@ public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSec
 
     public long GrantedSeconds => grantedSeconds;
 
-    /// <summary>What a leader has last checkpointed as left; zero when none has, or since the lease was renewed: count
-    /// from the full time then.</summary>
+    /// <summary>
+    /// The remaining TTL at the leader's last checkpoint. It is zero if there has been no checkpoint since the lease
+    /// was granted or renewed, in which case the full TTL applies.
+    /// </summary>
     public long RemainingSeconds { get; internal set; } = remainingSeconds;
 
     public int KeyCount => keys?.Count ?? 0;
 
-    /// <summary>Of all attached keys together.</summary>
+    /// <summary>The total size of all attached keys, in bytes.</summary>
     public long KeyBytes { get; private set; }
 
-    /// <summary>The first attached keys behind this one.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> KeysBehind(ReadOnlySpan<byte> key, int countMax) =>
-        From([.. key, 0]) is { } rest ? [.. rest.Take(countMax)] : [];
+    /// <summary>Returns up to <paramref name="maxCount"/> attached keys that sort after the given key.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> KeysAfter(ReadOnlySpan<byte> key, int maxCount) =>
+        From([.. key, 0]) is { } rest ? [.. rest.Take(maxCount)] : [];
 
-    /// <summary>The first attached key that is not before this one.</summary>
+    /// <summary>Returns the first attached key that is greater than or equal to the given key.</summary>
     internal byte[]? FirstFrom(byte[] key) => From(key)?.Min;
 
-    /// <summary>Attached keys, sorted. There may be millions: nothing is copied, so walk them before the next
-    /// apply.</summary>
+    /// <summary>
+    /// The attached keys in sorted order. The collection is not copied, because it can contain millions of keys. The
+    /// caller must finish enumerating it before the next entry is applied.
+    /// </summary>
     internal IReadOnlyCollection<byte[]> AttachedKeys => keys is null ? [] : keys;
 
     SortedSet<byte[]>? From(byte[] key) =>

@@ -4,12 +4,12 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The replicated part of leases: which there are, with which time to live, and which keys hang on them.
-/// Attachments are not stored; they follow from the keys.
+/// Stores the replicated state of all leases: their IDs, TTLs and attached keys. Attachments are not persisted because
+/// they can be derived from the keys.
 /// </summary>
 sealed class LeaseTable(AppliedBatch batch)
 {
-    /// <summary>Of quota, for each: as much as a key without a value.</summary>
+    /// <summary>The quota cost of one lease, which equals the overhead of one key without a value.</summary>
     public static readonly int Cost = SpaceUsage.CostOf(0, 0);
 
     const int RowBytes = 17;
@@ -17,21 +17,25 @@ sealed class LeaseTable(AppliedBatch batch)
 
     static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (a, b) => a.Id.CompareTo(b.Id));
 
-    /// <summary>A set, because a SortedDictionary cannot be walked from an id on.</summary>
+    /// <summary>
+    /// The leases. A SortedSet is used because a SortedDictionary cannot be enumerated from a given ID.
+    /// </summary>
     readonly SortedSet<Slot> leases = new(ById);
 
     public int Count => leases.Count;
 
-    /// <summary>What the quota counts for them: every user may grant leases, and each takes memory on all
-    /// members.</summary>
+    /// <summary>
+    /// The quota bytes used by leases. Leases count toward the quota, because any user can grant them and each lease
+    /// uses memory on every member.
+    /// </summary>
     public long LiveBytes => (long)Count * Cost;
 
-    public LargeLeases Crowded { get; private set; } = LargeLeases.None;
+    public LargeLeases LargeLeases { get; private set; } = LargeLeases.None;
 
-    /// <summary>In order of their ids.</summary>
+    /// <summary>All leases, ordered by ID.</summary>
     public IEnumerable<LeaseInfo> All => leases.Select(slot => slot.Lease!);
 
-    /// <summary>Those with this id or a higher one, in order.</summary>
+    /// <summary>Returns the leases whose ID is at least <paramref name="first"/>, in order.</summary>
     public IEnumerable<LeaseInfo> From(LeaseId first) =>
         leases.GetViewBetween(new(first), new(new(long.MaxValue))).Select(slot => slot.Lease!);
 
@@ -45,7 +49,7 @@ sealed class LeaseTable(AppliedBatch batch)
             leases.Add(new(lease.Id, lease));
     }
 
-    /// <summary>The leases of these rows, without their keys.</summary>
+    /// <summary>Decodes lease rows. The returned leases have no attached keys.</summary>
     public static IEnumerable<LeaseInfo> Read(IEnumerable<EngineRow> rows)
     {
         foreach (var (key, value) in rows)
@@ -54,14 +58,14 @@ sealed class LeaseTable(AppliedBatch batch)
                 throw new StateFormatException(value.Length == 0 ? (byte)0 : value[0], Format);
             Invariant.Require(value.Length == RowBytes);
             yield return new(
-                new((long)MetaKeys.NumberIn(key)),
+                new((long)MetaKeys.ReadNumber(key)),
                 BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(1)),
                 BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(9))
             );
         }
     }
 
-    /// <summary>LeaseExists.</summary>
+    /// <summary>Adds a lease. Returns <c>LeaseExists</c> if the ID is already in use.</summary>
     public StoreError Grant(LeaseId id, long grantedSeconds)
     {
         var lease = new LeaseInfo(id, grantedSeconds, remainingSeconds: 0);
@@ -76,12 +80,15 @@ sealed class LeaseTable(AppliedBatch batch)
         if (Find(id) is { } lease)
         {
             leases.Remove(new(id));
-            Crowded = Crowded.Without(lease);
+            LargeLeases = LargeLeases.Without(lease);
         }
         batch.Delete(Table.Meta, MetaKeys.Lease(id));
     }
 
-    /// <summary>Unknown leases were revoked meanwhile.</summary>
+    /// <summary>
+    /// Records the remaining TTL of a lease. Unknown IDs are ignored because the lease may have been revoked in the
+    /// meantime.
+    /// </summary>
     public void Checkpoint(LeaseId id, long remainingSeconds)
     {
         if (Find(id) is not { } lease || lease.RemainingSeconds == remainingSeconds)
@@ -95,8 +102,8 @@ sealed class LeaseTable(AppliedBatch batch)
         if (Find(id) is not { } lease)
             return;
         lease.Attach(key);
-        if (lease.KeyCount == LargeLeases.KeysMin)
-            Crowded = Crowded.With(lease);
+        if (lease.KeyCount == LargeLeases.MinKeys)
+            LargeLeases = LargeLeases.With(lease);
     }
 
     public void Detach(LeaseId id, byte[] key) => Find(id)?.Detach(key);
@@ -110,6 +117,7 @@ sealed class LeaseTable(AppliedBatch batch)
         batch.Put(Table.Meta, MetaKeys.Lease(lease.Id), row);
     }
 
-    /// <param name="Lease">Null in a slot that is only searched for.</param>
+    /// <summary>An entry in the lease set.</summary>
+    /// <param name="Lease">The lease, or <c>null</c> if the slot is used only as a search key.</param>
     readonly record struct Slot(LeaseId Id, LeaseInfo? Lease = null);
 }

@@ -8,13 +8,18 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Members, removed ids, alarms and the cluster version as applied state. Each change
-/// makes a new <see cref="View"/>.</summary>
+/// <summary>
+/// Stores the applied members, removed member IDs, alarms and cluster version. Each change creates a new
+/// <see cref="View"/>.
+/// </summary>
 sealed class ClusterTable(AppliedBatch batch)
 {
     const byte Format = 1;
 
-    /// <summary>Values of the alarms raised by <see cref="SetCondition"/>. Other alarms have an empty value.</summary>
+    /// <summary>
+    /// The marker values that are stored for alarms raised by <see cref="SetCondition"/>. All other alarms are stored
+    /// with an empty value.
+    /// </summary>
     const byte DivergedMark = 1,
         CorruptedMark = 2;
 
@@ -25,23 +30,23 @@ sealed class ClusterTable(AppliedBatch batch)
     public void Restore(IKeyValueEngine engine)
     {
         IEnumerable<EngineRow> Rows(byte[] kind) => engine.Scan(Table.Meta, kind, MetaKeys.EndOf(kind));
-        ImmutableSortedSet<NodeId> Marked(byte mark) =>
+        ImmutableSortedSet<NodeId> MembersWithMark(byte mark) =>
             [
                 .. Rows(MetaKeys.Alarms)
                     .Where(row => row.Value is [var value] && value == mark)
-                    .Select(row => new NodeId(MetaKeys.NumberIn(row.Key))),
+                    .Select(row => new NodeId(MetaKeys.ReadNumber(row.Key))),
             ];
         var version = engine.Get(Table.Meta, MetaKeys.ClusterVersion);
         View = new(
             Rows(MetaKeys.Members)
                 .Select(row => Decode(row.Value))
                 .ToImmutableSortedDictionary(member => member.Id, member => member),
-            [.. Rows(MetaKeys.RemovedMembers).Select(row => new NodeId(MetaKeys.NumberIn(row.Key)))],
+            [.. Rows(MetaKeys.RemovedMembers).Select(row => new NodeId(MetaKeys.ReadNumber(row.Key)))],
             [
                 .. Rows(MetaKeys.Alarms)
                     .Select(row => new AlarmMember
                     {
-                        MemberID = MetaKeys.NumberIn(row.Key),
+                        MemberID = MetaKeys.ReadNumber(row.Key),
                         Alarm = (AlarmType)row.Key[^1],
                     }),
             ],
@@ -56,19 +61,19 @@ sealed class ClusterTable(AppliedBatch batch)
                 : 0,
             Disks = Rows(MetaKeys.Disks)
                 .ToImmutableSortedDictionary(
-                    row => new NodeId(MetaKeys.NumberIn(row.Key)),
+                    row => new NodeId(MetaKeys.ReadNumber(row.Key)),
                     row => (DiskLevel)row.Value[0]
                 ),
             FormerIncarnations = Incarnations.Decode(engine.Get(Table.Meta, MetaKeys.FormerIncarnations)),
-            Diverged = Marked(DivergedMark),
-            Corrupted = Marked(CorruptedMark),
+            Diverged = MembersWithMark(DivergedMark),
+            Corrupted = MembersWithMark(CorruptedMark),
         };
-        FollowConfig();
+        UpdateConfig();
     }
 
     /// <summary>
-    /// Takes over what consensus has already done to its configuration: what may be done at all was checked before it
-    /// was proposed.
+    /// Applies a membership change that Raft has already applied to its own configuration. The change was validated
+    /// before it was proposed.
     /// </summary>
     public void Apply(ConfigChangeKind kind, NodeId id, Member? described)
     {
@@ -87,7 +92,7 @@ sealed class ClusterTable(AppliedBatch batch)
             case ConfigChangeKind.AddVoter or ConfigChangeKind.AddLearner:
                 var isLearner = kind == ConfigChangeKind.AddLearner;
                 var urls = described?.PeerURLs ?? [];
-                // The first members of a cluster are named by its flags; others tell their names when they start.
+                // The initial members get their names from flags. Members added later publish their names at startup.
                 Save(
                     known is null
                         ? new(id, described?.Name ?? "", [.. urls], [], isLearner, "")
@@ -99,17 +104,21 @@ sealed class ClusterTable(AppliedBatch batch)
                 );
                 break;
         }
-        FollowConfig();
+        UpdateConfig();
     }
 
-    /// <summary>False for a change that would take the last vote: a cluster without voters could never change
-    /// again.</summary>
+    /// <summary>
+    /// Returns <c>false</c> if the change would remove the last voter, because a cluster without voters can never
+    /// commit again.
+    /// </summary>
     public bool KeepsVoter(ConfigChangeKind kind, NodeId id) =>
         kind is not (ConfigChangeKind.Remove or ConfigChangeKind.AddLearner)
         || Config.Voters.Count != 1
         || !Config.Voters.Contains(id);
 
-    /// <summary>A member that was removed meanwhile is no member again by telling its name.</summary>
+    /// <summary>
+    /// Stores the attributes that a member published. They are ignored if the member has since been removed.
+    /// </summary>
     public void SetAttributes(MemberAttributes attributes)
     {
         if (View.Members.GetValueOrDefault(new(attributes.MemberId)) is not { } member)
@@ -124,7 +133,9 @@ sealed class ClusterTable(AppliedBatch batch)
         );
     }
 
-    /// <summary>Records the level. The member has a NOSPACE alarm for as long as it is full.</summary>
+    /// <summary>
+    /// Records a member's disk level. The member has a NOSPACE alarm for as long as its disk is full.
+    /// </summary>
     public void SetDisk(NodeId member, DiskLevel level)
     {
         var former = View.Disks.GetValueOrDefault(member);
@@ -150,14 +161,17 @@ sealed class ClusterTable(AppliedBatch batch)
         View = View with { Version = version };
     }
 
-    /// <summary>The last one counts: a copy of a cluster gets a new one (<see cref="CopiedClusters"/>).</summary>
+    /// <summary>
+    /// Sets the cluster's incarnation ID, replacing any previous value. A copy of a cluster gets a new incarnation ID
+    /// (see <see cref="IncarnationRule"/>).
+    /// </summary>
     public void SetIncarnation(ulong incarnation)
     {
-        batch.Put(Table.Meta, MetaKeys.Incarnation, BigEndian.Of(incarnation));
+        batch.Put(Table.Meta, MetaKeys.Incarnation, BigEndian.GetBytes(incarnation));
         View = View with { Incarnation = incarnation };
     }
 
-    /// <summary>Empty: no longer.</summary>
+    /// <summary>Sets the downgrade target. An empty version ends the downgrade.</summary>
     public void SetDowngradeTarget(string version)
     {
         if (version.Length > 0)
@@ -167,15 +181,15 @@ sealed class ClusterTable(AppliedBatch batch)
         View = View with { DowngradeTarget = version };
     }
 
-    /// <summary>False when it stood already.</summary>
+    /// <summary>Raises an alarm. Returns <c>false</c> if it was already active.</summary>
     public bool Raise(NodeId member, AlarmType type) => Raise(member, type, mark: []);
 
     /// <summary>
-    /// The member's state is not what the others' is: CORRUPT in its name, for itself alone. Nothing happens if a
-    /// quorum of the voters would then be marked. Perhaps nobody else has every write, and all would wait for ever for
-    /// a state to be rebuilt from.
+    /// Marks a member as diverged by raising a CORRUPT alarm that affects only that member. The method does nothing if
+    /// a quorum of the voters would then be marked as diverged. In that case, the remaining members might not have
+    /// every write, and all members would wait forever for a source to resync from.
     /// </summary>
-    void Diverge(NodeId member)
+    void MarkDiverged(NodeId member)
     {
         var marked = Config.Voters.Count(voter => voter == member || View.Diverged.Contains(voter));
         if (marked >= Quorum.Size(Config.Voters.Count) || !View.Members.ContainsKey(member))
@@ -186,8 +200,10 @@ sealed class ClusterTable(AppliedBatch batch)
             View = View with { Diverged = View.Diverged.Add(member) };
     }
 
-    /// <summary>Raises or clears the CORRUPT alarm of one member. An alarm that was raised manually stays. All members
-    /// may report corrupt files at once.</summary>
+    /// <summary>
+    /// Raises or clears the CORRUPT alarm of one member. This method never clears a manually raised alarm. There is no
+    /// limit on how many members may report corrupt files at the same time.
+    /// </summary>
     public void SetCondition(Divergence verdict)
     {
         var member = new NodeId(verdict.MemberId);
@@ -197,7 +213,7 @@ sealed class ClusterTable(AppliedBatch batch)
                 Clear(member, AlarmType.Corrupt);
         }
         else if (!verdict.Corrupt)
-            Diverge(member);
+            MarkDiverged(member);
         else if (View.Members.ContainsKey(member) && Raise(member, AlarmType.Corrupt, [CorruptedMark]))
             View = View with { Corrupted = View.Corrupted.Add(member) };
     }
@@ -212,7 +228,7 @@ sealed class ClusterTable(AppliedBatch batch)
         return true;
     }
 
-    /// <summary>False when there was none.</summary>
+    /// <summary>Clears an alarm. Returns <c>false</c> if it was not active.</summary>
     public bool Clear(NodeId member, AlarmType type)
     {
         var left = View.Alarms.RemoveAll(alarm => alarm.MemberID == member.Value && alarm.Alarm == type);
@@ -245,16 +261,18 @@ sealed class ClusterTable(AppliedBatch batch)
                 Clear(id, alarm.Alarm);
     }
 
-    void FollowConfig()
+    void UpdateConfig()
     {
         var byRole = View.Members.Values.ToLookup(member => member.IsLearner, member => member.Id);
         Config = new([.. byRole[false]], [.. byRole[true]]);
     }
 
-    /// <summary>Format, the length of the version, the version, then etcd's own message for a member.</summary>
+    /// <summary>
+    /// Encodes the format byte, the version length, the version and etcd's Member message, in that order.
+    /// </summary>
     static byte[] Encode(ClusterMember member)
     {
-        var message = MemberResponses.Of(member).ToByteArray();
+        var message = MemberResponses.ToMessage(member).ToByteArray();
         return [Format, (byte)member.Version.Length, .. Encoding.ASCII.GetBytes(member.Version), .. message];
     }
 

@@ -5,9 +5,13 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>A member as the log tells of it.</summary>
-/// <param name="Name">Empty until the member has started and told its attributes.</param>
-/// <param name="Version">The etcd version it can speak, "3.6.0"; empty until it has told.</param>
+/// <summary>The replicated attributes of a cluster member.</summary>
+/// <param name="Name">
+/// The member name, which is empty until the member has started and published its attributes.
+/// </param>
+/// <param name="Version">
+/// The etcd version that the member supports, such as "3.6.0". It is empty until it has been published.
+/// </param>
 public sealed record ClusterMember(
     NodeId Id,
     string Name,
@@ -17,11 +21,14 @@ public sealed record ClusterMember(
     string Version
 );
 
-/// <summary>Members, removed members, alarms and versions at one moment. Part of every
-/// <see cref="StateView"/>.</summary>
-/// <param name="Removed">Ids that may never come back.</param>
-/// <param name="Alarms">Sorted by member and type.</param>
-/// <param name="Version">The version all members agreed to, "3.6.0"; empty before.</param>
+/// <summary>
+/// An immutable view of the members, removed members, alarms and versions. It is part of every <see cref="StateView"/>.
+/// </summary>
+/// <param name="Removed">The IDs of removed members, which must never be reused.</param>
+/// <param name="Alarms">The active alarms, sorted by member and type.</param>
+/// <param name="Version">
+/// The cluster version, such as "3.6.0". It is empty until all members have agreed on one.
+/// </param>
 public sealed record ClusterView(
     ImmutableSortedDictionary<NodeId, ClusterMember> Members,
     ImmutableSortedSet<NodeId> Removed,
@@ -29,43 +36,56 @@ public sealed record ClusterView(
     string Version
 )
 {
-    /// <summary>Members whose state differs from the others' and is being rebuilt. Each has a CORRUPT
-    /// alarm in its name, which stops nobody else.</summary>
+    /// <summary>
+    /// The members whose state has diverged and is being resynced. Each has a CORRUPT alarm that does not affect other
+    /// members.
+    /// </summary>
     public ImmutableSortedSet<NodeId> Diverged { get; init; } = [];
 
-    /// <summary>Members that have reported corrupt files. Each has a CORRUPT alarm in its name, which by itself stops
-    /// no member: checksums keep corrupt data from being served.</summary>
+    /// <summary>
+    /// The members that have reported corrupt files. Each has a CORRUPT alarm, but that alarm alone does not stop any
+    /// member, because checksums prevent corrupt data from being served.
+    /// </summary>
     public ImmutableSortedSet<NodeId> Corrupted { get; init; } = [];
 
-    /// <summary>The members that are short of disk space.</summary>
+    /// <summary>The members that are low on disk space.</summary>
     public ImmutableSortedDictionary<NodeId, DiskLevel> Disks { get; init; } =
         ImmutableSortedDictionary<NodeId, DiskLevel>.Empty;
 
-    /// <summary>A quorum depends on a member whose disk is full, so the data must not grow.</summary>
+    /// <summary>
+    /// Whether a member that is needed for quorum has a full disk. In that case, writes that add data are rejected.
+    /// </summary>
     public bool IsDiskFull => !Disks.IsEmpty && Disks.ContainsValue(DiskLevel.Full);
 
-    /// <summary>Where a downgrade under way goes, "3.6.0"; empty when there is none.</summary>
+    /// <summary>
+    /// The target version of the downgrade in progress, such as "3.6.0", or empty if no downgrade is in progress.
+    /// </summary>
     public string DowngradeTarget { get; init; } = "";
 
     /// <summary>
-    /// A random number that tells this cluster from others with the same id: ids follow from names and URLs, as in
-    /// etcd. A cluster that is made from a snapshot gets another one. 0 until the first leader has made it.
+    /// A random number that distinguishes this cluster from others with the same ID. As in etcd, cluster IDs are
+    /// derived from member names and URLs and are not unique. A cluster restored from a snapshot gets a new
+    /// incarnation. The value is 0 until the first leader assigns it.
     /// </summary>
     public ulong Incarnation { get; init; }
 
-    /// <summary>The clusters from whose snapshots this one was made. A member that still has the data of one of them
-    /// must not come near.</summary>
+    /// <summary>
+    /// The incarnation IDs of the clusters that this cluster was restored from. A member that still has data from one
+    /// of those clusters must not join.
+    /// </summary>
     public ImmutableArray<ulong> FormerIncarnations { get; init; } = [];
 
-    /// <summary>NOSPACE stands.</summary>
+    /// <summary>Whether a NOSPACE alarm is active.</summary>
     public bool IsFull => Alarms.Any(static alarm => alarm.Alarm == AlarmType.Nospace);
 
-    /// <summary>A CORRUPT alarm that stops everybody, as etcd's do: raised by hand, or because nobody can tell who is
-    /// right.</summary>
+    /// <summary>
+    /// Whether a cluster-wide CORRUPT alarm is active, which stops all members as it does in etcd. Such an alarm is
+    /// raised manually or when the correct state cannot be determined.
+    /// </summary>
     public bool IsCorrupt =>
         !Alarms.IsEmpty && Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && !NeedsRebuild(new(alarm.MemberID)));
 
-    /// <summary>The member has a CORRUPT alarm that concerns only its own state.</summary>
+    /// <summary>Returns whether the member has a CORRUPT alarm that affects only its own state.</summary>
     public bool NeedsRebuild(NodeId member) => Diverged.Contains(member) || Corrupted.Contains(member);
 
     public bool HasCorruptAlarm(NodeId member) =>

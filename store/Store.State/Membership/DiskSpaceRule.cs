@@ -4,19 +4,20 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Decides what a member reports about disks. A full disk stops the cluster from growing only if there is no quorum
-/// without that member: the failure of a minority must not stop writes.
+/// Decides which disk space reports a member proposes. A full disk blocks writes that add data only if the affected
+/// member is needed for quorum. The failure of a minority of members must not stop writes.
 /// </summary>
 /// <remarks>
-/// A member reports only that its own shortage has begun or ended. In between, the leader decides whether a quorum
-/// depends on it: the member may be down by then, and two members with different connections would never agree.
+/// A member reports only when its own disk becomes low on space or recovers. While the disk is low, the leader decides
+/// whether the member is needed for quorum. The decision is left to the leader, because the affected member may be
+/// down, and two members with different connectivity would never agree.
 /// </remarks>
 public static class DiskSpaceRule
 {
-    /// <summary>The next report to propose, or null if the state is up to date.</summary>
-    /// <param name="isLow">Whether this member is short of space.</param>
-    /// <param name="isReachable">Whether this member is connected to another one.</param>
-    public static DiskSpace? ReportOf(
+    /// <summary>Returns the next report to propose, or <c>null</c> if the state is up to date.</summary>
+    /// <param name="isLow">Whether this member is low on disk space.</param>
+    /// <param name="isReachable">Returns whether this member is connected to the given member.</param>
+    public static DiskSpace? NextReport(
         NodeId self,
         bool isLow,
         bool isLeader,
@@ -25,7 +26,7 @@ public static class DiskSpaceRule
     )
     {
         DiskLevel LevelOf(NodeId low) =>
-            cluster.Members[low].IsLearner || HaveQuorum(low, cluster, id => id == self || isReachable(id))
+            cluster.Members[low].IsLearner || HasQuorumWithout(low, cluster, id => id == self || isReachable(id))
                 ? DiskLevel.Low
                 : DiskLevel.Full;
         if (!cluster.Members.ContainsKey(self))
@@ -40,10 +41,10 @@ public static class DiskSpaceRule
         return null;
     }
 
-    static bool HaveQuorum(NodeId without, ClusterView cluster, Func<NodeId, bool> isReachable)
+    static bool HasQuorumWithout(NodeId excluded, ClusterView cluster, Func<NodeId, bool> isReachable)
     {
         var voters = cluster.Members.Values.Where(member => !member.IsLearner).Select(member => member.Id).ToList();
-        var healthy = voters.Count(id => id != without && !cluster.Disks.ContainsKey(id) && isReachable(id));
+        var healthy = voters.Count(id => id != excluded && !cluster.Disks.ContainsKey(id) && isReachable(id));
         return healthy >= Quorum.Size(voters.Count);
     }
 }

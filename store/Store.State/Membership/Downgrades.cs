@@ -1,14 +1,17 @@
 namespace Store.State;
 
-/// <summary>Going back to the version before: what may be asked, and when it is done.</summary>
+/// <summary>Validates downgrade requests and detects when a downgrade is complete.</summary>
 /// <remarks>
-/// The cluster speaks 3.8. "Enable 3.7" lowers the cluster version to 3.7.0 although all members could do more, so all
-/// write the format that 3.7 reads; members are then replaced by 3.7 one after the other. When the last has told its
-/// version the downgrade is over, and the cluster version may rise again one day.
+/// For example, enabling a downgrade to 3.7 in a 3.8 cluster lowers the cluster version to 3.7.0, so all members write
+/// a format that version 3.7 can read. The members are then restarted with version 3.7 one at a time. The downgrade is
+/// complete when the last member has published the target version. After that, the cluster version can be raised again.
 /// </remarks>
 public static class Downgrades
 {
-    /// <summary>"3.7.0" of "3.7", "3.7.0" or "3.7.5"; null when it is no version.</summary>
+    /// <summary>
+    /// Normalizes a version such as "3.7" or "3.7.5" to "3.7.0". Returns <c>null</c> if the string is not a valid
+    /// version.
+    /// </summary>
     public static string? Normalize(string version)
     {
         var parts = version.Split('.');
@@ -20,8 +23,9 @@ public static class Downgrades
         return ClusterVersions.Parse(version) is var (major, minor) ? $"{major}.{minor}.0" : null;
     }
 
-    /// <summary>Whether the cluster may go to this version: one minor version down, and no other downgrade under
-    /// way.</summary>
+    /// <summary>
+    /// Validates a downgrade. The target must be one minor version lower, and no other downgrade may be in progress.
+    /// </summary>
     public static StoreError Check(ClusterView cluster, string target)
     {
         if (ClusterVersions.Parse(cluster.Version) is not var (major, minor))
@@ -34,7 +38,7 @@ public static class Downgrades
     public static StoreError CheckCancel(ClusterView cluster) =>
         cluster.DowngradeTarget.Length > 0 ? StoreError.None : StoreError.NoInflightDowngrade;
 
-    /// <summary>Every member has told that it is of the target's version.</summary>
+    /// <summary>Returns whether every member has published the target version.</summary>
     internal static bool IsDone(ClusterView cluster) =>
         cluster.DowngradeTarget.Length > 0
         && ClusterVersions.Parse(cluster.DowngradeTarget) is { } target

@@ -3,16 +3,18 @@ using System.Collections.Immutable;
 
 namespace Store.State;
 
-/// <summary>The incarnations of a cluster as one row, the newest first: 8 bytes each.</summary>
+/// <summary>Encodes the incarnations of a cluster as one row of 8-byte values, newest first.</summary>
 static class Incarnations
 {
-    /// <summary>Empty for a cluster that has none yet.</summary>
-    public static byte[] Of(ClusterView cluster)
+    /// <summary>
+    /// Encodes the current and former incarnations. The result is empty if the cluster has no incarnation yet.
+    /// </summary>
+    public static byte[] Encode(ClusterView cluster)
     {
         IEnumerable<ulong> all = cluster.FormerIncarnations;
         if (cluster.Incarnation != 0)
             all = all.Prepend(cluster.Incarnation);
-        return [.. all.SelectMany(BigEndian.Of)];
+        return [.. all.SelectMany(BigEndian.GetBytes)];
     }
 
     public static ImmutableArray<ulong> Decode(byte[]? row) =>

@@ -5,10 +5,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>etcd's messages about members.</summary>
+/// <summary>Builds etcd's membership messages.</summary>
 public static class MemberResponses
 {
-    public static Member Of(ClusterMember member) =>
+    public static Member ToMessage(ClusterMember member) =>
         new()
         {
             ID = member.Id.Value,
@@ -18,8 +18,8 @@ public static class MemberResponses
             ClientURLs = { member.ClientUrls },
         };
 
-    /// <summary>All members, by id.</summary>
-    public static IEnumerable<Member> All(ClusterView cluster) => cluster.Members.Values.Select(Of);
+    /// <summary>Returns all members, ordered by ID.</summary>
+    public static IEnumerable<Member> All(ClusterView cluster) => cluster.Members.Values.Select(ToMessage);
 
     internal static IMessage For(ConfigChangeKind kind, NodeId id, ClusterView cluster) =>
         kind switch
@@ -27,7 +27,7 @@ public static class MemberResponses
             ConfigChangeKind.AddVoter or ConfigChangeKind.AddLearner => new MemberAddResponse
             {
                 Header = new(),
-                Member = Of(cluster.Members[id]),
+                Member = ToMessage(cluster.Members[id]),
                 Members = { All(cluster) },
             },
             ConfigChangeKind.Promote => new MemberPromoteResponse { Header = new(), Members = { All(cluster) } },

@@ -4,19 +4,23 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Physical compaction in bounded steps: walks the events from the compaction before up to the compacted revision and
-/// deletes what each of them superseded. Every step is one batch with its own progress, so a crash resumes where it
-/// stood; how far members have come may differ, and nothing that is applied depends on it.
+/// Performs physical compaction in bounded steps. The compactor scans the changes between the previous and the new
+/// compacted revision and deletes the row that each change superseded. Each step writes its deletions and its progress
+/// in one batch, so compaction resumes after a crash. Progress can differ between members and never affects the applied
+/// state.
 /// </summary>
 /// <remarks>
-/// A tombstone below the target is deleted with what it superseded. One exactly at the target stays for watches that
-/// start there, and goes with the next compaction, whose walk therefore begins at the last target and not behind it.
+/// A tombstone below the target revision is deleted together with the row that it superseded. A tombstone exactly at
+/// the target revision is kept for watches that start at that revision. The next compaction deletes that tombstone, so
+/// each scan includes the previous target revision.
 /// </remarks>
 sealed class Compactor(ViewSources published, MvccStore store)
 {
-    /// <summary>A step ends with the row that brings it to so many bytes: values of a megabyte come from the disk while
-    /// everybody's writes wait.</summary>
-    const int StepBytesMax = 256 << 10;
+    /// <summary>
+    /// The number of bytes after which a step ends. The limit matters for large values, because all writes are blocked
+    /// while a step reads from disk.
+    /// </summary>
+    const int MaxStepBytes = 256 << 10;
 
     readonly EngineBatch batch = new();
     Progress progress = new(-1, -1, RowId.None);
@@ -26,29 +30,33 @@ sealed class Compactor(ViewSources published, MvccStore store)
             ? Progress.Decode(bytes)
             : progress;
 
-    /// <summary>Rows, since the start.</summary>
+    /// <summary>The number of rows deleted since startup.</summary>
     public long Deleted { get; private set; }
 
-    /// <summary>Rows that were looked at, since the start.</summary>
+    /// <summary>The number of rows visited since startup.</summary>
     public long Visited { get; private set; }
 
-    /// <summary>No row of a later revision has been deleted.</summary>
+    /// <summary>
+    /// The highest revision that physical compaction has reached. No row of a later revision has been deleted.
+    /// </summary>
     public long Reached => progress.Reached;
 
-    /// <summary><see cref="Reached"/> according to a <see cref="MetaKeys.CompactionProgress"/> row.</summary>
-    public static long ReachedIn(byte[] row) => Progress.Decode(row).Reached;
+    /// <summary>Decodes <see cref="Reached"/> from a <see cref="MetaKeys.CompactionProgress"/> row.</summary>
+    public static long DecodeReached(byte[] row) => Progress.Decode(row).Reached;
 
-    /// <summary>Everything that may be deleted is.</summary>
+    /// <summary>Whether all compacted rows have been deleted.</summary>
     public bool IsIdle => progress.IsDone && progress.Finished == store.Compacted;
 
-    /// <summary>Looks at up to so many rows, or fewer if they are large.</summary>
-    /// <param name="upTo">No row of a later revision is looked at. Above <see cref="Reached"/>.</param>
-    public void Step(int rowsMax, long upTo)
+    /// <summary>
+    /// Runs one step, which visits up to <paramref name="maxRows"/> rows, or fewer if they are large.
+    /// </summary>
+    /// <param name="upTo">The last revision to visit. It must be greater than <see cref="Reached"/>.</param>
+    public void Step(int maxRows, long upTo)
     {
-        Invariant.Require(rowsMax > 0 && !IsIdle && upTo > Reached);
+        Invariant.Require(maxRows > 0 && !IsIdle && upTo > Reached);
         if (progress.IsDone)
             progress = new(progress.Finished, store.Compacted, new(new(Math.Max(progress.Finished, 0)), 0));
-        var next = Walk(rowsMax, Math.Min(upTo, progress.Target));
+        var next = Walk(maxRows, Math.Min(upTo, progress.Target));
         Deleted += batch.Operations.Count;
         progress = next is { } position
             ? progress with
@@ -61,8 +69,10 @@ sealed class Compactor(ViewSources published, MvccStore store)
         batch.Clear();
     }
 
-    /// <summary>The position after the step; null at the end.</summary>
-    RowId? Walk(int rowsMax, long upTo)
+    /// <summary>
+    /// Visits the rows of one step and returns the position to resume from, or <c>null</c> if the target was reached.
+    /// </summary>
+    RowId? Walk(int maxRows, long upTo)
     {
         var end = new RowId(new(upTo + 1), 0);
         var (seen, bytes) = (0, 0L);
@@ -75,7 +85,7 @@ sealed class Compactor(ViewSources published, MvccStore store)
         )
         {
             var id = Row.ReadKey(key);
-            if (seen++ == rowsMax || bytes >= StepBytesMax)
+            if (seen++ == maxRows || bytes >= MaxStepBytes)
                 return id;
             bytes += value.Length;
             Visit(id, Row.Checked(value));
@@ -96,9 +106,12 @@ sealed class Compactor(ViewSources published, MvccStore store)
         store.Trim(Row.Fields(row).Key, progress.Target);
     }
 
-    /// <param name="Finished">Everything up to here is deleted.</param>
-    /// <param name="Target">The compaction under way; equal to Finished when none is.</param>
-    /// <param name="Position">Where the walk goes on.</param>
+    /// <summary>The persisted progress of physical compaction.</summary>
+    /// <param name="Finished">The revision of the last completed compaction.</param>
+    /// <param name="Target">
+    /// The revision of the compaction in progress. It equals <paramref name="Finished"/> if no compaction is running.
+    /// </param>
+    /// <param name="Position">The row at which the scan resumes.</param>
     readonly record struct Progress(long Finished, long Target, RowId Position)
     {
         const byte Format = 1;
@@ -108,7 +121,7 @@ sealed class Compactor(ViewSources published, MvccStore store)
         public long Reached => Math.Max(Finished, Position.Main.Value - (Position.Sub == 0 ? 1 : 0));
 
         public byte[] Encode() =>
-            [Format, .. BigEndian.Of(Finished), .. BigEndian.Of(Target), .. Row.EngineKey(Position)];
+            [Format, .. BigEndian.GetBytes(Finished), .. BigEndian.GetBytes(Target), .. Row.EngineKey(Position)];
 
         public static Progress Decode(byte[] bytes)
         {

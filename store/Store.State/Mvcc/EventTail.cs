@@ -1,52 +1,57 @@
 namespace Store.State;
 
 /// <summary>
-/// The newest events, a ring by revision bounded by bytes. The writer fills it; any number of readers look at it
-/// without a lock: they take the array, look at the slot of the revision, and check that the revision is what they find
-/// there.
+/// A size-bounded ring buffer of the most recent events, indexed by revision. It has one writer and any number of
+/// lock-free readers. A reader loads the array, reads the slot for the requested revision, and verifies that the slot
+/// contains that revision.
 /// </summary>
 /// <remarks>
-/// Why a reader cannot be fooled: (1) it takes the array; (2) the writer grows the ring into a new array, or lets the
-/// slot's events go, or puts a later revision there; (3) the reader finds its own revision, whose events never change,
-/// or something else, and then goes to the engine.
+/// After a reader has loaded the array, the writer may grow the ring into a new array, clear the slot, or reuse the
+/// slot for a later revision. All three cases are safe. If the slot still contains the requested revision, its events
+/// are valid because they are immutable. Otherwise, the reader falls back to the engine.
 /// </remarks>
-/// <param name="slabBytesMax">An event keeps the whole slab of the cache in which its row stands. It goes once the
-/// cache has taken so many bytes of slabs after it.</param>
-sealed class EventTail(long bytesMax, long slabBytesMax)
+/// <param name="maxSlabBytes">
+/// The maximum age of an event, measured in the bytes that the value cache has allocated since the event was added. The
+/// limit is needed because an event prevents the whole cache slab that contains its row from being freed.
+/// </param>
+sealed class EventTail(long maxBytes, long maxSlabBytes)
 {
-    const int SlotsMax = 1 << 17;
+    const int MaxSlots = 1 << 17;
 
-    /// <summary>What one event costs beside its bytes.</summary>
+    /// <summary>The memory overhead of one event, in bytes.</summary>
     const int EventOverhead = 160;
 
     TailBatch?[] slots = new TailBatch?[1024];
-    readonly Queue<(int Bytes, long SlabsTaken)> sizes = new();
+    readonly Queue<(int Bytes, long SlabBytesAllocated)> sizes = new();
     long first;
     long bytes;
 
     long Next => first + sizes.Count;
 
-    /// <param name="changes">All those of some revisions, in their order.</param>
-    /// <param name="slabsTaken">See <see cref="ValueCache.TakenBytes"/>.</param>
-    public void Add(ReadOnlySpan<TailChange> changes, long slabsTaken)
+    /// <summary>Appends changes to the ring.</summary>
+    /// <param name="changes">All changes of one or more consecutive revisions, in order.</param>
+    /// <param name="slabBytesAllocated">The current value of <see cref="ValueCache.TotalAllocatedBytes"/>.</param>
+    public void Add(ReadOnlySpan<TailChange> changes, long slabBytesAllocated)
     {
         if (sizes.Count == 0 && !changes.IsEmpty)
             first = changes[0].Id.Main.Value;
         while (!changes.IsEmpty)
         {
-            var batch = TailBatch.StartOf(changes);
+            var batch = TailBatch.FromPrefix(changes);
             for (var revision = batch.First; revision <= batch.Last; revision++)
-                Add(batch, SizeOf(batch.ChangesOf(revision)), slabsTaken);
+                Add(batch, SizeOf(batch.ChangesOf(revision)), slabBytesAllocated);
             changes = changes[batch.Count..];
         }
     }
 
-    /// <summary>The events of the revision when they are still here.</summary>
+    /// <summary>Returns the events of a revision, or <c>null</c> if they are not in the ring.</summary>
     public RevisionEvents? Find(long revision) => At(revision)?.EventsOf(revision);
 
     public bool Has(long revision) => At(revision) is not null;
 
-    /// <summary>All of [from, to], or null when part of it is not here (any more).</summary>
+    /// <summary>
+    /// Returns the events of the revisions in [from, to], or <c>null</c> if any of them is not in the ring.
+    /// </summary>
     public RevisionEvents[]? Find(long from, long to)
     {
         if (!Has(from))
@@ -61,8 +66,10 @@ sealed class EventTail(long bytesMax, long slabBytesMax)
         return found;
     }
 
-    /// <summary>The changes of each revision of (after, to] from the newest down, as far back as they are here without
-    /// a gap.</summary>
+    /// <summary>
+    /// Returns the changes of each revision in (after, to], newest first, stopping at the first revision that is not in
+    /// the ring.
+    /// </summary>
     public List<ArraySegment<TailChange>> Newest(long after, long to)
     {
         var found = new List<ArraySegment<TailChange>>();
@@ -78,22 +85,24 @@ sealed class EventTail(long bytesMax, long slabBytesMax)
         return batch is not null && revision >= batch.First && revision <= batch.Last ? batch : null;
     }
 
-    void Add(TailBatch batch, int size, long slabsTaken)
+    void Add(TailBatch batch, int size, long slabBytesAllocated)
     {
         if (sizes.Count == slots.Length)
-            MakeRoom();
+            GrowOrEvict();
         slots[Next & (slots.Length - 1)] = batch;
-        sizes.Enqueue((size, slabsTaken));
+        sizes.Enqueue((size, slabBytesAllocated));
         bytes += size;
-        while (sizes.Count > 1 && (bytes > bytesMax || slabsTaken - sizes.Peek().SlabsTaken > slabBytesMax))
-            Forget();
+        while (
+            sizes.Count > 1 && (bytes > maxBytes || slabBytesAllocated - sizes.Peek().SlabBytesAllocated > maxSlabBytes)
+        )
+            EvictOldest();
     }
 
-    void MakeRoom()
+    void GrowOrEvict()
     {
-        if (slots.Length == SlotsMax)
+        if (slots.Length == MaxSlots)
         {
-            Forget();
+            EvictOldest();
             return;
         }
         var larger = new TailBatch?[slots.Length * 2];
@@ -102,7 +111,7 @@ sealed class EventTail(long bytesMax, long slabBytesMax)
         slots = larger;
     }
 
-    void Forget()
+    void EvictOldest()
     {
         slots[first++ & (slots.Length - 1)] = null;
         bytes -= sizes.Dequeue().Bytes;
@@ -117,19 +126,22 @@ sealed class EventTail(long bytesMax, long slabBytesMax)
     }
 }
 
-/// <summary>A change as the writer leaves it for watchers: references to the rows that are there anyway.</summary>
-/// <param name="Previous">The superseded row; empty if it was not at hand.</param>
+/// <summary>A change recorded for watchers. It references existing rows instead of copying them.</summary>
+/// <param name="Previous">The superseded row, or empty if that row was not cached.</param>
 readonly record struct TailChange(RowId Id, ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> Previous);
 
 /// <summary>
-/// The changes of revisions that follow each other, in one array: the collector takes its time for each object that
-/// lives on. On a member that nobody watches no more is ever made of them.
+/// Stores the changes of consecutive revisions in one array, because every long-lived object adds garbage collection
+/// work. Event objects are created only on demand, so a member without watchers never creates them.
 /// </summary>
 sealed class TailBatch
 {
-    /// <summary>A batch is held for as long as its last revision: so much beyond the tail's own bound.</summary>
-    const int ChangesMax = 64,
-        BytesMax = 256 << 10;
+    /// <summary>
+    /// The size limits of a batch. A batch stays in memory until its last revision is evicted, so the event buffer can
+    /// exceed its own limit by the size of one batch.
+    /// </summary>
+    const int MaxChanges = 64,
+        MaxBytes = 256 << 10;
 
     readonly TailChange[] changes;
     RevisionEvents?[]? events;
@@ -143,11 +155,14 @@ sealed class TailBatch
 
     public int Count => changes.Length;
 
-    /// <summary>Of the first revisions among the changes: a large one alone, or some small ones.</summary>
-    public static TailBatch StartOf(ReadOnlySpan<TailChange> changes)
+    /// <summary>
+    /// Creates a batch from the first revisions in <paramref name="changes"/>. A batch contains either one large
+    /// revision or several small revisions.
+    /// </summary>
+    public static TailBatch FromPrefix(ReadOnlySpan<TailChange> changes)
     {
         var (count, bytes) = (0, 0L);
-        while (count < changes.Length && count < ChangesMax && bytes < BytesMax)
+        while (count < changes.Length && count < MaxChanges && bytes < MaxBytes)
         {
             bytes += changes[count].Row.Length + changes[count].Previous.Length;
             count++;
@@ -165,14 +180,17 @@ sealed class TailBatch
         return new(changes, from, IndexOf(revision + 1) - from);
     }
 
-    /// <summary>Made when first asked for. Two readers at once make the same twice, and either will do.</summary>
+    /// <summary>
+    /// Returns the events of a revision, creating them on first use. Concurrent readers may create duplicates, which is
+    /// harmless.
+    /// </summary>
     public RevisionEvents EventsOf(long revision)
     {
-        var made = events ??= new RevisionEvents?[Last - First + 1];
-        return made[revision - First] ??= new(new(revision), [.. ChangesOf(revision).Select(StoredEvent.Of)]);
+        var cached = events ??= new RevisionEvents?[Last - First + 1];
+        return cached[revision - First] ??= new(new(revision), [.. ChangesOf(revision).Select(StoredEvent.From)]);
     }
 
-    /// <summary>Of the revision's first change. Each revision has one at least.</summary>
+    /// <summary>Returns the index of a revision's first change. Every revision has at least one change.</summary>
     int IndexOf(long revision)
     {
         if (revision > Last)

@@ -3,21 +3,23 @@ using System.Buffers.Binary;
 namespace Store.State;
 
 /// <summary>
-/// HashKV as etcd computes it: CRC-32C over the bucket's name and then each row, key and value in etcd's layout, up to
-/// the revision. Of the rows that compaction may touch only those count that are still visible at the revision, so the
-/// hash is the same however far members have physically compacted.
+/// Computes HashKV in the same way as etcd. The hash is a CRC-32C of the bucket name followed by the key and value of
+/// each row up to a given revision. Rows are hashed in etcd's layout. Compacted rows are included only if they are
+/// still visible at that revision, so the hash does not depend on a member's physical compaction progress.
 /// </summary>
 static class HashReader
 {
-    /// <summary>Null when compaction deleted a row that this view wanted.</summary>
-    /// <param name="rowsBefore">The rows of <see cref="Table.Revisions"/> up to a key that is not among them.</param>
-    /// <param name="compacting">Whether this is what etcd sums up while it compacts at the revision.</param>
+    /// <summary>Computes the hash, or returns <c>null</c> if a concurrent compaction deleted a required row.</summary>
+    /// <param name="rowsBefore">Returns the rows of <see cref="Table.Revisions"/> that precede the given key.</param>
+    /// <param name="compacting">
+    /// Whether to reproduce the hash that etcd calculates during a compaction to the given revision.
+    /// </param>
     public static HashResult? Hash(
         Func<byte[], IEnumerable<EngineRow>> rowsBefore,
         RangeReader reader,
         long revision,
         bool compacting = false,
-        Func<bool>? isGone = null
+        Func<bool>? isCanceled = null
     )
     {
         var error = reader.Check(revision);
@@ -25,13 +27,13 @@ static class HashReader
             return new(error, 0, new(reader.Compacted), new(revision), new(reader.Current));
         if (revision <= 0)
             revision = reader.Current;
-        // The rows at or below the compacted revision that count, ascending.
-        var (kept, nextKept) = (Kept(reader, revision, compacting), 0);
+        // These are the rows at or below the compacted revision that the hash includes, in ascending order.
+        var (kept, nextKept) = (RetainedRows(reader, revision, compacting), 0);
         var crc = Crc32C.Add(Crc32C.Start, "key"u8);
         var end = Row.EngineKey(new(new(revision + 1), 0));
         foreach (var (key, row) in rowsBefore(end))
         {
-            if (isGone?.Invoke() == true)
+            if (isCanceled?.Invoke() == true)
                 throw new OperationCanceledException();
             var (id, value) = (Row.ReadKey(key), Row.Checked(row));
             if (id.Main.Value <= reader.Compacted)
@@ -48,13 +50,15 @@ static class HashReader
     }
 
     /// <summary>
-    /// What is visible at the revision. When nothing at all is, etcd takes what was visible at the compacted revision
-    /// instead; not so while it compacts, if something was deleted just there.
+    /// Returns the compacted rows that are visible at the given revision. If no key is visible, this method follows
+    /// etcd and uses the rows that are visible at the compacted revision. That fallback does not apply during a
+    /// compaction if a key was deleted exactly at the given revision.
     /// </summary>
-    static List<RowId> Kept(RangeReader reader, long revision, bool compacting)
+    static List<RowId> RetainedRows(RangeReader reader, long revision, bool compacting)
     {
         var visitor = new VisibleRows(revision, []);
-        // Parts of the index with deleted keys alone are passed over when a revision is named.
+        // During a compaction, deleted keys must be visited too. The traversal would skip subtrees that contain only
+        // deleted keys if it were given the actual revision.
         var seen = compacting ? long.MinValue : revision;
         IndexReader.Walk(reader.Root, new([], [0]), seen, descending: false, ref visitor);
         if (visitor.Found.Count == 0 && !(compacting && visitor.Deleted))
@@ -69,14 +73,14 @@ static class HashReader
 
     static uint AddRow(uint crc, RowId id, byte[] row)
     {
-        // etcd's row key: main, an underscore, sub, and a 't' behind those of tombstones.
+        // etcd's row key is the main revision, an underscore and the sub revision, followed by 't' for a tombstone.
         Span<byte> key = stackalloc byte[18];
         BinaryPrimitives.WriteInt64BigEndian(key, id.Main.Value);
         key[8] = (byte)'_';
         BinaryPrimitives.WriteInt64BigEndian(key[9..], id.Sub);
         key[17] = (byte)'t';
         var encoded = Row.KeyValue(row).Span;
-        // etcd's tombstones hold nothing but the key.
+        // etcd's tombstones contain only the key.
         return Row.IsTombstone(row)
             ? Crc32C.Add(Crc32C.Add(crc, key), encoded[..KeyValueCodec.KeyFieldSize(Row.Fields(row).Key)])
             : Crc32C.Add(Crc32C.Add(crc, key[..17]), encoded);
@@ -86,7 +90,7 @@ static class HashReader
     {
         public readonly List<RowId> Found = found;
 
-        /// <summary>Whether the revision itself deleted something.</summary>
+        /// <summary>Whether a key was deleted exactly at the revision.</summary>
         public bool Deleted { get; private set; }
 
         public bool Visit(in KeyEntry entry)

@@ -1,42 +1,48 @@
 namespace Store.State;
 
 /// <summary>
-/// A node of the <see cref="KeyIndex"/>. It is changed in place only in the edit epoch in which it was made; once a
-/// view is published a new epoch begins and the node is frozen.
+/// A node of the <see cref="KeyIndex"/>. A node can be modified in place only during the epoch in which it was created.
+/// Publishing a view starts a new epoch and freezes the node.
 /// </summary>
 abstract class IndexNode(long epoch)
 {
-    /// <summary>A leaf with more is split at its next change, until a long key stands alone: whoever writes a short key
-    /// beside it would copy it again and again.</summary>
-    public const int BytesMax = 32 << 10;
+    /// <summary>
+    /// The size, in bytes, above which a leaf is split on its next change. Repeated splits eventually move a long key
+    /// into its own leaf. Otherwise, the long key would be copied on every write to an adjacent short key.
+    /// </summary>
+    public const int MaxBytes = 32 << 10;
 
     public readonly long Epoch = epoch;
 
-    /// <summary>Slots in use.</summary>
+    /// <summary>The number of slots in use.</summary>
     public int Count;
 
-    /// <summary>Keys below that are not deleted, at the newest revision.</summary>
+    /// <summary>The number of live keys in this subtree at the current revision.</summary>
     public int Live;
 
-    /// <summary>Keys below, with deleted ones that compaction has not removed yet. Other members may have other
-    /// numbers.</summary>
+    /// <summary>
+    /// The number of keys in this subtree, including deleted keys that have not been compacted. It can differ between
+    /// members.
+    /// </summary>
     public int Entries;
 
-    /// <summary>No change below is newer. So for a read at this revision or later, <see cref="Live"/> is the count
-    /// then, too.</summary>
+    /// <summary>
+    /// An upper bound on the revisions in this subtree. For reads at or after this revision, the key count of the
+    /// subtree equals <see cref="Live"/>.
+    /// </summary>
     public long MaxMod;
 
-    /// <summary>A copy.</summary>
+    /// <summary>A copy of the first key in this subtree.</summary>
     public abstract byte[] FirstKey { get; }
 
-    /// <summary>Of the keys here, without those below.</summary>
+    /// <summary>The size of the keys stored in this node, excluding its children, in bytes.</summary>
     public abstract int Bytes { get; }
 
-    /// <summary>Slots at most.</summary>
-    public abstract int Room { get; }
+    /// <summary>The maximum number of slots.</summary>
+    public abstract int MaxSlots { get; }
 
-    /// <summary>True when nothing below can be seen at the revision.</summary>
-    public bool IsVoidAt(long revision) => Live == 0 && MaxMod <= revision;
+    /// <summary>Returns <c>true</c> if no key in this subtree is visible at the revision.</summary>
+    public bool IsEmptyAt(long revision) => Live == 0 && MaxMod <= revision;
 
     public abstract IndexNode Editable(long epoch);
 

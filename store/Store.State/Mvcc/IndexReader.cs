@@ -1,12 +1,15 @@
 namespace Store.State;
 
-/// <summary>What a walk does with each key it meets; false ends the walk.</summary>
+/// <summary>Visits the keys of an index traversal. Returning <c>false</c> stops the traversal.</summary>
 interface IEntryVisitor
 {
     bool Visit(in KeyEntry entry);
 }
 
-/// <summary>Reads a frozen tree, or the writer's own. Needs no lock.</summary>
+/// <summary>
+/// Reads the key index without locking. A frozen tree can be read from any thread. The writer's tree can be read only
+/// on the writer's thread.
+/// </summary>
 static class IndexReader
 {
     public static KeyEntry? Find(IndexNode node, ReadOnlySpan<byte> key)
@@ -18,7 +21,10 @@ static class IndexReader
         return found ? leaf.At(slot) : null;
     }
 
-    /// <summary>Keys of the range that existed at the revision; O(log n) where nothing has changed since.</summary>
+    /// <summary>
+    /// Counts the keys in a range that existed at a revision. Takes O(log n) time if the range has not changed since
+    /// then.
+    /// </summary>
     public static long Count(IndexNode root, KeyRange range, long revision)
     {
         if (range.IsEmpty)
@@ -28,14 +34,15 @@ static class IndexReader
         return Count(root, range, revision, isFirst: true, isLast: !range.IsUnbounded);
     }
 
-    /// <summary>Keys of the range that a walk can meet at any revision, deleted ones too: always O(log n).</summary>
+    /// <summary>Counts the index entries in a range, including deleted keys, in O(log n) time.</summary>
     public static long CountEntries(IndexNode root, KeyRange range) =>
         range.IsEmpty ? 0
         : range.IsSingle ? 1
         : CountEntries(root, range, isFirst: true, isLast: !range.IsUnbounded);
 
-    /// <summary>Shows the visitor every key of the range that may exist at the revision, in order or in
-    /// reverse.</summary>
+    /// <summary>
+    /// Visits every key in the range that may exist at the revision, in ascending or descending order.
+    /// </summary>
     public static void Walk<TVisitor>(
         IndexNode root,
         KeyRange range,
@@ -65,8 +72,10 @@ static class IndexReader
         );
     }
 
-    /// <summary>Shows the visitor every key of the range that was changed after the revision, in order, deleted ones
-    /// too. It may see some others.</summary>
+    /// <summary>
+    /// Visits, in order, every key in the range that changed after the revision, including deleted keys. Some unchanged
+    /// keys may also be visited.
+    /// </summary>
     public static void WalkChanged<TVisitor>(IndexNode root, KeyRange range, long after, ref TVisitor visitor)
         where TVisitor : struct, IEntryVisitor, allows ref struct
     {
@@ -85,8 +94,9 @@ static class IndexReader
             );
     }
 
-    /// <param name="isFirst">The range's lower end lies in or below this node.</param>
-    /// <param name="isLast">The range's upper end lies in or above this node.</param>
+    /// <summary>Counts the matching keys in one subtree.</summary>
+    /// <param name="isFirst">Whether this node is on the path to the start of the range.</param>
+    /// <param name="isLast">Whether this node is on the path to the end of the range.</param>
     static long Count(IndexNode node, KeyRange range, long revision, bool isFirst, bool isLast)
     {
         if (node.MaxMod <= revision && (node.Live == 0 || (!isFirst && !isLast)))
@@ -119,7 +129,8 @@ static class IndexReader
         return count;
     }
 
-    /// <param name="unchangedMax">Nodes without a later change are passed over.</param>
+    /// <summary>Visits the matching keys in one subtree.</summary>
+    /// <param name="unchangedMax">Nodes with no change after this revision are skipped.</param>
     static bool Walk<TVisitor>(
         IndexNode node,
         KeyRange range,
@@ -132,7 +143,7 @@ static class IndexReader
     )
         where TVisitor : struct, IEntryVisitor, allows ref struct
     {
-        if (node.IsVoidAt(revision) || node.MaxMod <= unchangedMax)
+        if (node.IsEmptyAt(revision) || node.MaxMod <= unchangedMax)
             return true;
         var (from, to) = Slots(node, range, isFirst, isLast);
         var (start, step) = descending ? (to, -1) : (from, 1);
@@ -153,7 +164,7 @@ static class IndexReader
         return true;
     }
 
-    /// <summary>The slots, first and last, that the range touches.</summary>
+    /// <summary>Returns the first and last slot that overlap the range.</summary>
     static (int From, int To) Slots(IndexNode node, KeyRange range, bool isFirst, bool isLast)
     {
         if (node is InnerNode inner)

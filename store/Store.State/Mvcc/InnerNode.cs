@@ -2,11 +2,15 @@ using System.Runtime.CompilerServices;
 
 namespace Store.State;
 
-/// <summary>A node of the <see cref="KeyIndex"/> whose children are all leaves, or all nodes like itself.</summary>
+/// <summary>
+/// An inner node of the <see cref="KeyIndex"/>. Its children are either all leaves or all inner nodes.
+/// </summary>
 sealed class InnerNode(long epoch) : IndexNode(epoch)
 {
-    /// <summary>Small enough that a copy for each put is cheap, large enough that ten million keys stand five levels
-    /// deep.</summary>
+    /// <summary>
+    /// The maximum number of children. The value is small enough that copying a node on each put is cheap, and large
+    /// enough that ten million keys need only five levels.
+    /// </summary>
     public const int Capacity = 32;
 
     const int ShortKeyBytes = 512;
@@ -14,16 +18,16 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
     Separators separators = Separators.None;
     Slots children;
 
-    /// <summary>The first <see cref="IndexNode.Count"/> are there.</summary>
+    /// <summary>The child slots, of which the first <see cref="IndexNode.Count"/> are in use.</summary>
     public Span<IndexNode> Children => children;
 
     public override byte[] FirstKey => Children[0].FirstKey;
 
     public override int Bytes => 0;
 
-    public override int Room => Capacity;
+    public override int MaxSlots => Capacity;
 
-    public static InnerNode Of(long epoch, IndexNode[] children)
+    public static InnerNode Create(long epoch, IndexNode[] children)
     {
         var inner = new InnerNode(epoch)
         {
@@ -35,10 +39,13 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         return inner;
     }
 
-    /// <summary>The slot of the child that holds the key if any does.</summary>
+    /// <summary>Returns the slot of the child that would contain the key.</summary>
     public int ChildSlot(ReadOnlySpan<byte> key) => separators.SlotOf(key);
 
-    /// <summary>No key of the child is below, and all of the child before are. Not for the first slot.</summary>
+    /// <summary>
+    /// Returns the separator key of a slot. The separator is less than or equal to the child's first key and greater
+    /// than all keys of the previous child. The first slot has no valid separator.
+    /// </summary>
     public byte[] SeparatorAt(int slot) => separators.Keys[slot];
 
     public void Insert(int slot, byte[] key, IndexNode child)
@@ -56,12 +63,14 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         Children[--Count] = null!;
     }
 
-    /// <summary>Copies the short ones. Each would else keep old memory, where nothing else lives any more, from being
-    /// given back.</summary>
+    /// <summary>
+    /// Copies the short separator keys into new arrays. The old arrays could otherwise prevent the garbage collector
+    /// from releasing heap regions that are almost empty.
+    /// </summary>
     public void RenewSeparators() =>
         separators = new(Array.ConvertAll([.. separators.Keys], key => key.Length > ShortKeyBytes ? key : [.. key]));
 
-    /// <summary>The child in the slot takes over all slots of the next one.</summary>
+    /// <summary>Merges the child at <paramref name="slot"/> with its right sibling.</summary>
     public void Merge(int slot)
     {
         var (left, right) = (Children[slot].Editable(Epoch), Children[slot + 1]);
@@ -86,7 +95,7 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
                 MaxMod = MaxMod,
             };
 
-    /// <summary>Moves the upper part, from the slot on, to a new node.</summary>
+    /// <summary>Moves the children from <paramref name="slot"/> onward to a new node.</summary>
     public InnerNode SplitAt(int slot)
     {
         var right = new InnerNode(Epoch) { separators = new([.. separators.Keys[slot..]]), Count = Count - slot };
@@ -99,8 +108,10 @@ sealed class InnerNode(long epoch) : IndexNode(epoch)
         return right;
     }
 
-    /// <param name="separator">Of the right node. It stands for that node's first child, whose own separator was never
-    /// compared.</param>
+    /// <summary>Appends the children of the right sibling.</summary>
+    /// <param name="separator">
+    /// The sibling's separator in the parent. It replaces the unused separator of the sibling's first child.
+    /// </param>
     void Append(byte[] separator, InnerNode right)
     {
         separators = new([.. separators.Keys, separator, .. right.separators.Keys[1..]]);

@@ -1,15 +1,21 @@
 namespace Store.State;
 
-/// <summary>The newest change of a key, without its value.</summary>
-/// <param name="Create">Zero for a tombstone, and so is all behind it.</param>
+/// <summary>The latest change of a key, without its value.</summary>
+/// <param name="Create">
+/// The create revision. For a tombstone, this field and the other numeric fields after it are zero.
+/// </param>
 readonly record struct KeyChange(RowId Id, long Create, long Version, long Lease, int ValueBytes, bool Tombstone);
 
-/// <summary>All that memory knows of one key, as it was when the entry was read: its newest change and where the older
-/// ones stand.</summary>
+/// <summary>
+/// A point-in-time copy of the index entry for one key. It contains the key's latest change and the IDs of its older
+/// rows.
+/// </summary>
 /// <remarks>
-/// The life of a key: put at 2, put at 5, deleted at 7, put at 9. The newest is (9, create 9, version 1), the older
-/// rows are 2, 5 and 7 with 7 marked as a tombstone. A read at 6 finds 5; a read at 8 finds 7 and so nothing.
-/// Compaction at 8 leaves no older row, at 7 it leaves the tombstone 7.
+/// For example, suppose that a key is put at revisions 2 and 5, deleted at revision 7, and put again at revision 9. The
+/// latest change has revision 9, create revision 9 and version 1. The older rows are the puts at revisions 2 and 5 and
+/// the tombstone at revision 7. A read at revision 6 returns the value from revision 5, and a read at revision 8 finds
+/// the tombstone and returns nothing. Compacting to revision 8 removes all older rows, whereas compacting to revision 7
+/// keeps the tombstone.
 /// </remarks>
 readonly struct KeyEntry(PackedKeys keys, int slot)
 {
@@ -19,7 +25,7 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
 
     public OlderRows Older { get; init; }
 
-    /// <summary>A copy.</summary>
+    /// <summary>A copy of the key.</summary>
     public byte[] Key => keys.KeyAt(slot);
 
     public RowId Id => Change.Id;
@@ -28,12 +34,14 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
 
     public bool Tombstone => Change.Tombstone;
 
-    /// <summary>What the newest row counts for in the quota.</summary>
+    /// <summary>The quota cost of the latest row, in bytes.</summary>
     public int Cost => Tombstone ? 0 : SpaceUsage.CostOf(KeyBytes, Change.ValueBytes);
 
     public FoundRow Found(RowId id) => new(keys, slot, id, IsNewest: id == Id);
 
-    /// <summary>The change in force at the revision; false when the key did not exist then.</summary>
+    /// <summary>
+    /// Finds the change that was current at a revision. Returns <c>false</c> if the key did not exist at that revision.
+    /// </summary>
     public bool TryAt(long revision, out RowId id)
     {
         if (Main <= revision)
@@ -51,21 +59,23 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
         return !Older[index].Tombstone;
     }
 
-    /// <summary>The revision has changed the key. One that it has put and deleted again was never there for anybody
-    /// else.</summary>
+    /// <summary>
+    /// Returns whether the revision changed the key. A key that was created and deleted in the same revision was never
+    /// visible and does not count.
+    /// </summary>
     public bool ChangedBy(long revision)
     {
-        var isThere = TryAt(revision, out var id);
-        return id.Main.Value == revision && (isThere || TryAt(revision - 1, out _));
+        var exists = TryAt(revision, out var id);
+        return id.Main.Value == revision && (exists || TryAt(revision - 1, out _));
     }
 
     /// <summary>
-    /// Compaction at the revision leaves nothing to read of the key. A tombstone exactly there stays, for a watch that
-    /// starts there.
+    /// Returns whether compacting to the revision removes the key entirely. A tombstone exactly at that revision is
+    /// kept for watches that start there.
     /// </summary>
-    public bool IsGoneAfter(long compacted) => Tombstone && Main < compacted;
+    public bool IsRemovedByCompaction(long compacted) => Tombstone && Main < compacted;
 
-    /// <summary>The older rows that compaction at the revision leaves readable.</summary>
+    /// <summary>Returns the older rows that remain readable after compacting to the revision.</summary>
     public OlderRows OlderAfter(long compacted)
     {
         if (Main <= compacted)
@@ -79,9 +89,9 @@ readonly struct KeyEntry(PackedKeys keys, int slot)
     }
 }
 
-/// <summary>A key and the change of it that is in force at the revision read.</summary>
+/// <summary>Identifies a key and the change that was current at the revision being read.</summary>
 readonly record struct FoundRow(PackedKeys Keys, int Slot, RowId Id, bool IsNewest)
 {
-    /// <summary>Without older rows.</summary>
+    /// <summary>The key's index entry, without its older rows.</summary>
     public KeyEntry Entry => Keys.At(Slot);
 }

@@ -1,78 +1,92 @@
 namespace Store.State;
 
 /// <summary>
-/// The keys in order: a counted B+tree, copied on write. One writer edits <see cref="Root"/>; <see cref="Freeze"/>
-/// hands out a root that never changes again, which any number of readers may walk (<see cref="IndexReader"/>) while
-/// the writer goes on.
+/// The ordered key index, implemented as a copy-on-write B+tree whose nodes store key counts. A single writer modifies
+/// <see cref="Root"/>. <see cref="Freeze"/> returns an immutable root that any number of readers can traverse with
+/// <see cref="IndexReader"/> while the writer continues.
 /// </summary>
 /// <remarks>
-/// Example: a batch of ten puts under one leaf copies the path to that leaf once, since the copies carry the running
-/// epoch and take the other nine in place. The next batch copies again, because a view may hold the first copies.
-/// <para>
-/// A hand goes round the leaves while keys change, and packs them into new slabs in their order. So old slabs become
-/// free one after the other, and nearly all bytes of the index are in memory that the garbage collector never moves.
-/// As an array for each leaf, ten million keys left holes of three times their size. To close those stopped the member
-/// for 1.5 s.
-/// </para>
+/// For example, a batch of ten puts to one leaf copies the path to that leaf once. The copied nodes belong to the
+/// current epoch, so the other nine puts modify them in place. The next batch copies the path again, because a
+/// published view may reference those nodes.
+/// <para>As keys change, a cursor sweeps the leaves in key order and repacks them into new slabs (large shared arrays).
+/// Old slabs are therefore freed one after another, and nearly all of the index stays in memory that the garbage
+/// collector never moves. With one array per leaf, an index of ten million keys lost three times its size to heap
+/// fragmentation, and compacting the heap paused the member for 1.5 s.</para>
 /// </remarks>
 sealed class KeyIndex
 {
-    /// <summary>The hand passes a leaf for so many changes. A slower one copies less, but lets more small objects grow
-    /// old between its rounds.</summary>
-    const int ChangesOfLeaf = 2;
+    /// <summary>
+    /// The number of key changes after which the sweep repacks one more leaf. A slower sweep copies less data but lets
+    /// more small objects be promoted to older GC generations.
+    /// </summary>
+    const int ChangesPerSweptLeaf = 2;
 
-    /// <summary>A larger leaf takes a change for so many of its bytes.</summary>
-    const int BytesOfChange = 2 << 10;
+    /// <summary>
+    /// The number of bytes that the sweep may repack per key change. This limit slows the sweep down when leaves are
+    /// large.
+    /// </summary>
+    const int SweptBytesPerChange = 2 << 10;
 
-    /// <summary>The hand copies no more in one epoch. The newest view keeps the old slabs meanwhile: one command with a
-    /// million changes would else have the whole index twice in memory.</summary>
-    const long BytesOfEpoch = 4 << 20;
+    /// <summary>
+    /// The maximum number of bytes that the sweep copies in one epoch. The latest view still references the old slabs.
+    /// Without this limit, a command with a million changes would keep two copies of the whole index in memory.
+    /// </summary>
+    const long MaxSweptBytesPerEpoch = 4 << 20;
 
-    /// <summary>A slab takes so many bytes for each key of the index, until it has its full size.</summary>
-    const long SlabBytesOfKey = 4;
+    /// <summary>
+    /// The factor that scales the slab size with the index, in bytes per key. The result is capped at the maximum slab
+    /// size.
+    /// </summary>
+    const long SlabBytesPerKey = 4;
 
     readonly KeySlabs slabs = new();
 
-    /// <summary>For leaves that cannot wait for the hand. Among those that it has packed they would keep slabs from
-    /// becoming free in their order.</summary>
+    /// <summary>
+    /// The slabs for leaves that must be repacked before the sweep reaches them. Using separate slabs for these leaves
+    /// allows the sweep's own slabs to be freed in order.
+    /// </summary>
     readonly KeySlabs earlySlabs = new();
     long epoch = 1;
 
-    /// <summary>The hand goes on at the leaves around this key.</summary>
-    byte[] hand = [];
-    int changesUntilHand = ChangesOfLeaf;
+    /// <summary>The key at which the sweep resumes.</summary>
+    byte[] sweepCursor = [];
+    int changesUntilSweep = ChangesPerSweptLeaf;
 
-    /// <summary>Without a bound at the start, when there is no view yet.</summary>
-    long roomOfEpoch = long.MaxValue;
+    /// <summary>
+    /// The number of bytes that the sweep may still copy in this epoch. It is unlimited at startup, when no view
+    /// exists.
+    /// </summary>
+    long sweepBudget = long.MaxValue;
 
     public IndexNode Root { get; private set; } = new LeafNode(1);
 
     public IndexNode Freeze()
     {
         epoch++;
-        roomOfEpoch = BytesOfEpoch;
+        sweepBudget = MaxSweptBytesPerEpoch;
         return Root;
     }
 
     public KeyEntry? Find(ReadOnlySpan<byte> key) => IndexReader.Find(Root, key);
 
-    /// <summary>Puts the tree together from its leaves, in their order.</summary>
+    /// <summary>Builds the tree from its leaves, which must be in key order.</summary>
     public void Load(IReadOnlyList<IndexNode> leaves)
     {
         var level = leaves;
         while (level.Count > 1)
-            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Of(epoch, children))];
+            level = [.. level.Chunk(InnerNode.Capacity * 3 / 4).Select(children => InnerNode.Create(epoch, children))];
         if (level.Count == 1)
             Root = level[0];
     }
 
-    /// <summary>Inserts the key or replaces what is known of it.</summary>
+    /// <summary>Inserts a key or replaces its entry.</summary>
     public void Set(ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         Root = Set(Root, key, change, older, out var right);
         if (right is not null)
-            Root = InnerNode.Of(epoch, [Root, right]);
-        Changed();
+            Root = InnerNode.Create(epoch, [Root, right]);
+        AdvanceSweep();
     }
 
     public void Remove(ReadOnlySpan<byte> key)
@@ -82,31 +96,33 @@ sealed class KeyIndex
             Root = inner.Children[0];
         if (Root is InnerNode { Count: 0 })
             Root = new LeafNode(epoch);
-        Changed();
+        AdvanceSweep();
     }
 
-    void Changed()
+    void AdvanceSweep()
     {
-        if (roomOfEpoch <= 0 || --changesUntilHand > 0)
+        if (sweepBudget <= 0 || --changesUntilSweep > 0)
             return;
-        slabs.SlabBytes = earlySlabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesOfKey, KeySlabs.SlabBytesMax);
-        var from = hand;
-        hand = [];
+        slabs.SlabBytes = earlySlabs.SlabBytes = (int)Math.Min(Root.Entries * SlabBytesPerKey, KeySlabs.MaxSlabBytes);
+        var from = sweepCursor;
+        sweepCursor = [];
         Root = Repack(Root, from);
     }
 
-    /// <summary>Packs the leaves that have the same parent as that of the key, and moves the hand behind
-    /// them.</summary>
+    /// <summary>
+    /// Repacks the leaf that contains the key and its siblings, and advances the sweep cursor past them.
+    /// </summary>
     IndexNode Repack(IndexNode node, byte[] key)
     {
         if (node is LeafNode leaf)
         {
-            // A leaf with very long keys is dear to copy, and keeps no slab once it has an array of its own.
-            var stays = leaf.Bytes > IndexNode.BytesMax && leaf.Packed.Memory.Length == leaf.Packed.Bytes.Length;
-            changesUntilHand += Math.Max(ChangesOfLeaf, stays ? 0 : leaf.Bytes / BytesOfChange);
-            if (stays)
+            // Skip a leaf with very long keys if it already has its own array. Such a leaf is expensive to copy and
+            // does not prevent any slab from being freed.
+            var isSkipped = leaf.Bytes > IndexNode.MaxBytes && leaf.Packed.Memory.Length == leaf.Packed.Bytes.Length;
+            changesUntilSweep += Math.Max(ChangesPerSweptLeaf, isSkipped ? 0 : leaf.Bytes / SweptBytesPerChange);
+            if (isSkipped)
                 return leaf;
-            roomOfEpoch -= leaf.Bytes;
+            sweepBudget -= leaf.Bytes;
             leaf = (LeafNode)leaf.Editable(epoch);
             leaf.Repack(slabs);
             return leaf;
@@ -117,7 +133,7 @@ sealed class KeyIndex
         if (isLowest)
             inner.RenewSeparators();
         if (first + count < inner.Count)
-            hand = inner.SeparatorAt(first + count);
+            sweepCursor = inner.SeparatorAt(first + count);
         foreach (ref var child in inner.Children.Slice(first, count))
             child = Repack(child, key);
         return inner;
@@ -141,13 +157,13 @@ sealed class KeyIndex
         var target = leaf;
         if (leaf.IsLarge || (!found && leaf.Count == LeafNode.Capacity))
         {
-            // Keys that come in order leave full leaves behind; others split in the middle.
+            // Split at the end for sequential inserts, which keeps leaves full, and in the middle otherwise.
             var at = slot == leaf.Count ? leaf.Count - 1 : leaf.Count / 2;
             right = leaf.SplitAt(at, earlySlabs);
             if (slot > at || (found && slot == at))
                 (target, slot) = ((LeafNode)right, slot - at);
         }
-        if (!target.HasRoomForRecent)
+        if (!target.HasRecentCapacity)
             target.Repack(earlySlabs);
         if (found)
             target.Replace(slot, key, change, older);
@@ -203,20 +219,20 @@ sealed class KeyIndex
         inner.Children[slot] = Remove(inner.Children[slot], key);
         if (inner.Children[slot].Count == 0)
             inner.RemoveAt(slot);
-        else if (inner.Children[slot].Count < inner.Children[slot].Room / 4)
-            MergeWithNeighbour(inner, slot);
+        else if (inner.Children[slot].Count < inner.Children[slot].MaxSlots / 4)
+            MergeWithSibling(inner, slot);
         inner.Recount();
         return inner;
     }
 
-    static void MergeWithNeighbour(InnerNode inner, int slot)
+    static void MergeWithSibling(InnerNode inner, int slot)
     {
         if (slot + 1 == inner.Count)
             slot--;
         if (slot < 0)
             return;
         var (left, right) = (inner.Children[slot], inner.Children[slot + 1]);
-        if (left.Count + right.Count <= left.Room * 3 / 4 && left.Bytes + right.Bytes <= IndexNode.BytesMax)
+        if (left.Count + right.Count <= left.MaxSlots * 3 / 4 && left.Bytes + right.Bytes <= IndexNode.MaxBytes)
             inner.Merge(slot);
     }
 }

@@ -1,6 +1,9 @@
 namespace Store.State;
 
-/// <summary>Keys as requests name them: one key, [from, to), or everything from a key on (range end "\0").</summary>
+/// <summary>
+/// A key range as specified in requests. It is either a single key or the range [from, to). If the range end is "\0",
+/// the range has no upper bound.
+/// </summary>
 readonly ref struct KeyRange
 {
     public readonly ReadOnlySpan<byte> From;

@@ -1,28 +1,32 @@
 namespace Store.State;
 
 /// <summary>
-/// Memory for the keys of leaves, in arrays so large that the garbage collector does not move them, unless the index is
-/// small. A slab is never used again: the collector finds out when no leaf of any view stands in it any more.
+/// Allocates memory for leaf keys from shared arrays called slabs. Slabs are large enough that the garbage collector
+/// does not move them, except when the index is small. Slabs are never reused. The garbage collector frees a slab once
+/// no leaf in any view references it.
 /// </summary>
 sealed class KeySlabs
 {
-    /// <summary>As those of values and of the log, so that each fits the hole that another leaves.</summary>
-    public const int SlabBytesMax = 256 << 10;
+    /// <summary>
+    /// The maximum slab size, in bytes. The value cache and the Raft log use the same slab size, so memory that one
+    /// component frees can be reused by the others.
+    /// </summary>
+    public const int MaxSlabBytes = 256 << 10;
 
-    byte[] filling = [];
+    byte[] current = [];
     int used;
 
-    /// <summary>Of the next slab: a small index needs no large one.</summary>
+    /// <summary>The size of the next slab, in bytes. A small index uses small slabs.</summary>
     public int SlabBytes { get; set; }
 
-    /// <summary>So many bytes, of any content. A leaf with very long keys gets an array of its own.</summary>
-    public ArraySegment<byte> Take(int length)
+    /// <summary>Allocates uninitialized memory. A leaf with very long keys gets a dedicated array.</summary>
+    public ArraySegment<byte> Allocate(int length)
     {
-        if (length > IndexNode.BytesMax)
+        if (length > IndexNode.MaxBytes)
             return GC.AllocateUninitializedArray<byte>(length);
-        if (filling.Length - used < length)
-            (filling, used) = (GC.AllocateUninitializedArray<byte>(Math.Max(length, SlabBytes)), 0);
+        if (current.Length - used < length)
+            (current, used) = (GC.AllocateUninitializedArray<byte>(Math.Max(length, SlabBytes)), 0);
         used += length;
-        return new(filling, used - length, length);
+        return new(current, used - length, length);
     }
 }

@@ -2,8 +2,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>mvccpb.KeyValue by hand, byte for byte what protobuf writes: fields in order of their numbers, zeros left
-/// out.</summary>
+/// <summary>
+/// Encodes and decodes mvccpb.KeyValue without the protobuf library. The output is identical to protobuf's, with fields
+/// in numeric order and default values omitted.
+/// </summary>
 static class KeyValueCodec
 {
     const byte KeyTag = 0x0a,
@@ -44,8 +46,10 @@ static class KeyValueCodec
 
     public static byte[] WithoutValue(ReadOnlySpan<byte> encoded) => Encode(Read(encoded) with { Value = default });
 
-    /// <summary>Reads what <see cref="Write"/> wrote. Rows come from the engine, whose blocks carry checksums: anything
-    /// else is a broken invariant.</summary>
+    /// <summary>
+    /// Decodes the output of <see cref="Write"/>. Rows come from checksummed engine blocks, so malformed input is an
+    /// invariant violation.
+    /// </summary>
     public static KeyValueFields Read(ReadOnlySpan<byte> encoded)
     {
         var fields = new KeyValueFields();
@@ -57,7 +61,7 @@ static class KeyValueCodec
             switch (tag)
             {
                 case KeyTag:
-                    fields.Key = Take(ref encoded, number);
+                    fields.Key = ReadBytes(ref encoded, number);
                     break;
                 case CreateTag:
                     fields.Create = (long)number;
@@ -69,7 +73,7 @@ static class KeyValueCodec
                     fields.Version = (long)number;
                     break;
                 case ValueTag:
-                    fields.Value = Take(ref encoded, number);
+                    fields.Value = ReadBytes(ref encoded, number);
                     break;
                 case LeaseTag:
                     fields.Lease = (long)number;
@@ -82,11 +86,10 @@ static class KeyValueCodec
         return fields;
     }
 
-    /// <summary>The length of the key's field: all that etcd keeps of a deletion.</summary>
+    /// <summary>Returns the encoded size of the key field, which is all that etcd stores for a deletion.</summary>
     public static int KeyFieldSize(ReadOnlySpan<byte> key) => BytesSize(key.Length);
 
-    /// <summary>What a message of this length takes as a repeated field of another one, field number under
-    /// 16.</summary>
+    /// <summary>Returns the encoded size of an embedded message field whose field number is below 16.</summary>
     public static int FieldSize(int messageBytes) => 1 + Varint.Size((ulong)messageBytes) + messageBytes;
 
     public static int BytesSize(int bytes) => bytes == 0 ? 0 : FieldSize(bytes);
@@ -119,14 +122,14 @@ static class KeyValueCodec
         return number;
     }
 
-    static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> encoded, ulong length)
+    static ReadOnlySpan<byte> ReadBytes(scoped ref ReadOnlySpan<byte> encoded, ulong length)
     {
-        Invariant.Require(Varint.TryTake(ref encoded, length, out var bytes));
+        Invariant.Require(Varint.TryReadBytes(ref encoded, length, out var bytes));
         return bytes;
     }
 }
 
-/// <summary>The fields of one mvccpb.KeyValue, its bytes where they stand.</summary>
+/// <summary>The fields of one mvccpb.KeyValue. The key and value point into the original buffer.</summary>
 ref struct KeyValueFields
 {
     public ReadOnlySpan<byte> Key;

@@ -4,27 +4,31 @@ using System.Runtime.CompilerServices;
 namespace Store.State;
 
 /// <summary>
-/// Keys of the <see cref="KeyIndex"/>, in two parts: those that were packed some time ago, and a few recent changes. A
-/// change copies only the few. Slots count the keys of both parts together, in their order.
+/// A leaf of the <see cref="KeyIndex"/>. A leaf stores its keys in two parts: the packed keys and a few recent changes.
+/// A write copies only the recent part. A slot number is the position of a key when both parts are merged in key order.
 /// </summary>
 /// <remarks>
-/// Example: a, c and d are packed. Then b is put, and d again. The slots are a, b, c, d; recent are the slots 1 and 3;
-/// of these 1 was inserted. So c in slot 2 is the packed key 1: its slot, less the inserted ones before it.
+/// For example, suppose that the keys a, c and d are packed, and then b is inserted and d is updated. Slots 0 to 3
+/// contain a, b, c and d. Slots 1 and 3 are in the recent part, and slot 1 is also marked as an insertion. The index of
+/// a key in the packed part is its slot number minus the number of insertions before it. Key c in slot 2 is therefore
+/// at index 1 of the packed part.
 /// </remarks>
 sealed class LeafNode(long epoch) : IndexNode(epoch)
 {
-    /// <summary>A bit for each in <see cref="SlotSet"/>.</summary>
+    /// <summary>The maximum number of keys, which equals the number of bits in a <see cref="SlotSet"/>.</summary>
     public const int Capacity = 64;
 
-    const int RecentMax = 8;
+    const int MaxRecentKeys = 8;
 
     PackedKeys packed = PackedKeys.Empty;
     PackedKeys recent = PackedKeys.Empty;
     SlotSet recentSlots;
     SlotSet insertedSlots;
 
-    /// <summary>The older rows of the keys that have many, in their order. Copies of the node share the array: most
-    /// changes leave it as it is, and append to the older rows of their key.</summary>
+    /// <summary>
+    /// The histories that are too long to store inline, one array per key in key order. Copies of the node share the
+    /// outer array, because most changes only append to the history of one key.
+    /// </summary>
     byte[][] older = [];
     SlotSet olderSlots;
 
@@ -32,32 +36,33 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
 
     public override int Bytes => packed.Bytes.Length + recent.Bytes.Length;
 
-    public override int Room => Capacity;
+    public override int MaxSlots => Capacity;
 
-    public bool IsLarge => Count > 1 && Bytes > BytesMax;
+    public bool IsLarge => Count > 1 && Bytes > MaxBytes;
 
-    public bool HasRoomForRecent => recentSlots.Count < RecentMax;
+    public bool HasRecentCapacity => recentSlots.Count < MaxRecentKeys;
 
     public PackedKeys Packed => packed;
 
-    /// <summary>All keys in one part.</summary>
+    /// <summary>All keys of the leaf, merged into a single packed sequence.</summary>
     public PackedKeys Keys => recentSlots.IsEmpty ? packed : Pack(slabs: null);
 
-    /// <summary>The older rows that do not stand in the records, one after the other.</summary>
+    /// <summary>Appends the older rows that are not stored inline to <paramref name="to"/>, in key order.</summary>
     public void WriteOlder(List<byte> to)
     {
         for (var n = 0; n < older.Length; n++)
             to.AddRange(At(olderSlots.SlotOf(n)).Older.Bytes);
     }
 
-    /// <param name="olderRows">As <see cref="WriteOlder"/> wrote them.</param>
-    public static LeafNode Of(PackedKeys keys, ReadOnlySpan<byte> olderRows)
+    /// <summary>Creates a leaf from saved data.</summary>
+    /// <param name="olderRows">The output of <see cref="WriteOlder"/>.</param>
+    public static LeafNode FromSaved(PackedKeys keys, ReadOnlySpan<byte> olderRows)
     {
         var leaf = new LeafNode(epoch: 0) { packed = keys, Count = keys.Count };
         List<byte[]> older = [];
         for (var slot = 0; slot < leaf.Count && !olderRows.IsEmpty; slot++)
         {
-            if (keys.At(slot).Older.Count is not (> OlderRows.InRecordMax and var count))
+            if (keys.At(slot).Older.Count is not (> OlderRows.MaxInline and var count))
                 continue;
             older.Add(olderRows[..(count * OlderRow.Bytes)].ToArray());
             olderRows = olderRows[(count * OlderRow.Bytes)..];
@@ -68,9 +73,12 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         return leaf;
     }
 
-    public KeyEntry At(int slot) => PartOf(slot, out var there).At(there, OlderAt(slot));
+    public KeyEntry At(int slot) => PartOf(slot, out var indexInPart).At(indexInPart, OlderAt(slot));
 
-    /// <summary>The slot of the first key that is not below; found when it is that key.</summary>
+    /// <summary>
+    /// Returns the slot of the first key that is greater than or equal to <paramref name="key"/>, and whether it is an
+    /// exact match.
+    /// </summary>
     public int LowerBound(ReadOnlySpan<byte> key, out bool found)
     {
         if (recentSlots.IsEmpty)
@@ -80,13 +88,15 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         return found ? next : packed.LowerBound(key, out found) + insertedSlots.CountBelow(next);
     }
 
-    /// <summary>Like <see cref="Replace"/>, only where there is room for a recent change.</summary>
+    /// <summary>
+    /// Inserts a key. Like <see cref="Replace"/>, this method requires <see cref="HasRecentCapacity"/>.
+    /// </summary>
     public void Insert(int slot, ReadOnlySpan<byte> key, in KeyChange change, OlderRows rows)
     {
         recent = Recent.With(recentSlots.CountBelow(slot), replaced: 0, key, change, rows);
-        recentSlots = recentSlots.Opened(slot).With(slot);
-        insertedSlots = insertedSlots.Opened(slot).With(slot);
-        olderSlots = olderSlots.Opened(slot);
+        recentSlots = recentSlots.WithSlotInserted(slot).With(slot);
+        insertedSlots = insertedSlots.WithSlotInserted(slot).With(slot);
+        olderSlots = olderSlots.WithSlotInserted(slot);
         SetOlder(slot, rows.OwnArray);
         Count++;
         Entries++;
@@ -108,15 +118,15 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
     {
         if (!IsTombstone(slot))
             Live--;
-        Become(Keys.Without(slot));
+        ResetTo(Keys.Without(slot));
         SetOlder(slot, null);
-        olderSlots = olderSlots.Closed(slot);
+        olderSlots = olderSlots.WithSlotRemoved(slot);
         Count--;
         Entries--;
     }
 
-    /// <summary>Moves all keys into the slabs, as one part.</summary>
-    public void Repack(KeySlabs slabs) => Become(Pack(slabs));
+    /// <summary>Merges all keys into a single packed part that is allocated from the slabs.</summary>
+    public void Repack(KeySlabs slabs) => ResetTo(Pack(slabs));
 
     public override IndexNode Editable(long epoch) =>
         Epoch == epoch
@@ -135,7 +145,7 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
                 MaxMod = MaxMod,
             };
 
-    /// <summary>Moves the upper part, from the slot on, to a new leaf.</summary>
+    /// <summary>Moves the keys from <paramref name="slot"/> onward to a new leaf.</summary>
     public LeafNode SplitAt(int slot, KeySlabs slabs)
     {
         var (keys, olderLeft) = (Keys, olderSlots.CountBelow(slot));
@@ -146,18 +156,18 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
             olderSlots = olderSlots.From(slot),
             Count = Count - slot,
         };
-        Become(keys.Slice(0, slot, slabs));
+        ResetTo(keys.Slice(0, slot, slabs));
         (older, olderSlots, Count) = (older[..olderLeft], olderSlots.Below(slot), slot);
         Recount();
         right.Recount();
         return right;
     }
 
-    /// <summary>Takes over all slots of the right neighbour.</summary>
+    /// <summary>Appends all keys of the right sibling.</summary>
     public void Append(LeafNode right)
     {
-        Become(Keys.Followed(right.Keys));
-        (older, olderSlots) = ([.. older, .. right.older], olderSlots.Followed(Count, right.olderSlots));
+        ResetTo(Keys.Concat(right.Keys));
+        (older, olderSlots) = ([.. older, .. right.older], olderSlots.Concat(Count, right.olderSlots));
         Count += right.Count;
         Recount();
     }
@@ -173,25 +183,28 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         }
     }
 
-    /// <param name="there">The key's slot in that part.</param>
-    ref readonly PackedKeys PartOf(int slot, out int there)
+    /// <summary>Returns the part, packed or recent, that contains a slot.</summary>
+    /// <param name="indexInPart">The index of the key within that part.</param>
+    ref readonly PackedKeys PartOf(int slot, out int indexInPart)
     {
         if (recentSlots.Has(slot))
         {
-            there = recentSlots.CountBelow(slot);
+            indexInPart = recentSlots.CountBelow(slot);
             return ref recent;
         }
-        there = slot - insertedSlots.CountBelow(slot);
+        indexInPart = slot - insertedSlots.CountBelow(slot);
         return ref packed;
     }
 
-    bool IsTombstone(int slot) => PartOf(slot, out var there).IsTombstone(there);
+    bool IsTombstone(int slot) => PartOf(slot, out var indexInPart).IsTombstone(indexInPart);
 
-    /// <summary>It begins with the prefix of the other part: then both are put together by whole runs, not key by
-    /// key.</summary>
+    /// <summary>
+    /// The recently changed keys. They use the same common prefix as the packed keys, so that merging the two parts can
+    /// copy whole runs of keys at once.
+    /// </summary>
     PackedKeys Recent => recentSlots.IsEmpty ? PackedKeys.Pack([], packed.Prefix) : recent;
 
-    void Become(PackedKeys keys) =>
+    void ResetTo(PackedKeys keys) =>
         (packed, recent, recentSlots, insertedSlots) = (keys, PackedKeys.Empty, default, default);
 
     PackedKeys Pack(KeySlabs? slabs)
@@ -217,19 +230,19 @@ sealed class LeafNode(long epoch) : IndexNode(epoch)
         if (OlderAt(slot) == rows)
             return;
         var before = older.AsSpan(0, olderSlots.CountBelow(slot));
-        var behind = older.AsSpan(olderSlots.Has(slot) ? before.Length + 1 : before.Length);
-        older = rows is null ? [.. before, .. behind] : [.. before, rows, .. behind];
+        var after = older.AsSpan(olderSlots.Has(slot) ? before.Length + 1 : before.Length);
+        older = rows is null ? [.. before, .. after] : [.. before, rows, .. after];
         olderSlots = rows is null ? olderSlots.Without(slot) : olderSlots.With(slot);
     }
 
-    [InlineArray(2 * RecentMax + 1)]
+    [InlineArray(2 * MaxRecentKeys + 1)]
     struct Runs
     {
         KeyRun first;
     }
 }
 
-/// <summary>Some slots of a leaf.</summary>
+/// <summary>A set of leaf slots, stored as a bit mask.</summary>
 readonly record struct SlotSet(ulong Bits)
 {
     public bool IsEmpty => Bits == 0;
@@ -240,7 +253,10 @@ readonly record struct SlotSet(ulong Bits)
 
     public int CountBelow(int slot) => Below(slot).Count;
 
-    /// <summary>The slot that has so many below it; <see cref="LeafNode.Capacity"/> when there are no more.</summary>
+    /// <summary>
+    /// Returns the nth lowest slot in the set, counting from zero. Returns <see cref="LeafNode.Capacity"/> if the set
+    /// has too few slots.
+    /// </summary>
     public int SlotOf(int below)
     {
         var bits = Bits;
@@ -255,15 +271,23 @@ readonly record struct SlotSet(ulong Bits)
 
     public SlotSet Below(int slot) => slot == LeafNode.Capacity ? this : new(Bits & (1UL << slot) - 1);
 
-    /// <summary>Those from the slot on, which becomes the first.</summary>
+    /// <summary>Returns the slots from <paramref name="slot"/> onward, renumbered to start at zero.</summary>
     public SlotSet From(int slot) => new(Bits >> slot);
 
-    /// <summary>These, all below the slot, and the others from there on.</summary>
-    public SlotSet Followed(int slot, SlotSet by) => new(Bits | by.Bits << slot);
+    /// <summary>
+    /// Returns the union of this set and another set whose slot numbers are increased by the <paramref name="slot"/>
+    /// argument. All slot numbers in this set must be less than that argument.
+    /// </summary>
+    public SlotSet Concat(int slot, SlotSet other) => new(Bits | other.Bits << slot);
 
-    /// <summary>With a new slot there, which is not among them.</summary>
-    public SlotSet Opened(int slot) => Below(slot).Followed(slot, new(From(slot).Bits << 1));
+    /// <summary>
+    /// Returns a copy of the set in which the slots at or after the given position are shifted up by one. The new slot
+    /// is not in the set.
+    /// </summary>
+    public SlotSet WithSlotInserted(int slot) => Below(slot).Concat(slot, new(From(slot).Bits << 1));
 
-    /// <summary>The slot is gone, and those behind it move down.</summary>
-    public SlotSet Closed(int slot) => Below(slot).Followed(slot, new(From(slot).Bits >> 1));
+    /// <summary>
+    /// Returns a copy of the set in which the given slot is removed and all later slots are shifted down by one.
+    /// </summary>
+    public SlotSet WithSlotRemoved(int slot) => Below(slot).Concat(slot, new(From(slot).Bits >> 1));
 }

@@ -3,72 +3,83 @@ using System.Runtime.InteropServices;
 namespace Store.State;
 
 /// <summary>
-/// Keys and values with their history, as the single writer sees them. Changes of one command share a main revision,
-/// which is taken by the first of them; <see cref="End"/> closes the command. Rows go to the batch of the running
-/// apply.
+/// Implements the write path of the multi-version key-value store. All changes of one command share a main revision,
+/// which is allocated when the command makes its first change. <see cref="EndCommand"/> completes the command. New rows
+/// are added to the current engine batch.
 /// </summary>
-/// <param name="batchBytesMax">See <see cref="StateOptions.BatchBytesMax"/>.</param>
-sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchBytesMax)
+/// <param name="maxBatchBytes">See <see cref="StateOptions.MaxBatchBytes"/>.</param>
+sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchBytes)
 {
-    /// <summary>A list that has held more changes is not kept for the next apply.</summary>
-    const int ChangesKeptMax = 4_096;
+    /// <summary>
+    /// The size above which the change list is discarded instead of being reused for the next batch of entries.
+    /// </summary>
+    const int MaxRetainedChanges = 4_096;
 
-    /// <summary>Clients can compact faster than rows are deleted. Only the latest are remembered for hashing.</summary>
-    const int CompactionsKeptMax = 16;
+    /// <summary>
+    /// The maximum number of pending compactions that are retained for computing hashes. A limit is needed because
+    /// clients can request compactions faster than rows are deleted.
+    /// </summary>
+    const int MaxRetainedCompactions = 16;
 
     readonly KeyIndex index = new();
     readonly PendingRows rows = new(published.Rows, published.Cache);
 
-    /// <summary>Of the running apply.</summary>
+    /// <summary>The changes made by the batch of entries that is being applied.</summary>
     List<TailChange> changes = [];
 
-    /// <summary>The newest revision, without the changes of the open command.</summary>
+    /// <summary>The latest revision, excluding the changes of the current command.</summary>
     public long Revision { get; private set; } = StateMetadata.New.Revision;
 
     public long Compacted { get; private set; } = StateMetadata.New.Compacted;
 
-    /// <summary>Those of which nothing was deleted yet.</summary>
+    /// <summary>The compactions for which no rows have been physically deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; private set; } = [];
 
     public SpaceUsage Space { get; private set; }
 
-    /// <summary>Changes in the open command so far.</summary>
+    /// <summary>The number of changes that the current command has made so far.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>Since the start, with those that the start has read.</summary>
+    /// <summary>The number of rows indexed by this instance, including the rows read at startup.</summary>
     public long RowsIndexed { get; private set; }
 
-    /// <summary>The revision of the saved index that the start has used; zero when it has read all rows.</summary>
-    public long IndexFoundAt { get; private set; }
+    /// <summary>
+    /// The revision of the saved index that was loaded at startup, or zero if the index was built from all rows.
+    /// </summary>
+    public long SavedIndexRevision { get; private set; }
 
-    /// <summary>Keys and values of every put since the start.</summary>
+    /// <summary>The total size of the keys and values put since startup, in bytes.</summary>
     public long TotalPutBytes { get; private set; }
 
-    /// <summary>Estimated memory of the index and of the keys' attachments to leases.</summary>
+    /// <summary>The estimated memory usage of the index and the lease attachments, in bytes.</summary>
     public long ResidentBytes { get; private set; }
 
     /// <inheritdoc cref="StateView.HistoryBytes"/>
     public long HistoryBytes { get; private set; }
 
-    /// <summary>Rows and previous values that the running apply keeps for watchers, also those written ahead.</summary>
+    /// <summary>
+    /// The size of the rows and previous values that the current batch retains for watchers, in bytes. It includes rows
+    /// that <see cref="WriteRowsEarly"/> has already written to the engine.
+    /// </summary>
     public long ChangeBytes { get; private set; }
 
     public long CachedBytes => Cache.Bytes;
 
     ValueCache Cache => published.Cache;
 
-    /// <summary>What the open command sees, its own changes included.</summary>
+    /// <summary>A reader for the current command, which sees the command's own changes.</summary>
     public RangeReader Reader => new(index.Root, Changes > 0 ? Revision + 1 : Revision, Compacted, rows);
 
     public KeyEntry? Find(ReadOnlySpan<byte> key) => index.Find(key) is { Tombstone: false } entry ? entry : null;
 
-    /// <summary>The encoded row of a live key.</summary>
+    /// <summary>Returns the encoded row of a live key.</summary>
     public ReadOnlyMemory<byte> RowOf(in KeyEntry entry) => rows.Load(entry.Id)!.Value;
 
-    /// <summary>The row of an earlier change that compaction has left.</summary>
+    /// <summary>Returns the encoded row of an earlier change that has not been compacted.</summary>
     public ReadOnlyMemory<byte> RowOf(RowId id) => rows.Load(id)!.Value;
 
-    /// <param name="previous">The live entry that this put replaces, null when there is none.</param>
+    /// <summary>Puts a key.</summary>
+    /// <param name="previous">The live entry that the put replaces, or <c>null</c> if the key is new.</param>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, out KeyEntry? previous)
     {
         var old = index.Find(key);
@@ -92,7 +103,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
         };
         TotalPutBytes += key.Length + value.Length;
         Record(id, row.Bytes, previous);
-        Succeed(old, key, id, fields, tombstone: false);
+        IndexChange(old, key, id, fields, tombstone: false);
         Cache.Add(row);
     }
 
@@ -105,12 +116,14 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
         var row = Row.Encode(fields, tombstone: true, old.Id, Space.SupersededBytes);
         Space = Space with { SupersededBytes = Space.SupersededBytes + old.Cost };
         Record(id, row, old);
-        Succeed(index.Find(key), key, id, fields, tombstone: true);
+        IndexChange(index.Find(key), key, id, fields, tombstone: true);
     }
 
-    /// <summary>Closes the command: its changes become the next revision and are handed to watchers with the next
-    /// view.</summary>
-    public void End()
+    /// <summary>
+    /// Completes the current command. Its changes become the next revision and are delivered to watchers with the next
+    /// view.
+    /// </summary>
+    public void EndCommand()
     {
         if (Changes == 0)
             return;
@@ -118,24 +131,34 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
         Changes = 0;
     }
 
-    /// <summary>The batch is in the engine.</summary>
-    public void Written()
+    /// <summary>
+    /// Records that the batch has been written to the engine and publishes its changes to the event tail.
+    /// </summary>
+    public void OnBatchWritten()
     {
         rows.Clear();
-        published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TakenBytes);
-        if (changes.Count > ChangesKeptMax)
+        published.Tail.Add(CollectionsMarshal.AsSpan(changes), Cache.TotalAllocatedBytes);
+        if (changes.Count > MaxRetainedChanges)
             changes = [];
         changes.Clear();
         ChangeBytes = 0;
     }
 
-    /// <summary>A root for readers; the writer copies from here on.</summary>
+    /// <summary>
+    /// Returns an immutable index root for readers. Later writes copy nodes instead of modifying them.
+    /// </summary>
     public IndexNode Freeze() => index.Freeze();
 
-    /// <summary>Takes up what readers missed. Cheap when there is nothing.</summary>
+    /// <summary>
+    /// Adds rows to the cache after readers had to load them from the engine. The call is cheap if there were no cache
+    /// misses.
+    /// </summary>
     public void RefreshCache() => published.Missed.MoveTo(Cache, index);
 
-    /// <summary>Logical compaction: at once and the same on all members. Errors: Compacted, FutureRevision.</summary>
+    /// <summary>
+    /// Performs logical compaction, which takes effect immediately and identically on all members. Can return
+    /// <c>Compacted</c> or <c>FutureRevision</c>.
+    /// </summary>
     public StoreError Compact(long revision)
     {
         if (revision <= Compacted)
@@ -143,23 +166,25 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
         if (revision > Revision)
             return StoreError.FutureRevision;
         Space = Space with { CompactedBytes = SupersededUpTo(revision) };
-        Compactions = [.. Compactions.TakeLast(CompactionsKeptMax - 1), new(new(Compacted), new(revision))];
+        Compactions = [.. Compactions.TakeLast(MaxRetainedCompactions - 1), new(new(Compacted), new(revision))];
         Compacted = revision;
         return StoreError.None;
     }
 
-    /// <summary>From here on rows are deleted for them.</summary>
+    /// <summary>Clears <see cref="Compactions"/> because their rows are about to be deleted.</summary>
     public void BeginDeleting() => Compactions = [];
 
-    /// <summary>Forgets in memory what compaction at the revision deletes of the key.</summary>
+    /// <summary>
+    /// Removes the revisions of a key from the index that a compaction to the given revision discards.
+    /// </summary>
     public void Trim(ReadOnlySpan<byte> key, long revision)
     {
         if (index.Find(key) is not { } entry)
             return;
-        if (entry.IsGoneAfter(revision))
+        if (entry.IsRemovedByCompaction(revision))
         {
-            ResidentBytes -= ResidentCost.OfKey(entry);
-            HistoryBytes -= ResidentCost.OfHistory(entry);
+            ResidentBytes -= ResidentCost.ForKey(entry);
+            HistoryBytes -= ResidentCost.ForHistory(entry);
             index.Remove(key);
             return;
         }
@@ -168,16 +193,18 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
             Set(entry, key, entry.Change, older);
     }
 
-    /// <summary>Starts from what the engine holds: the saved index if it is of use, and the rows since then in the
-    /// order in which they were written.</summary>
+    /// <summary>
+    /// Rebuilds the index from the engine. Loads the saved index if it is usable, and then indexes the later rows in
+    /// revision order.
+    /// </summary>
     /// <param name="deletedUpTo">See <see cref="Compactor.Reached"/>.</param>
     public void Restore(in StateMetadata state, long deletedUpTo, LeaseTable leases)
     {
         (Revision, Compacted, Space) = (state.Revision, state.Compacted, state.Space);
         var from = Array.Empty<byte>();
-        if (SavedIndex.Read(published.Engine.Saved(), (deletedUpTo, Revision)) is { } saved)
+        if (SavedIndex.Read(published.Engine.ReadSaved(), (deletedUpTo, Revision)) is { } saved)
         {
-            IndexFoundAt = saved.Revision;
+            SavedIndexRevision = saved.Revision;
             index.Load(saved.Leaves);
             from = Row.EngineKey(new(new(saved.Revision + 1), 0));
         }
@@ -186,11 +213,11 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
             var (id, row) = (Row.ReadKey(key), Row.Checked(value));
             if (id.Main.Value > Revision)
             {
-                ForgetRowsAhead();
+                DeleteIncompleteRows();
                 break;
             }
             var fields = Row.Fields(row);
-            Succeed(index.Find(fields.Key), fields.Key, id, fields, Row.IsTombstone(row));
+            IndexChange(index.Find(fields.Key), fields.Key, id, fields, Row.IsTombstone(row));
         }
         var restored = new RestoredKeys(leases, Compacted, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
@@ -200,18 +227,22 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
     }
 
     /// <summary>
-    /// One command may change millions of keys. Its rows need not wait in memory: nobody looks at rows of a revision
-    /// that the state has not reached. When the member ends before it does, the log brings the command again, and
-    /// <see cref="ForgetRowsAhead"/> makes sure that nothing else is left of the first time.
+    /// Writes the pending rows before the command completes, so that a command with millions of changes does not buffer
+    /// them all. This is safe because readers never access revisions that have not been published yet. If the member
+    /// crashes before the command completes, the command is replayed from the Raft log, and
+    /// <see cref="DeleteIncompleteRows"/> removes the rows of the first attempt.
     /// </summary>
-    void WriteRowsAhead()
+    void WriteRowsEarly()
     {
-        published.Engine.Write(batch.Writes.Take(Table.Revisions));
+        published.Engine.Write(batch.Writes.Extract(Table.Revisions));
         rows.Clear();
     }
 
-    /// <summary>With the next batch: who opens the state only to read it must not write.</summary>
-    void ForgetRowsAhead() =>
+    /// <summary>
+    /// Deletes the rows of an incomplete command. The deletion is deferred to the next batch, because the state may
+    /// have been opened in read-only mode.
+    /// </summary>
+    void DeleteIncompleteRows() =>
         batch.Writes.DeleteRange(
             Table.Revisions,
             Row.EngineKey(new(new(Revision + 1), 0)),
@@ -222,7 +253,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
     {
         if (revision == Revision)
             return Space.SupersededBytes;
-        // No change has revision 1: the first one is 2.
+        // Revision 1 has no changes. The first change has revision 2.
         return revision < StateMetadata.New.Revision
             ? 0
             : Row.SupersededBytes(rows.Load(new(new(revision + 1), 0))!.Value.Span);
@@ -231,13 +262,13 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
     RowId NextId() => new(new(Revision + 1), Changes);
 
     /// <summary>
-    /// The key's next change. A tombstone below the compacted revision may be deleted physically here and not yet
-    /// there: it is history nowhere.
+    /// Adds a key's next change to the index. A tombstone below the compacted revision is dropped from the history,
+    /// because some members may have physically deleted it already.
     /// </summary>
-    void Succeed(KeyEntry? old, ReadOnlySpan<byte> key, RowId id, in KeyValueFields fields, bool tombstone)
+    void IndexChange(KeyEntry? old, ReadOnlySpan<byte> key, RowId id, in KeyValueFields fields, bool tombstone)
     {
         var older =
-            old is { } entry && !entry.IsGoneAfter(Compacted)
+            old is { } entry && !entry.IsRemovedByCompaction(Compacted)
                 ? entry.Older.With(new(entry.Id, entry.Tombstone))
                 : default;
         RowsIndexed++;
@@ -246,8 +277,8 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
 
     void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
-        ResidentBytes += ResidentCost.OfKey(key.Length, older.Count, change) - ResidentCost.OfKey(old);
-        HistoryBytes += ResidentCost.OfHistory(key.Length, older.Count, change) - ResidentCost.OfHistory(old);
+        ResidentBytes += ResidentCost.ForKey(key.Length, older.Count, change) - ResidentCost.ForKey(old);
+        HistoryBytes += ResidentCost.ForHistory(key.Length, older.Count, change) - ResidentCost.ForHistory(old);
         index.Set(key, change, older);
     }
 
@@ -255,18 +286,20 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
     {
         batch.Put(Table.Revisions, Row.EngineKey(id), row);
         rows.Add(id, row);
-        if (batch.Writes.SizeBytes > batchBytesMax)
-            WriteRowsAhead();
+        if (batch.Writes.SizeBytes > maxBatchBytes)
+            WriteRowsEarly();
         var superseded = previous is { } entry ? Cache.Supersede(entry.Id) : null;
-        // What the same transaction has put is nobody's previous value.
+        // A value put earlier in the same transaction is never reported as a previous value.
         var previousRow = previous?.Main == id.Main.Value ? default : superseded.GetValueOrDefault();
         changes.Add(new(id, row, previousRow));
         ChangeBytes += row.Length + previousRow.Length;
         Changes++;
     }
 
-    /// <param name="compactedKeys">Gets those of which compaction has deleted something since the index was
-    /// saved.</param>
+    /// <summary>Rebuilds lease attachments and memory accounting from the index.</summary>
+    /// <param name="compactedKeys">
+    /// Receives the keys whose history has been compacted since the index was saved.
+    /// </param>
     struct RestoredKeys(LeaseTable leases, long compacted, List<byte[]> compactedKeys) : IEntryVisitor
     {
         public readonly List<byte[]> Compacted => compactedKeys;
@@ -277,16 +310,17 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long batchByte
 
         public bool Visit(in KeyEntry entry)
         {
-            ResidentBytes += ResidentCost.OfKey(entry);
-            HistoryBytes += ResidentCost.OfHistory(entry);
+            ResidentBytes += ResidentCost.ForKey(entry);
+            HistoryBytes += ResidentCost.ForHistory(entry);
             if (entry.Change.Lease != 0)
                 leases.Attach(new(entry.Change.Lease), entry.Key);
-            if (entry.IsGoneAfter(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)
+            if (entry.IsRemovedByCompaction(compacted) || entry.OlderAfter(compacted).Count < entry.Older.Count)
                 compactedKeys.Add(entry.Key);
             return true;
         }
     }
 }
 
-/// <param name="Before">What was compacted until then; -1 for nothing.</param>
+/// <summary>A logical compaction.</summary>
+/// <param name="Before">The previous compacted revision, or -1 for the first compaction.</param>
 public readonly record struct Compaction(Revision Before, Revision At);

@@ -5,7 +5,10 @@ namespace Store.State;
 /// <summary>An earlier change of a key that compaction has not removed yet.</summary>
 readonly record struct OlderRow(RowId Id, bool Tombstone)
 {
-    /// <summary>The main revision, then the sub with the tombstone as its sign.</summary>
+    /// <summary>
+    /// The encoded size, which covers the main revision and the sub revision. The sign bit of the sub revision marks a
+    /// tombstone.
+    /// </summary>
     public const int Bytes = 12;
 
     public long Main => Id.Main.Value;
@@ -24,34 +27,34 @@ readonly record struct OlderRow(RowId Id, bool Tombstone)
 }
 
 /// <summary>
-/// The earlier changes of a key, in ascending order. A few stand in the key's record: an array for each of millions of
-/// keys would be too much for the garbage collector. More have an array of their own. Entries of the same key share it,
-/// and each sees the first so many: the history of a state machine never branches, so the next entry may append behind
-/// what this one sees.
+/// The earlier changes of a key, in ascending order. A short history is stored inline in the key's record, because one
+/// array per key would overload the garbage collector when there are millions of keys. A longer history uses a separate
+/// array, which all versions of the key's entry share. Each version sees a prefix of that array. A key's history never
+/// branches, so a newer version can safely append to the array.
 /// </summary>
 readonly struct OlderRows(byte[]? memory, int start, int count)
 {
-    public const int InRecordMax = 8;
+    public const int MaxInline = 8;
 
     public int Count => count;
 
     public ReadOnlySpan<byte> Bytes => memory.AsSpan(start, count * OlderRow.Bytes);
 
-    /// <summary>Null for so few that they stand in the record.</summary>
-    public byte[]? OwnArray => count > InRecordMax ? memory : null;
+    /// <summary>The separate array, or <c>null</c> if the rows are stored inline.</summary>
+    public byte[]? OwnArray => count > MaxInline ? memory : null;
 
     public OlderRow this[int index] => OlderRow.Read(Bytes[(index * OlderRow.Bytes)..]);
 
     public OlderRows With(OlderRow next)
     {
-        var (longer, used) = (OwnArray, Bytes.Length);
-        if (longer is null || longer.Length == used)
+        var (array, used) = (OwnArray, Bytes.Length);
+        if (array is null || array.Length == used)
         {
-            longer = new byte[count < InRecordMax ? used + OlderRow.Bytes : used * 2];
-            Bytes.CopyTo(longer);
+            array = new byte[count < MaxInline ? used + OlderRow.Bytes : used * 2];
+            Bytes.CopyTo(array);
         }
-        next.Write(longer.AsSpan(used));
-        return new(longer, 0, count + 1);
+        next.Write(array.AsSpan(used));
+        return new(array, 0, count + 1);
     }
 
     public OlderRows From(int first) =>
@@ -59,7 +62,7 @@ readonly struct OlderRows(byte[]? memory, int start, int count)
         : first == count ? default
         : new(Bytes[(first * OlderRow.Bytes)..].ToArray(), 0, count - first);
 
-    /// <summary>The last one at or before the revision; -1 when there is none.</summary>
+    /// <summary>Returns the index of the last row at or before the revision, or -1 if no such row exists.</summary>
     public int LastAt(long revision)
     {
         int low = 0,

@@ -5,28 +5,37 @@ using System.Runtime.InteropServices;
 namespace Store.State;
 
 /// <summary>
-/// Up to <see cref="LeafNode.Capacity"/> keys in order, each with its newest change, in bytes that never change. What
-/// all keys begin with stands there once.
+/// An immutable, prefix-compressed encoding of up to <see cref="LeafNode.Capacity"/> sorted keys and their latest
+/// changes.
 /// </summary>
 /// <remarks>
-/// bytes 0-3   keys                                (numbers of four bytes are little-endian)
-/// bytes 4-7   length of the common beginning
-/// then        where the record of each key begins, 4 bytes each
-/// then        the common beginning
-/// then        the records: varint length and bytes of the key's rest; flags; varints: main revision, main - create
-///             revision, version, length of the value, and as the flags say sub, lease and number of older rows;
-///             the older rows if they are few (<see cref="OlderRows"/>)
+/// Four-byte integers are little-endian.
+/// <code>
+///   bytes 0-3   number of keys
+///   bytes 4-7   length of the common prefix
+///   then        offset of each key's record, 4 bytes each
+///   then        common prefix
+///   then        records, each consisting of:
+///                 key suffix (varint length and bytes)
+///                 flags
+///                 varints: main revision, main minus create revision, version, value length
+///                 varints, if flagged: sub revision, lease, number of older rows
+///                 older rows, if they are stored inline (see OlderRows)
+/// </code>
 /// </remarks>
 readonly struct PackedKeys(byte[] memory, int start, int length)
 {
     const int HeaderBytes = 8;
-    const int PlaceBytes = 4;
+    const int OffsetBytes = 4;
 
-    /// <summary>Five varints of 64 bits, three of 32 bits, the flags, and older rows.</summary>
-    const int NumbersBytesMax = 5 * 10 + 3 * 5 + 1 + OlderRows.InRecordMax * OlderRow.Bytes;
+    /// <summary>
+    /// The maximum size of a record without its key: five 64-bit varints, three 32-bit varints, the flags and the
+    /// inline older rows.
+    /// </summary>
+    const int MaxNumbersBytes = 5 * 10 + 3 * 5 + 1 + OlderRows.MaxInline * OlderRow.Bytes;
 
     [Flags]
-    enum Has : byte
+    enum RecordFlags : byte
     {
         None = 0,
         Tombstone = 1,
@@ -42,19 +51,24 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
 
     public ReadOnlySpan<byte> Bytes => new(memory, start, length);
 
-    /// <summary>Where they stand, perhaps with those of other leaves.</summary>
+    /// <summary>The underlying array, which may be shared with other leaves.</summary>
     public byte[] Memory => memory;
 
     public int Count => BinaryPrimitives.ReadInt32LittleEndian(Bytes);
 
     int PrefixBytes => BinaryPrimitives.ReadInt32LittleEndian(Bytes[4..]);
 
-    /// <summary>Both processors that the store is built for are little-endian.</summary>
-    ReadOnlySpan<int> Places => MemoryMarshal.Cast<byte, int>(Bytes.Slice(HeaderBytes, Count * PlaceBytes));
+    /// <summary>
+    /// The record offsets. The cast is valid because both supported CPU architectures are little-endian.
+    /// </summary>
+    ReadOnlySpan<int> Offsets => MemoryMarshal.Cast<byte, int>(Bytes.Slice(HeaderBytes, Count * OffsetBytes));
 
-    public ReadOnlySpan<byte> Prefix => Bytes.Slice(HeaderBytes + Count * PlaceBytes, PrefixBytes);
+    public ReadOnlySpan<byte> Prefix => Bytes.Slice(HeaderBytes + Count * OffsetBytes, PrefixBytes);
 
-    /// <summary>The slot of the first key that is not below; found when it is that key.</summary>
+    /// <summary>
+    /// Returns the slot of the first key that is greater than or equal to <paramref name="key"/>, and whether it is an
+    /// exact match.
+    /// </summary>
     public int LowerBound(ReadOnlySpan<byte> key, out bool found)
     {
         found = false;
@@ -63,13 +77,13 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         var order = prefix[..shared].SequenceCompareTo(key[..shared]);
         if (order != 0 || key.Length < prefix.Length)
             return order < 0 ? Count : 0;
-        var rest = key[prefix.Length..];
+        var suffix = key[prefix.Length..];
         int low = 0,
             high = Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            order = RestAt(middle, out _).SequenceCompareTo(rest);
+            order = SuffixAt(middle, out _).SequenceCompareTo(suffix);
             if (order == 0)
             {
                 found = true;
@@ -83,32 +97,37 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
         return low;
     }
 
-    public byte[] KeyAt(int slot) => [.. Prefix, .. RestAt(slot, out _)];
+    public byte[] KeyAt(int slot) => [.. Prefix, .. SuffixAt(slot, out _)];
 
-    /// <param name="older">The array of its older rows, if it has one; not looked at here.</param>
+    /// <summary>Decodes the entry in a slot.</summary>
+    /// <param name="older">
+    /// The key's separate array of older rows, if it has one. It is passed through without being read.
+    /// </param>
     public KeyEntry At(int slot, byte[]? older = null)
     {
-        var rest = RestAt(slot, out var at);
-        var has = (Has)memory[start + at++];
-        var main = Number(ref at);
-        var create = main - Number(ref at);
-        var version = Number(ref at);
-        var valueBytes = (int)Number(ref at);
-        var sub = has.HasFlag(Has.Sub) ? (int)Number(ref at) : 0;
-        var lease = has.HasFlag(Has.Lease) ? Number(ref at) : 0;
-        var olderCount = has.HasFlag(Has.Older) ? (int)Number(ref at) : 0;
-        var tombstone = has.HasFlag(Has.Tombstone);
+        var suffix = SuffixAt(slot, out var at);
+        var flags = (RecordFlags)memory[start + at++];
+        var main = ReadVarint(ref at);
+        var create = main - ReadVarint(ref at);
+        var version = ReadVarint(ref at);
+        var valueBytes = (int)ReadVarint(ref at);
+        var sub = flags.HasFlag(RecordFlags.Sub) ? (int)ReadVarint(ref at) : 0;
+        var lease = flags.HasFlag(RecordFlags.Lease) ? ReadVarint(ref at) : 0;
+        var olderCount = flags.HasFlag(RecordFlags.Older) ? (int)ReadVarint(ref at) : 0;
+        var tombstone = flags.HasFlag(RecordFlags.Tombstone);
         return new(this, slot)
         {
-            KeyBytes = PrefixBytes + rest.Length,
+            KeyBytes = PrefixBytes + suffix.Length,
             Change = new(new(new(main), sub), tombstone ? 0 : create, version, lease, valueBytes, tombstone),
-            Older =
-                olderCount > OlderRows.InRecordMax ? new(older, 0, olderCount) : new(memory, start + at, olderCount),
+            Older = olderCount > OlderRows.MaxInline ? new(older, 0, olderCount) : new(memory, start + at, olderCount),
         };
     }
 
-    /// <summary>With the key in place of those in the slots, or before the slot when there are none.</summary>
-    /// <param name="replaced">0 or 1.</param>
+    /// <summary>
+    /// Returns a copy with the given key added. The key is either inserted at <paramref name="slot"/> or replaces the
+    /// key at that position.
+    /// </summary>
+    /// <param name="replaced">1 to replace the existing key, or 0 to insert.</param>
     public PackedKeys With(int slot, int replaced, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)
     {
         if (!key.StartsWith(Prefix))
@@ -116,86 +135,95 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
             var common = Prefix[..Prefix.CommonPrefixLength(key)];
             return Pack([new(this, 0, Count)], common).With(slot, replaced, key, change, older);
         }
-        var rest = key[PrefixBytes..];
-        Span<byte> numbers = stackalloc byte[NumbersBytesMax];
+        var suffix = key[PrefixBytes..];
+        Span<byte> numbers = stackalloc byte[MaxNumbersBytes];
         numbers = numbers[..Write(numbers, change, older)];
-        var recordBytes = Varint.Size((ulong)rest.Length) + rest.Length + numbers.Length;
+        var recordBytes = Varint.Size((ulong)suffix.Length) + suffix.Length + numbers.Length;
         var spliced = Splice(slot, replaced, recordBytes, out var record);
-        Varint.Write(ref record, (ulong)rest.Length);
-        rest.CopyTo(record);
-        numbers.CopyTo(record[rest.Length..]);
+        Varint.Write(ref record, (ulong)suffix.Length);
+        suffix.CopyTo(record);
+        numbers.CopyTo(record[suffix.Length..]);
         return spliced;
     }
 
     public PackedKeys Without(int slot) => Splice(slot, removed: 1, addedBytes: -1, out _);
 
-    /// <summary>The keys of the slots from one up to another, which is not among them.</summary>
+    /// <summary>Returns the keys in the slots [from, to).</summary>
     public PackedKeys Slice(int from, int to, KeySlabs slabs) =>
-        from == to ? Empty : Pack([new(this, from, to)], CommonOf(KeyAt(from), KeyAt(to - 1)), slabs);
+        from == to ? Empty : Pack([new(this, from, to)], CommonPrefix(KeyAt(from), KeyAt(to - 1)), slabs);
 
-    public PackedKeys Followed(PackedKeys by)
+    public PackedKeys Concat(PackedKeys other)
     {
-        if (Count == 0 || by.Count == 0)
-            return Count == 0 ? by : this;
-        return Pack([new(this, 0, Count), new(by, 0, by.Count)], CommonOf(KeyAt(0), by.KeyAt(by.Count - 1)));
+        if (Count == 0 || other.Count == 0)
+            return Count == 0 ? other : this;
+        return Pack(
+            [new(this, 0, Count), new(other, 0, other.Count)],
+            CommonPrefix(KeyAt(0), other.KeyAt(other.Count - 1))
+        );
     }
 
-    public static ReadOnlySpan<byte> CommonOf(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
+    public static ReadOnlySpan<byte> CommonPrefix(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
         one[..one.CommonPrefixLength(other)];
 
-    /// <param name="prefix">What all the keys begin with.</param>
-    /// <param name="slabs">Where the bytes go; null: into an array of their own.</param>
+    /// <summary>Packs runs of keys into one encoding.</summary>
+    /// <param name="prefix">A prefix that all of the keys share.</param>
+    /// <param name="slabs">The allocator to use, or <c>null</c> to allocate a dedicated array.</param>
     public static PackedKeys Pack(ReadOnlySpan<KeyRun> runs, ReadOnlySpan<byte> prefix, KeySlabs? slabs = null)
     {
         var (count, size) = (0, HeaderBytes + prefix.Length);
         foreach (var (keys, from, to) in runs)
         {
             count += to - from;
-            size += (to - from) * PlaceBytes + keys.RecordsBytes(from, to, prefix.Length);
+            size += (to - from) * OffsetBytes + keys.RecordsBytes(from, to, prefix.Length);
         }
-        var target = slabs?.Take(size) ?? new byte[size];
+        var target = slabs?.Allocate(size) ?? new byte[size];
         var packed = target.AsSpan();
         BinaryPrimitives.WriteInt32LittleEndian(packed, count);
         BinaryPrimitives.WriteInt32LittleEndian(packed[4..], prefix.Length);
-        var places = MemoryMarshal.Cast<byte, int>(packed.Slice(HeaderBytes, count * PlaceBytes));
-        var at = HeaderBytes + count * PlaceBytes;
+        var offsets = MemoryMarshal.Cast<byte, int>(packed.Slice(HeaderBytes, count * OffsetBytes));
+        var at = HeaderBytes + count * OffsetBytes;
         prefix.CopyTo(packed[at..]);
         at += prefix.Length;
         foreach (var (keys, from, to) in runs)
         {
-            at = keys.CopyRecords(from, prefix.Length, places[..(to - from)], packed, at);
-            places = places[(to - from)..];
+            at = keys.CopyRecords(from, prefix.Length, offsets[..(to - from)], packed, at);
+            offsets = offsets[(to - from)..];
         }
         return new(target.Array!, target.Offset, size);
     }
 
-    /// <summary>Behind a common beginning of this length.</summary>
+    /// <summary>
+    /// Returns the size of the records in the slots [from, to) when they are encoded with the given prefix length.
+    /// </summary>
     int RecordsBytes(int from, int to, int prefixBytes)
     {
         if (prefixBytes == PrefixBytes)
-            return Place(to) - Place(from);
+            return OffsetOf(to) - OffsetOf(from);
         var size = 0;
         for (var slot = from; slot < to; slot++)
             size += RecordBytes(slot, prefixBytes);
         return size;
     }
 
-    /// <param name="places">Of the copies: as many records are copied.</param>
-    /// <returns>Where they end.</returns>
-    int CopyRecords(int from, int prefixBytes, Span<int> places, Span<byte> target, int at)
+    /// <summary>Copies records to the target buffer.</summary>
+    /// <param name="offsets">
+    /// Receives the offsets of the copies. Its length determines how many records are copied.
+    /// </param>
+    /// <returns>The offset after the last copied record.</returns>
+    int CopyRecords(int from, int prefixBytes, Span<int> offsets, Span<byte> target, int at)
     {
         if (prefixBytes == PrefixBytes)
         {
-            var (first, end) = (Place(from), Place(from + places.Length));
-            var old = Places[from..];
-            for (var i = 0; i < places.Length; i++)
-                places[i] = old[i] - first + at;
+            var (first, end) = (OffsetOf(from), OffsetOf(from + offsets.Length));
+            var old = Offsets[from..];
+            for (var i = 0; i < offsets.Length; i++)
+                offsets[i] = old[i] - first + at;
             Bytes[first..end].CopyTo(target[at..]);
             return at + end - first;
         }
-        for (var i = 0; i < places.Length; i++)
+        for (var i = 0; i < offsets.Length; i++)
         {
-            places[i] = at;
+            offsets[i] = at;
             CopyRecord(from + i, prefixBytes, target[at..]);
             at += RecordBytes(from + i, prefixBytes);
         }
@@ -204,92 +232,97 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
 
     int RecordBytes(int slot, int prefixBytes)
     {
-        var rest = RestAt(slot, out var numbers);
-        var restBytes = PrefixBytes + rest.Length - prefixBytes;
-        return Varint.Size((ulong)restBytes) + restBytes + End(slot) - numbers;
+        var suffix = SuffixAt(slot, out var numbers);
+        var suffixBytes = PrefixBytes + suffix.Length - prefixBytes;
+        return Varint.Size((ulong)suffixBytes) + suffixBytes + End(slot) - numbers;
     }
 
-    /// <summary>The record as it is behind another common beginning.</summary>
+    /// <summary>Copies one record and re-encodes it for a different prefix length.</summary>
     void CopyRecord(int slot, int prefixBytes, Span<byte> target)
     {
-        var rest = RestAt(slot, out var numbers);
+        var suffix = SuffixAt(slot, out var numbers);
         var prefix = Prefix;
-        Varint.Write(ref target, (ulong)(prefix.Length + rest.Length - prefixBytes));
-        // A longer beginning than before takes some of the rest, a shorter one gives some back.
-        var given = prefixBytes < prefix.Length ? prefix[prefixBytes..] : default;
-        rest = rest[Math.Max(0, prefixBytes - prefix.Length)..];
-        given.CopyTo(target);
-        rest.CopyTo(target[given.Length..]);
-        Bytes[numbers..End(slot)].CopyTo(target[(given.Length + rest.Length)..]);
+        Varint.Write(ref target, (ulong)(prefix.Length + suffix.Length - prefixBytes));
+        // A longer prefix removes bytes from the suffix, and a shorter prefix adds bytes to it.
+        var prefixRemainder = prefixBytes < prefix.Length ? prefix[prefixBytes..] : default;
+        suffix = suffix[Math.Max(0, prefixBytes - prefix.Length)..];
+        prefixRemainder.CopyTo(target);
+        suffix.CopyTo(target[prefixRemainder.Length..]);
+        Bytes[numbers..End(slot)].CopyTo(target[(prefixRemainder.Length + suffix.Length)..]);
     }
 
-    /// <summary>Makes room for one record in place of others; none for -1 bytes.</summary>
+    /// <summary>
+    /// Returns a copy in which <paramref name="removed"/> records are replaced with space for one new record. No space
+    /// is added if <paramref name="addedBytes"/> is -1.
+    /// </summary>
     PackedKeys Splice(int slot, int removed, int addedBytes, out Span<byte> record)
     {
         var (count, added) = (Count, addedBytes < 0 ? 0 : 1);
-        var (from, to) = (Place(slot), Place(slot + removed));
-        var shift = (added - removed) * PlaceBytes;
+        var (from, to) = (OffsetOf(slot), OffsetOf(slot + removed));
+        var shift = (added - removed) * OffsetBytes;
         var grown = Math.Max(addedBytes, 0) - (to - from);
         var spliced = new byte[length + shift + grown];
         BinaryPrimitives.WriteInt32LittleEndian(spliced, count + added - removed);
         BinaryPrimitives.WriteInt32LittleEndian(spliced.AsSpan(4), PrefixBytes);
-        var old = Places;
-        var moved = MemoryMarshal.Cast<byte, int>(spliced.AsSpan(HeaderBytes, (count + added - removed) * PlaceBytes));
+        var old = Offsets;
+        var moved = MemoryMarshal.Cast<byte, int>(spliced.AsSpan(HeaderBytes, (count + added - removed) * OffsetBytes));
         for (var before = 0; before < slot; before++)
             moved[before] = old[before] + shift;
         if (added == 1)
             moved[slot] = from + shift;
-        for (var behind = slot + removed; behind < count; behind++)
-            moved[behind + added - removed] = old[behind] + shift + grown;
-        var places = HeaderBytes + count * PlaceBytes;
-        Bytes[places..from].CopyTo(spliced.AsSpan(places + shift));
+        for (var after = slot + removed; after < count; after++)
+            moved[after + added - removed] = old[after] + shift + grown;
+        var offsets = HeaderBytes + count * OffsetBytes;
+        Bytes[offsets..from].CopyTo(spliced.AsSpan(offsets + shift));
         record = spliced.AsSpan(from + shift, Math.Max(addedBytes, 0));
         Bytes[to..].CopyTo(spliced.AsSpan(to + shift + grown));
         return new(spliced);
     }
 
-    /// <summary>Where the record of the slot begins; after the last one its end.</summary>
-    int Place(int slot) => slot == Count ? length : RecordAt(slot);
+    /// <summary>
+    /// Returns the offset of a slot's record. If the slot number equals the key count, returns the total length.
+    /// </summary>
+    int OffsetOf(int slot) => slot == Count ? length : RecordAt(slot);
 
-    int RecordAt(int slot) => BinaryPrimitives.ReadInt32LittleEndian(Bytes[(HeaderBytes + slot * PlaceBytes)..]);
+    int RecordAt(int slot) => BinaryPrimitives.ReadInt32LittleEndian(Bytes[(HeaderBytes + slot * OffsetBytes)..]);
 
-    int End(int slot) => Place(slot + 1);
+    int End(int slot) => OffsetOf(slot + 1);
 
-    ReadOnlySpan<byte> RestAt(int slot, out int numbers)
+    ReadOnlySpan<byte> SuffixAt(int slot, out int numbers)
     {
         var at = RecordAt(slot);
-        var restBytes = (int)Number(ref at);
-        numbers = at + restBytes;
-        return new(memory, start + at, restBytes);
+        var suffixBytes = (int)ReadVarint(ref at);
+        numbers = at + suffixBytes;
+        return new(memory, start + at, suffixBytes);
     }
 
     public bool IsTombstone(int slot)
     {
-        RestAt(slot, out var numbers);
-        return ((Has)memory[start + numbers]).HasFlag(Has.Tombstone);
+        SuffixAt(slot, out var numbers);
+        return ((RecordFlags)memory[start + numbers]).HasFlag(RecordFlags.Tombstone);
     }
 
     static int Write(Span<byte> buffer, in KeyChange change, OlderRows older)
     {
         var left = buffer[1..];
-        var has = change.Tombstone ? Has.Tombstone : Has.None;
+        var flags = change.Tombstone ? RecordFlags.Tombstone : RecordFlags.None;
         Varint.Write(ref left, (ulong)change.Id.Main.Value);
         Varint.Write(ref left, (ulong)(change.Tombstone ? 0 : change.Id.Main.Value - change.Create));
         Varint.Write(ref left, (ulong)change.Version);
         Varint.Write(ref left, (ulong)change.ValueBytes);
         if (change.Id.Sub != 0)
         {
-            has |= Has.Sub;
+            flags |= RecordFlags.Sub;
             Varint.Write(ref left, (ulong)change.Id.Sub);
         }
         if (change.Lease != 0)
         {
-            has |= Has.Lease;
+            flags |= RecordFlags.Lease;
             Varint.Write(ref left, (ulong)change.Lease);
         }
         if (older.Count != 0)
         {
-            has |= Has.Older;
+            flags |= RecordFlags.Older;
             Varint.Write(ref left, (ulong)older.Count);
         }
         if (older.OwnArray is null)
@@ -297,13 +330,16 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
             older.Bytes.CopyTo(left);
             left = left[older.Bytes.Length..];
         }
-        buffer[0] = (byte)has;
+        buffer[0] = (byte)flags;
         return buffer.Length - left.Length;
     }
 
-    /// <summary>A varint that was written here, so that it needs no checks. Each key of a range has several.</summary>
+    /// <summary>
+    /// Reads a varint without validation. The data is trusted because this type wrote it, and speed matters because
+    /// range scans read several varints per key.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    long Number(ref int at)
+    long ReadVarint(ref int at)
     {
         long number = 0;
         for (var shift = 0; ; shift += 7)
@@ -316,5 +352,5 @@ readonly struct PackedKeys(byte[] memory, int start, int length)
     }
 }
 
-/// <summary>The keys of the slots from one up to another, which is not among them.</summary>
+/// <summary>The keys in the slots [From, To).</summary>
 readonly record struct KeyRun(PackedKeys Keys, int From, int To);

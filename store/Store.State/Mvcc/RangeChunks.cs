@@ -5,11 +5,13 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State;
 
 /// <summary>One message of a RangeStream.</summary>
-/// <param name="KeyValues">Encoded mvccpb.KeyValue messages.</param>
-/// <param name="KeyValueBytes">What they take as fields of the message.</param>
-/// <param name="IsLast">Header, <paramref name="More"/> and <paramref name="Count"/> go on the wire with the last chunk
-/// alone.</param>
-/// <param name="Count">Keys of the whole range, as a unary Range counts them.</param>
+/// <param name="KeyValues">The encoded mvccpb.KeyValue messages.</param>
+/// <param name="KeyValueBytes">The encoded size of those messages as fields of the response.</param>
+/// <param name="IsLast">
+/// Whether this is the last chunk. Only the last chunk carries the header, <paramref name="More"/> and
+/// <paramref name="Count"/>.
+/// </param>
+/// <param name="Count">The number of keys in the whole range, as reported by a unary Range.</param>
 public sealed record RangeChunk(
     IReadOnlyList<ReadOnlyMemory<byte>> KeyValues,
     long KeyValueBytes,
@@ -19,14 +21,15 @@ public sealed record RangeChunk(
 );
 
 /// <summary>
-/// Cuts a range into the chunks of a RangeStream by etcd's rules: ten keys first, then twice as many
-/// while a chunk is under half of the target, half as many when it was over twice the target. All chunks are of one
-/// revision, and merged they are the unary answer: also with a target to sort by and no order, which is ascending, and
-/// for which etcd 3.7 sorts each chunk by itself and repeats and loses keys.
+/// Splits a range into RangeStream chunks using etcd's rules. The first chunk has ten keys. If a chunk is smaller than
+/// half the target size, the key limit is doubled. If a chunk is larger than twice the target size, the key limit is
+/// halved. All chunks are read at the same revision, and together they equal the unary response.
 /// </summary>
 /// <remarks>
-/// Unlike etcd's, a chunk ends once it is over twice the target: thousands of small keys in front of large ones would
-/// else make a chunk of gigabytes.
+/// There are two differences from etcd. First, a request with a sort target but no sort order is sorted in ascending
+/// order across all chunks. etcd 3.7 sorts each chunk separately in that case, which duplicates some keys and drops
+/// others. Second, a chunk ends as soon as it exceeds twice the target size. Otherwise, thousands of small keys
+/// followed by large keys could produce a chunk of several gigabytes.
 /// </remarks>
 public sealed class RangeChunks
 {
@@ -36,7 +39,7 @@ public sealed class RangeChunks
     readonly bool countOnly;
     readonly long targetBytes;
     long limit = FirstLimit;
-    long left;
+    long remaining;
     long sent;
     bool ended;
 
@@ -45,11 +48,13 @@ public sealed class RangeChunks
         this.pages = pages;
         this.targetBytes = targetBytes;
         countOnly = request.CountOnly;
-        left = request.Limit > 0 ? request.Limit : long.MaxValue;
+        remaining = request.Limit > 0 ? request.Limit : long.MaxValue;
     }
 
-    /// <summary>What can be said of the request by itself: KeyNotProvided, InvalidSortOption, StreamSorted,
-    /// StreamFiltered.</summary>
+    /// <summary>
+    /// Validates a request without reading the state. Can return <c>KeyNotProvided</c>, <c>InvalidSortOption</c>,
+    /// <c>StreamSorted</c> or <c>StreamFiltered</c>.
+    /// </summary>
     public static StoreError Check(RangeRequest request)
     {
         if (RequestValidation.CheckRange(request) is not StoreError.None and var error)
@@ -63,15 +68,16 @@ public sealed class RangeChunks
     }
 
     /// <summary>
-    /// Compacted, FutureRevision; AnswerTooLarge for values that have to be sorted and do not fit together into so many
-    /// bytes. The request was checked by <see cref="Check"/>; the view must stay pinned while chunks are read.
+    /// Starts reading a range that has passed <see cref="Check"/>. The view must stay pinned while the chunks are read.
+    /// Can return <c>Compacted</c>, <c>FutureRevision</c>, or <see cref="StoreError.ResponseTooLarge"/> if sorting
+    /// needs more than <paramref name="maxCost"/> bytes.
     /// </summary>
-    /// <param name="targetBytes">The size of a chunk to come near to: the largest request.</param>
+    /// <param name="targetBytes">The target chunk size, which is the maximum request size.</param>
     public static StoreError Begin(
         PinnedView view,
         RangeRequest request,
         long targetBytes,
-        long costMax,
+        long maxCost,
         out RangeChunks? chunks
     )
     {
@@ -82,7 +88,7 @@ public sealed class RangeChunks
         RangePages pages = new PagesByKey(view.Reader, request);
         if (!request.CountOnly && request.SortTarget != SortTarget.Key)
         {
-            error = view.Reader.Find(request, costMax, out var found);
+            error = view.Reader.Find(request, maxCost, out var found);
             pages = new FoundPages(view.Reader, found, request.KeysOnly);
         }
         if (error == StoreError.None)
@@ -90,7 +96,7 @@ public sealed class RangeChunks
         return error;
     }
 
-    /// <summary>Null after the last one.</summary>
+    /// <summary>Returns the next chunk, or <c>null</c> after the last chunk.</summary>
     public RangeChunk? Next()
     {
         if (ended)
@@ -98,14 +104,14 @@ public sealed class RangeChunks
         if (countOnly)
         {
             ended = true;
-            return new([], 0, IsLast: true, More: false, pages.CountLeft);
+            return new([], 0, IsLast: true, More: false, pages.RemainingCount);
         }
-        var keyValues = pages.Next(Math.Min(limit, left), 2 * targetBytes, out var bytes);
+        var keyValues = pages.Next(Math.Min(limit, remaining), 2 * targetBytes, out var bytes);
         sent += keyValues.Count;
-        left -= keyValues.Count;
-        ended = !pages.More || left == 0;
+        remaining -= keyValues.Count;
+        ended = !pages.More || remaining == 0;
         limit = NextLimit(bytes);
-        return new(keyValues, bytes, ended, pages.More, ended ? sent + pages.CountLeft : 0);
+        return new(keyValues, bytes, ended, pages.More, ended ? sent + pages.RemainingCount : 0);
     }
 
     long NextLimit(long bytes) =>

@@ -1,8 +1,10 @@
 namespace Store.State;
 
-/// <summary>Whether keys that somebody else has read come as a range is read: all within it, in their order, each
-/// once.</summary>
-/// <param name="key">As on the wire, like the range end.</param>
+/// <summary>
+/// Verifies that keys from an external source form a valid range result. The keys must be within the range, sorted and
+/// unique.
+/// </summary>
+/// <param name="key">The start of the range. The start and the end follow the etcd API conventions.</param>
 public sealed class RangeOrder(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd)
 {
     ReadOnlyMemory<byte>? last;

@@ -4,36 +4,38 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>
-/// Reads a range a bounded piece at a time, from rows that are held for it (<see cref="PinnedView"/>).
-/// </summary>
+/// <summary>Reads a range from a <see cref="PinnedView"/> in pages of bounded size.</summary>
 abstract class RangePages
 {
-    /// <summary>Keys of the range that were not read yet.</summary>
-    public abstract long CountLeft { get; }
+    /// <summary>The number of keys in the range that have not been read yet.</summary>
+    public abstract long RemainingCount { get; }
 
-    /// <summary>Something is left to read, as far as the last page has shown.</summary>
+    /// <summary>Whether more rows remain after the most recently returned page.</summary>
     public abstract bool More { get; }
 
-    /// <summary>The next rows: at most so many, and no further one once they hold more than so many bytes as fields of
-    /// a message.</summary>
-    public abstract List<ReadOnlyMemory<byte>> Next(long rowsMax, long bytesMax, out long bytes);
+    /// <summary>
+    /// Returns the next page. A page ends when it contains <paramref name="maxRows"/> rows or when its encoded size
+    /// exceeds <paramref name="maxBytes"/>. The row that crosses the size limit is included.
+    /// </summary>
+    public abstract List<ReadOnlyMemory<byte>> Next(long maxRows, long maxBytes, out long bytes);
 
-    /// <summary>From the start, until there are enough.</summary>
+    /// <summary>
+    /// Reads rows from the start of the <paramref name="found"/> list until the row limit or the size limit is reached.
+    /// </summary>
     protected static List<ReadOnlyMemory<byte>> Read(
         RangeReader reader,
         ReadOnlySpan<FoundRow> found,
         bool keysOnly,
-        long rowsMax,
-        long bytesMax,
+        long maxRows,
+        long maxBytes,
         out long bytes
     )
     {
-        var keyValues = new List<ReadOnlyMemory<byte>>((int)Math.Min(rowsMax, found.Length));
+        var keyValues = new List<ReadOnlyMemory<byte>>((int)Math.Min(maxRows, found.Length));
         bytes = 0;
         foreach (var row in found)
         {
-            if (keyValues.Count == rowsMax || bytes > bytesMax)
+            if (keyValues.Count == maxRows || bytes > maxBytes)
                 break;
             var keyValue = reader.Encoded(row, keysOnly);
             Invariant.Require(keyValue is not null);
@@ -44,7 +46,7 @@ abstract class RangePages
     }
 }
 
-/// <summary>In the order of the keys, which are looked up as they are read.</summary>
+/// <summary>Pages through a range in key order, looking up the keys as each page is read.</summary>
 sealed class PagesByKey(RangeReader reader, RangeRequest request) : RangePages
 {
     readonly byte[] rangeEnd = request.RangeEnd.ToByteArray();
@@ -53,14 +55,14 @@ sealed class PagesByKey(RangeReader reader, RangeRequest request) : RangePages
     byte[] key = request.Key.ToByteArray();
     bool more = true;
 
-    public override long CountLeft => more ? IndexReader.Count(reader.Root, new(key, rangeEnd), revision) : 0;
+    public override long RemainingCount => more ? IndexReader.Count(reader.Root, new(key, rangeEnd), revision) : 0;
 
     public override bool More => more;
 
-    public override List<ReadOnlyMemory<byte>> Next(long rowsMax, long bytesMax, out long bytes)
+    public override List<ReadOnlyMemory<byte>> Next(long maxRows, long maxBytes, out long bytes)
     {
-        var found = reader.Page(new(key, rangeEnd), revision, (int)Math.Min(rowsMax + 1, int.MaxValue));
-        var keyValues = Read(reader, CollectionsMarshal.AsSpan(found), keysOnly, rowsMax, bytesMax, out bytes);
+        var found = reader.Page(new(key, rangeEnd), revision, (int)Math.Min(maxRows + 1, int.MaxValue));
+        var keyValues = Read(reader, CollectionsMarshal.AsSpan(found), keysOnly, maxRows, maxBytes, out bytes);
         more = keyValues.Count < found.Count;
         if (more)
             key = [.. found[keyValues.Count - 1].Entry.Key, 0];
@@ -68,19 +70,19 @@ sealed class PagesByKey(RangeReader reader, RangeRequest request) : RangePages
     }
 }
 
-/// <summary>In the order in which they were found.</summary>
+/// <summary>Pages through a precomputed list of rows in list order.</summary>
 sealed class FoundPages(RangeReader reader, FoundRange found, bool keysOnly) : RangePages
 {
     int next;
 
-    public override long CountLeft => found.Count - next;
+    public override long RemainingCount => found.Count - next;
 
     public override bool More => next < found.Rows.Count || found.More;
 
-    public override List<ReadOnlyMemory<byte>> Next(long rowsMax, long bytesMax, out long bytes)
+    public override List<ReadOnlyMemory<byte>> Next(long maxRows, long maxBytes, out long bytes)
     {
         var rows = CollectionsMarshal.AsSpan(found.Rows)[next..];
-        var keyValues = Read(reader, rows, keysOnly, rowsMax, bytesMax, out bytes);
+        var keyValues = Read(reader, rows, keysOnly, maxRows, maxBytes, out bytes);
         next += keyValues.Count;
         return keyValues;
     }

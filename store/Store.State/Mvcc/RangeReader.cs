@@ -5,10 +5,11 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State;
 
-/// <summary>Answers ranges from one root of the index: a view's, or the writer's own in the middle of a
-/// transaction.</summary>
-/// <param name="Current">The newest revision that the root holds.</param>
-/// <param name="Compacted">Reads below are refused.</param>
+/// <summary>
+/// Serves range reads from one index root, which belongs either to a view or to the writer during a transaction.
+/// </summary>
+/// <param name="Current">The latest revision in the index.</param>
+/// <param name="Compacted">The revision below which reads are rejected.</param>
 readonly record struct RangeReader(IndexNode Root, long Current, long Compacted, RowSource Rows)
 {
     public StoreError Check(long revision) =>
@@ -16,10 +17,14 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         : revision > 0 && revision < Compacted ? StoreError.Compacted
         : StoreError.None;
 
-    /// <summary>Null when a row was deleted under the reader: compaction has passed the revision since the root was
-    /// made.</summary>
-    /// <param name="costMax">AnswerTooLarge when the rows would take more (<see cref="ResponseCost"/>).</param>
-    public RangeResult? Range(RangeRequest request, long costMax = long.MaxValue)
+    /// <summary>
+    /// Reads a range. Returns <c>null</c> if a concurrent compaction deleted a row that the read needs.
+    /// </summary>
+    /// <param name="maxCost">
+    /// The memory limit for the rows, as estimated by <see cref="ResponseCost"/>. A larger result fails with
+    /// <see cref="StoreError.ResponseTooLarge"/>.
+    /// </param>
+    public RangeResult? Range(RangeRequest request, long maxCost = long.MaxValue)
     {
         var error = RequestValidation.CheckSort(request);
         if (error == StoreError.None)
@@ -29,21 +34,21 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         var revision = request.Revision <= 0 ? Current : request.Revision;
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         if (range.IsSingle && !HasFilters(request))
-            return Single(request, range.From, revision, costMax);
+            return Single(request, range.From, revision, maxCost);
         if (request.CountOnly)
             return new(StoreError.None, new(Current), [], More: false, IndexReader.Count(Root, range, revision));
-        error = Find(request, costMax, out var found);
-        return error == StoreError.None ? Result(request, found, costMax)
+        error = Find(request, maxCost, out var found);
+        return error == StoreError.None ? Result(request, found, maxCost)
             : error == StoreError.Compacted ? null
             : Failed(error);
     }
 
     /// <summary>
-    /// Which rows answer a range, in the order that it asks for; none of them is read but for a sort by value.
-    /// AnswerTooLarge when that takes too much memory, Compacted when compaction has taken a row that had to be looked
-    /// at.
+    /// Finds the rows of a range in the requested order. The rows are read only if the request sorts by value. Returns
+    /// <see cref="StoreError.ResponseTooLarge"/> if the operation needs too much memory, or <c>Compacted</c> if a
+    /// required row was deleted.
     /// </summary>
-    public StoreError Find(RangeRequest request, long costMax, out FoundRange found)
+    public StoreError Find(RangeRequest request, long maxCost, out FoundRange found)
     {
         var revision = request.Revision <= 0 ? Current : request.Revision;
         var range = new KeyRange(request.Key.Span, request.RangeEnd.Span);
@@ -52,29 +57,31 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         found = new([], More: false, count);
         if (HasFilters(request) || IsSorted(request))
         {
-            var selected = new SelectedRows(request, this, revision, limit, costMax);
+            var selected = new SelectedRows(request, this, revision, limit, maxCost);
             IndexReader.Walk(Root, range, revision, descending: false, ref selected);
             if (selected.Error == StoreError.None)
                 found = new(selected.InOrder(), More: selected.Matched > limit, count);
             return selected.Error;
         }
-        if (Math.Min(limit, count) > costMax / ResponseCost.Row)
-            return StoreError.AnswerTooLarge;
+        if (Math.Min(limit, count) > maxCost / ResponseCost.Row)
+            return StoreError.ResponseTooLarge;
         var rows = new PlainRows(revision, Math.Min(limit, count));
         IndexReader.Walk(Root, range, revision, descending: IsKeyDescending(request), ref rows);
         found = new(rows.Found, More: count > limit, count);
         return StoreError.None;
     }
 
-    /// <summary>The first rows of the range at the revision, in order of their keys.</summary>
-    public List<FoundRow> Page(KeyRange range, long revision, int rowsMax)
+    /// <summary>Returns the first rows of a range at a revision, in key order.</summary>
+    public List<FoundRow> Page(KeyRange range, long revision, int maxRows)
     {
-        var rows = new PlainRows(revision, rowsMax);
+        var rows = new PlainRows(revision, maxRows);
         IndexReader.Walk(Root, range, revision, descending: false, ref rows);
         return rows.Found;
     }
 
-    /// <summary>The keys that are there now, in order; what a deletion removes.</summary>
+    /// <summary>
+    /// Returns the live keys of a range in order. These are the keys that a deletion of the range would remove.
+    /// </summary>
     public List<KeyEntry> LiveEntries(KeyRange range)
     {
         var visitor = new LiveEntriesVisitor([]);
@@ -84,7 +91,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
 
     RangeResult Failed(StoreError error) => new(error, new(Current), [], More: false, 0);
 
-    RangeResult? Single(RangeRequest request, ReadOnlySpan<byte> key, long revision, long costMax)
+    RangeResult? Single(RangeRequest request, ReadOnlySpan<byte> key, long revision, long maxCost)
     {
         if (IndexReader.Find(Root, key) is not { } entry || !entry.TryAt(revision, out var id))
             return new(StoreError.None, new(Current), [], More: false, 0);
@@ -92,12 +99,12 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
             return new(StoreError.None, new(Current), [], More: false, 1);
         if (Encoded(entry.Found(id), request.KeysOnly) is not { } keyValue)
             return null;
-        return ResponseCost.Of(keyValue.Length) > costMax
-            ? Failed(StoreError.AnswerTooLarge)
+        return ResponseCost.ForRow(keyValue.Length) > maxCost
+            ? Failed(StoreError.ResponseTooLarge)
             : new(StoreError.None, new(Current), [keyValue], More: false, 1);
     }
 
-    RangeResult? Result(RangeRequest request, FoundRange found, long costMax)
+    RangeResult? Result(RangeRequest request, FoundRange found, long maxCost)
     {
         var keyValues = new ReadOnlyMemory<byte>[found.Rows.Count];
         var cost = 0L;
@@ -105,14 +112,14 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         {
             if (Encoded(found.Rows[i], request.KeysOnly) is not { } keyValue)
                 return null;
-            if ((cost += ResponseCost.Of(keyValue.Length)) > costMax)
-                return Failed(StoreError.AnswerTooLarge);
+            if ((cost += ResponseCost.ForRow(keyValue.Length)) > maxCost)
+                return Failed(StoreError.ResponseTooLarge);
             keyValues[i] = keyValue;
         }
         return new(StoreError.None, new(Current), keyValues, found.More, found.Count);
     }
 
-    /// <summary>Null when compaction took the row.</summary>
+    /// <summary>Returns the encoded KeyValue of a row, or <c>null</c> if compaction has deleted the row.</summary>
     public ReadOnlyMemory<byte>? Encoded(FoundRow found, bool keysOnly)
     {
         if (keysOnly && found.IsNewest)
@@ -134,7 +141,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
         return keysOnly ? KeyValueCodec.WithoutValue(Row.KeyValue(row).Span) : Row.KeyValue(row);
     }
 
-    /// <summary>The length of what <see cref="Encoded"/> returns of the key's newest change.</summary>
+    /// <summary>Returns the length of the <see cref="Encoded"/> result for the key's latest change.</summary>
     public static int EncodedSize(in KeyEntry entry, bool keysOnly) =>
         KeyValueCodec.SizeOf(
             entry.KeyBytes,
@@ -145,13 +152,19 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
             entry.Change.Lease
         );
 
-    /// <summary>The same of the change with the id, null when compaction took its row.</summary>
+    /// <summary>
+    /// Returns the length of the <see cref="Encoded"/> result for the given change, or <c>null</c> if compaction has
+    /// deleted its row.
+    /// </summary>
     public int? EncodedSize(in KeyEntry entry, RowId id, bool keysOnly) =>
         id == entry.Id ? EncodedSize(entry, keysOnly) : Encoded(entry.Found(id), keysOnly)?.Length;
 
     internal ReadOnlyMemory<byte>? Load(FoundRow found) => Rows.Load(found.Id, found.IsNewest);
 
-    /// <summary>For a pinned view and for the writer, whose rows compaction cannot delete.</summary>
+    /// <summary>
+    /// Loads a row that is known to exist. Use this method only for a pinned view or the writer, whose rows cannot be
+    /// deleted by compaction.
+    /// </summary>
     internal ReadOnlyMemory<byte> LoadPinned(FoundRow found)
     {
         var row = Load(found);
@@ -162,11 +175,11 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
     public static bool HasFilters(RangeRequest request) =>
         (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
 
-    /// <summary>Neither sorted nor filtered, and with rows in the response.</summary>
+    /// <summary>Returns whether the request returns rows in ascending key order without filters.</summary>
     public static bool IsPlain(RangeRequest request) =>
         !request.CountOnly && !HasFilters(request) && !IsSorted(request) && !IsKeyDescending(request);
 
-    /// <summary>Order by key needs no sorting: the index has it.</summary>
+    /// <summary>Returns whether the request requires sorting. The index already provides key order.</summary>
     static bool IsSorted(RangeRequest request) => request.SortTarget != SortTarget.Key;
 
     static bool IsKeyDescending(RangeRequest request) =>
@@ -199,6 +212,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
     }
 }
 
-/// <param name="More">There are further rows after the limit.</param>
-/// <param name="Count">Keys of the range, whatever limit and filters say.</param>
+/// <summary>The rows that match a range request.</summary>
+/// <param name="More">Whether more rows exist beyond the limit.</param>
+/// <param name="Count">The number of keys in the range, regardless of the limit and filters.</param>
 readonly record struct FoundRange(List<FoundRow> Rows, bool More, long Count);

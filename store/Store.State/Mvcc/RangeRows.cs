@@ -4,64 +4,71 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The rows of a range whose size is known before they are read: so that an answer of any size is announced first, and
-/// then written while it is read. Sizes of newest rows stand in the index; older ones are read for it once more.
+/// Streams the rows of a range. The total size is computed in advance, so that a response of any size can be written
+/// incrementally after its length prefix. The sizes of current rows come from the index. Older rows must be read one
+/// extra time to determine their size.
 /// </summary>
 public sealed class RangeRows
 {
-    /// <summary>Keys are small: so many of them are looked up at a time, however small the values.</summary>
-    const int PageRowsMax = 512;
+    /// <summary>
+    /// The number of keys to look up per page, regardless of value size. Keys are small, so a page needs little memory.
+    /// </summary>
+    const int MaxPageRows = 512;
 
     readonly RangePages pages;
-    long left;
+    long remaining;
 
-    RangeRows(RangePages pages, long rows) => (this.pages, left) = (pages, rows);
+    RangeRows(RangePages pages, long rows) => (this.pages, remaining) = (pages, rows);
 
-    /// <summary>Of the store, for the header.</summary>
+    /// <summary>The store's current revision, for the response header.</summary>
     public Revision Revision { get; private init; }
 
     public long Count { get; private init; }
 
     public bool More { get; private init; }
 
-    /// <summary>What all rows together take as fields of the answer.</summary>
+    /// <summary>The total encoded size of all rows as fields of the response.</summary>
     public long KeyValueBytes { get; private init; }
 
-    /// <summary>The next rows, a little more than so many bytes at most; none after the last.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Next(long bytesMax)
+    /// <summary>
+    /// Returns the next rows. Their total size can exceed <paramref name="maxBytes"/> by at most one row. Returns an
+    /// empty list after the last row.
+    /// </summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> Next(long maxBytes)
     {
-        if (left == 0)
+        if (remaining == 0)
             return [];
-        var keyValues = pages.Next(Math.Min(left, PageRowsMax), bytesMax, out _);
-        left -= keyValues.Count;
+        var keyValues = pages.Next(Math.Min(remaining, MaxPageRows), maxBytes, out _);
+        remaining -= keyValues.Count;
         return keyValues;
     }
 
     /// <summary>Reads and discards all rows of the range.</summary>
-    /// <exception cref="EngineException">One of them is corrupt.</exception>
-    public static void ReadThrough(PinnedView view, RangeRequest request, long costMax)
+    /// <exception cref="EngineException">A row is corrupt.</exception>
+    public static void Drain(PinnedView view, RangeRequest request, long maxCost)
     {
-        Begin(view, request, costMax, out var rows);
+        Begin(view, request, maxCost, out var rows);
         while (rows?.Next(64 << 10) is { Count: > 0 }) { }
     }
 
     /// <summary>
-    /// Compacted, FutureRevision; AnswerTooLarge for a sort by values that do not fit together into so many bytes. The
-    /// view must stay pinned while rows are read.
+    /// Starts reading a range. The view must stay pinned while the rows are read. Can return <c>Compacted</c>,
+    /// <c>FutureRevision</c>, or <see cref="StoreError.ResponseTooLarge"/> if sorting needs more than
+    /// <paramref name="maxCost"/> bytes.
     /// </summary>
-    public static StoreError Begin(PinnedView view, RangeRequest request, long costMax, out RangeRows? rows)
+    public static StoreError Begin(PinnedView view, RangeRequest request, long maxCost, out RangeRows? rows)
     {
         rows = null;
         var error = view.Reader.Check(request.Revision);
         if (error != StoreError.None)
             return error;
         if (!RangeReader.IsPlain(request))
-            return BeginSorted(view.Reader, request, costMax, out rows);
+            return BeginSorted(view.Reader, request, maxCost, out rows);
         rows = BeginPlain(view.Reader, request);
         return StoreError.None;
     }
 
-    /// <summary>A range in the order of its keys: its rows are found as they are read.</summary>
+    /// <summary>Starts reading a range in key order. Rows are looked up as they are read.</summary>
     static RangeRows BeginPlain(RangeReader reader, RangeRequest request)
     {
         var revision = request.Revision <= 0 ? reader.Current : request.Revision;
@@ -79,12 +86,14 @@ public sealed class RangeRows
         };
     }
 
-    /// <summary>A sorted or filtered range: its rows and their order are determined before any is returned.</summary>
-    static StoreError BeginSorted(RangeReader reader, RangeRequest request, long costMax, out RangeRows? rows)
+    /// <summary>
+    /// Starts reading a sorted or filtered range. All rows and their order are determined before any row is returned.
+    /// </summary>
+    static StoreError BeginSorted(RangeReader reader, RangeRequest request, long maxCost, out RangeRows? rows)
     {
         rows = null;
-        var error = reader.Find(request, costMax, out var found);
-        Invariant.Require(error != StoreError.Compacted, "rows of a pinned view stay");
+        var error = reader.Find(request, maxCost, out var found);
+        Invariant.Require(error != StoreError.Compacted, "compaction cannot delete the rows of a pinned view");
         if (error != StoreError.None)
             return error;
         var bytes = 0L;

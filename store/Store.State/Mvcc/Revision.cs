@@ -1,7 +1,9 @@
 namespace Store.State;
 
-/// <summary>The store's logical time: each transaction that writes makes the next one. A new store stands at 1; the
-/// first write is 2.</summary>
+/// <summary>
+/// The store's logical clock, which each write transaction increments. A new store is at revision 1, so the first write
+/// has revision 2.
+/// </summary>
 public readonly record struct Revision(long Value) : IComparable<Revision>
 {
     public static readonly Revision None;
@@ -22,8 +24,10 @@ public readonly record struct Revision(long Value) : IComparable<Revision>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>One change within a revision: a transaction of three puts makes (7,0), (7,1) and (7,2). The row key of the
-/// event log.</summary>
+/// <summary>
+/// Identifies one change within a revision and serves as the row key of the event log. For example, a transaction with
+/// three puts creates (7,0), (7,1) and (7,2).
+/// </summary>
 public readonly record struct RowId(Revision Main, int Sub) : IComparable<RowId>
 {
     public static readonly RowId None;

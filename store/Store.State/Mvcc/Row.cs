@@ -4,16 +4,19 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// One row of <see cref="Table.Revisions"/>: a header of 24 bytes, then the encoded KeyValue. One array serves the
-/// engine, the cache and the watchers; the KeyValue on the wire is a slice of it.
+/// Encodes a row of <see cref="Table.Revisions"/>, which is a 24-byte header followed by the encoded KeyValue. The
+/// engine, the cache and the watchers share one array, and the KeyValue sent to clients is a slice of it.
 /// </summary>
 /// <remarks>
-/// byte 0      format, 1
-/// byte 1      flags: 1 tombstone
-/// bytes 2-3   zero
-/// bytes 4-7   sub of the superseded row          (all numbers big-endian)
-/// bytes 8-15  main revision of the superseded row, zero for none
-/// bytes 16-23 bytes of quota that all changes before this row have superseded, see <see cref="SpaceUsage"/>
+/// All numbers are big-endian.
+/// <code>
+///   byte 0        format (1)
+///   byte 1        flags (1 = tombstone)
+///   bytes 2-3     zero
+///   bytes 4-7     sub revision of the superseded row
+///   bytes 8-15    main revision of the superseded row, or zero
+///   bytes 16-23   quota bytes superseded by all earlier changes (see SpaceUsage)
+/// </code>
 /// </remarks>
 static class Row
 {
@@ -30,7 +33,8 @@ static class Row
         return row;
     }
 
-    /// <param name="row">Exactly <see cref="Size"/> bytes, of any content.</param>
+    /// <summary>Writes a row.</summary>
+    /// <param name="row">A buffer of exactly <see cref="Size"/> bytes. It does not need to be initialized.</param>
     public static void Write(
         Span<byte> row,
         in KeyValueFields fields,
@@ -59,8 +63,10 @@ static class Row
 
     public static KeyValueFields Fields(ReadOnlySpan<byte> row) => KeyValueCodec.Read(row[HeaderBytes..]);
 
-    /// <summary>A row as it came from the engine; another format stops the process, since nothing in it could be
-    /// trusted.</summary>
+    /// <summary>
+    /// Validates a row read from the engine. An unknown format terminates the process, because none of the row's
+    /// content can be trusted.
+    /// </summary>
     public static byte[] Checked(byte[] row)
     {
         Invariant.Require(row.Length > HeaderBytes && row[0] == Format);

@@ -4,16 +4,19 @@ using System.Runtime.InteropServices;
 namespace Store.State;
 
 /// <summary>
-/// Where a row of the <see cref="ValueCache"/> stands: a number, so that the garbage collector has nothing to follow.
-/// Zero is nowhere.
+/// The address of a row in the <see cref="ValueCache"/>. It is a plain integer so that the garbage collector has no
+/// reference to trace. Zero is the null address.
 /// </summary>
 /// <remarks>
-/// bits 0-15   the offset in the slab, in words of 8 bytes
-/// bits 16-39  the slab's slot in the cache
-/// bits 40-63  how many slabs there were before. A reader that comes late does not take the next slab in the slot for
-///             this one: there the offset may be in the middle of a client's value.
+/// <code>
+///   bits 0-15    offset within the slab, in 8-byte words
+///   bits 16-39   slot of the slab in the cache
+///   bits 40-63   serial number of the slab
+/// </code>
+/// The serial number keeps a stale reader from using a newer slab in the same slot, where the offset could point into a
+/// client's value.
 /// </remarks>
-readonly record struct RowPlace(nint Bits)
+readonly record struct RowAddress(nint Bits)
 {
     const int OffsetBits = 16;
     const int SlotBits = 24;
@@ -22,29 +25,30 @@ readonly record struct RowPlace(nint Bits)
 
     public int Offset => ((int)Bits & ((1 << OffsetBits) - 1)) * sizeof(long);
 
-    /// <summary>The first place of the same slab.</summary>
-    public RowPlace Start => new(Bits >> OffsetBits << OffsetBits);
+    /// <summary>The address of the start of the same slab.</summary>
+    public RowAddress Start => new(Bits >> OffsetBits << OffsetBits);
 
-    /// <param name="slot">Above zero.</param>
-    public static RowPlace StartOf(int slot, long serial) =>
+    /// <summary>Returns the start address of a slab.</summary>
+    /// <param name="slot">The slab's slot, which must be greater than zero.</param>
+    public static RowAddress StartOf(int slot, long serial) =>
         new((nint)(((serial << SlotBits) | (uint)slot) << OffsetBits));
 
-    public RowPlace At(int offset) => new(Start.Bits + offset / sizeof(long));
+    public RowAddress At(int offset) => new(Start.Bits + offset / sizeof(long));
 }
 
-/// <summary>A place that the writer changes while readers follow it.</summary>
+/// <summary>A link to a row that the writer can update while readers follow it.</summary>
 struct RowLink
 {
     volatile nint bits;
 
-    public RowPlace Place
+    public RowAddress Address
     {
         readonly get => new(bits);
         set => bits = value.Bits;
     }
 }
 
-/// <summary>What stands before each row in its slab.</summary>
+/// <summary>The header that precedes each row in a slab.</summary>
 struct RowHeader
 {
     public RowLink Next;
@@ -52,8 +56,10 @@ struct RowHeader
     public int Sub;
     public int Length;
 
-    /// <summary>Read since the cache's hand last passed. Racy on purpose: a lost mark costs one read of the
-    /// engine.</summary>
+    /// <summary>
+    /// Whether the row has been read since the last eviction sweep. Updates are intentionally unsynchronized, because a
+    /// lost update costs only one engine read.
+    /// </summary>
     public bool Referenced;
 
     public bool Superseded;
@@ -61,34 +67,36 @@ struct RowHeader
     public readonly RowId Id => new(new(Main), Sub);
 }
 
-/// <summary>A piece of memory full of rows, each behind its <see cref="RowHeader"/>.</summary>
-sealed class RowSlab(int capacity, RowPlace start)
+/// <summary>A block of memory that contains rows, each preceded by its <see cref="RowHeader"/>.</summary>
+sealed class RowSlab(int capacity, RowAddress start)
 {
     readonly byte[] bytes = GC.AllocateUninitializedArray<byte>(capacity);
 
-    public RowPlace Start => start;
+    public RowAddress Start => start;
 
     public int Capacity => bytes.Length;
 
     public int Used { get; private set; }
 
-    /// <summary>Bytes of the rows that were not superseded.</summary>
-    public long Live { get; set; }
+    /// <summary>The size of the rows that have not been superseded, in bytes.</summary>
+    public long LiveBytes { get; set; }
 
-    public double LiveShare => (double)Live / Capacity;
+    public double LiveRatio => (double)LiveBytes / Capacity;
 
     static int HeaderBytes => Unsafe.SizeOf<RowHeader>();
 
-    /// <summary>With its header. Headers begin at whole words, so that a link is read and written in one
-    /// piece.</summary>
+    /// <summary>
+    /// Returns the space that a row needs, including its header. Headers are word-aligned so that links are read and
+    /// written atomically.
+    /// </summary>
     public static int SpaceFor(int rowBytes) => HeaderBytes + ((rowBytes + sizeof(long) - 1) & -sizeof(long));
 
     public ref RowHeader HeaderAt(int offset) => ref MemoryMarshal.AsRef<RowHeader>(bytes.AsSpan(offset));
 
     public Memory<byte> RowAt(int offset) => bytes.AsMemory(offset + HeaderBytes, HeaderAt(offset).Length);
 
-    /// <returns>The offset of the row, whose bytes are still to be written.</returns>
-    public int Take(RowId id, int length)
+    /// <summary>Allocates space for a row and returns its offset. The caller must write the row's bytes.</summary>
+    public int Allocate(RowId id, int length)
     {
         var offset = Used;
         Used += SpaceFor(length);

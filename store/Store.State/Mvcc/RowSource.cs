@@ -3,20 +3,23 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Where a reader finds the row of a change.</summary>
+/// <summary>Loads the row of a change from the cache or an underlying source.</summary>
 abstract class RowSource(ValueCache cache)
 {
     protected ValueCache Cache => cache;
 
-    /// <summary>Null when compaction has deleted it since the reader's view was made.</summary>
-    /// <param name="isNewest">Of its key: such a row is worth a place in the cache.</param>
+    /// <summary>
+    /// Returns a row, or <c>null</c> if compaction has deleted it since the reader's view was created.
+    /// </summary>
+    /// <param name="isNewest">
+    /// Whether this is the key's latest row. Only the latest row of a key is worth caching.
+    /// </param>
     public ReadOnlyMemory<byte>? Load(RowId id, bool isNewest = false) => cache.Find(id) ?? Fetch(id, isNewest);
 
     protected abstract ReadOnlyMemory<byte>? Fetch(RowId id, bool isNewest);
 }
 
-/// <summary>For readers of views: the engine, with a note to the writer of what should have been in the
-/// cache.</summary>
+/// <summary>Loads rows from the engine for view readers, and reports cache misses to the writer.</summary>
 sealed class EngineRows(IKeyValueEngine engine, ValueCache cache, MissedRows missed) : RowSource(cache)
 {
     protected override ReadOnlyMemory<byte>? Fetch(RowId id, bool isNewest)
@@ -27,55 +30,62 @@ sealed class EngineRows(IKeyValueEngine engine, ValueCache cache, MissedRows mis
             return null;
         var row = Row.Checked(found);
         if (isNewest)
-            missed.Note(id, row);
+            missed.Record(id, row);
         return row;
     }
 }
 
-/// <summary>For the writer within a batch: rows that the engine does not have yet, then the engine.</summary>
+/// <summary>
+/// Loads rows for the writer during a batch. Rows that have not been written yet are checked first, and all other rows
+/// are read from the engine.
+/// </summary>
 sealed class PendingRows(RowSource engine, ValueCache cache) : RowSource(cache)
 {
     readonly List<(RowId Id, ReadOnlyMemory<byte> Row)> rows = [];
 
-    /// <summary>Changes come in the order of their ids.</summary>
+    /// <summary>Adds a pending row. Rows must be added in ID order.</summary>
     public void Add(RowId id, ReadOnlyMemory<byte> row) => rows.Add((id, row));
 
     public void Clear() => rows.Clear();
 
     protected override ReadOnlyMemory<byte>? Fetch(RowId id, bool isNewest)
     {
-        var at = CollectionsMarshal.AsSpan(rows).BinarySearch(new Sought(id));
+        var at = CollectionsMarshal.AsSpan(rows).BinarySearch(new RowIdComparable(id));
         var row = at >= 0 ? rows[at].Row : engine.Load(id, isNewest);
         Invariant.Require(row is not null);
         return row;
     }
 
-    readonly struct Sought(RowId id) : IComparable<(RowId Id, ReadOnlyMemory<byte> Row)>
+    readonly struct RowIdComparable(RowId id) : IComparable<(RowId Id, ReadOnlyMemory<byte> Row)>
     {
         public int CompareTo((RowId Id, ReadOnlyMemory<byte> Row) other) => id.CompareTo(other.Id);
     }
 }
 
 /// <summary>
-/// Rows that readers had to fetch from the engine, for the writer to cache. Readers overwrite each other's notes
-/// without a lock: a lost note costs one more read of the engine, and a scan of everything cannot flood the cache,
-/// since only these few survive until the writer looks.
+/// Collects the rows that readers fetched from the engine, so that the writer can cache them. Readers may overwrite
+/// each other's entries without locking, because a lost entry costs only one more engine read. A full scan cannot flood
+/// the cache, because most of its entries are overwritten before the writer collects them.
 /// </summary>
 sealed class MissedRows
 {
     const int Capacity = 512;
 
-    /// <summary>Slot n only takes rows of up to this size divided by n + 1, except that slot 0 takes any. That bounds
-    /// the bytes without a shared counter: all other slots together hold less than six times this size.</summary>
+    /// <summary>
+    /// The base value for the row size limit of each slot, in bytes. Slot 0 accepts any row, and slot n accepts rows of
+    /// up to SlotBytes / (n + 1) bytes. All slots other than slot 0 together contain less than six times this value, so
+    /// memory is bounded without a shared counter.
+    /// </summary>
     const int SlotBytes = 512 << 10;
 
-    readonly Miss?[] notes = new Miss?[Capacity];
+    readonly Miss?[] misses = new Miss?[Capacity];
     int next;
 
-    public void Note(RowId id, ReadOnlyMemory<byte> row) =>
-        notes[(uint)next++ % Math.Clamp(SlotBytes / row.Length, 1, Capacity)] = new(id, row);
+    public void Record(RowId id, ReadOnlyMemory<byte> row) =>
+        misses[(uint)next++ % Math.Clamp(SlotBytes / row.Length, 1, Capacity)] = new(id, row);
 
-    /// <param name="index">Tells which rows are still the newest.</param>
+    /// <summary>Moves the collected rows into the cache.</summary>
+    /// <param name="index">The key index, which is used to skip rows that have been superseded.</param>
     public void MoveTo(ValueCache cache, KeyIndex index)
     {
         if (next == 0)
@@ -83,9 +93,9 @@ sealed class MissedRows
         next = 0;
         for (var slot = 0; slot < Capacity; slot++)
         {
-            if (notes[slot] is not { } miss)
+            if (misses[slot] is not { } miss)
                 continue;
-            notes[slot] = null;
+            misses[slot] = null;
             if (index.Find(Row.Fields(miss.Row.Span).Key)?.Id == miss.Id)
                 cache.AddCopy(miss.Id, miss.Row);
         }

@@ -5,32 +5,30 @@ using System.Runtime.InteropServices;
 namespace Store.State;
 
 /// <summary>
-/// The index of keys as it stood at one revision, in pieces for <see cref="IKeyValueEngine.Save"/>. With it a start
-/// reads the rows since then, and not those of every key with their values.
+/// Serializes the key index at one revision into chunks for <see cref="IKeyValueEngine.Save"/>. With a saved index, a
+/// member reads only the newer rows at startup instead of every key and value.
 /// </summary>
 /// <remarks>
-/// The first piece: format, revision, number of leaves, 8 bytes each. The others hold whole leaves, and are their slabs
-/// after a start. A leaf: the lengths of its two parts, 4 bytes each; its packed keys as they are; the older rows that
-/// do not stand in those.
-/// <para>
-/// It is of use only while all rows behind its revision are there. What was deleted since then stands in tombstones,
-/// and compaction removes them.
-/// </para>
+/// The first chunk contains the format, the revision and the number of leaves, as 8 bytes each. The other chunks
+/// contain whole leaves. After loading, each chunk is used directly as the slab for its leaves. Each leaf consists of
+/// two 4-byte lengths, its packed keys, and the older rows that are not stored inline.
+/// <para>A saved index is usable only while all rows after its revision still exist. The reason is that keys deleted
+/// after that revision are recorded only as tombstones, which compaction removes.</para>
 /// </remarks>
 static class SavedIndex
 {
     const long Format = 2;
     const int LengthsBytes = 8;
 
-    /// <summary>The memory of each piece is used again for the next.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Of(IndexNode root, long revision)
+    /// <summary>Serializes an index. The same buffer is reused for each chunk.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Serialize(IndexNode root, long revision)
     {
         var header = new byte[24];
         BinaryPrimitives.WriteInt64LittleEndian(header, Format);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(8), revision);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(16), Leaves(root).LongCount());
         yield return header;
-        var piece = new ArrayBufferWriter<byte>();
+        var chunk = new ArrayBufferWriter<byte>();
         List<byte> older = [];
         foreach (var leaf in Leaves(root))
         {
@@ -38,33 +36,36 @@ static class SavedIndex
             older.Clear();
             leaf.WriteOlder(older);
             var length = LengthsBytes + keys.Bytes.Length + older.Count;
-            if (piece.WrittenCount > 0 && piece.WrittenCount + length > KeySlabs.SlabBytesMax)
+            if (chunk.WrittenCount > 0 && chunk.WrittenCount + length > KeySlabs.MaxSlabBytes)
             {
-                yield return piece.WrittenMemory;
-                piece.ResetWrittenCount();
+                yield return chunk.WrittenMemory;
+                chunk.ResetWrittenCount();
             }
-            Write(piece, keys.Bytes, CollectionsMarshal.AsSpan(older));
+            Write(chunk, keys.Bytes, CollectionsMarshal.AsSpan(older));
         }
-        if (piece.WrittenCount > 0)
-            yield return piece.WrittenMemory;
+        if (chunk.WrittenCount > 0)
+            yield return chunk.WrittenMemory;
     }
 
-    static void Write(ArrayBufferWriter<byte> piece, ReadOnlySpan<byte> keys, ReadOnlySpan<byte> older)
+    static void Write(ArrayBufferWriter<byte> chunk, ReadOnlySpan<byte> keys, ReadOnlySpan<byte> older)
     {
-        var lengths = piece.GetSpan(LengthsBytes);
+        var lengths = chunk.GetSpan(LengthsBytes);
         BinaryPrimitives.WriteInt32LittleEndian(lengths, keys.Length);
         BinaryPrimitives.WriteInt32LittleEndian(lengths[4..], older.Length);
-        piece.Advance(LengthsBytes);
-        piece.Write(keys);
-        piece.Write(older);
+        chunk.Advance(LengthsBytes);
+        chunk.Write(keys);
+        chunk.Write(older);
     }
 
-    /// <summary>The leaves and their revision; null when the pieces are not all there, or of no use any more.</summary>
-    /// <param name="usable">The revisions of which an index is of use.</param>
-    public static (List<IndexNode> Leaves, long Revision)? Read(IEnumerable<byte[]> pieces, (long From, long To) usable)
+    /// <summary>
+    /// Returns the saved leaves and their revision, or <c>null</c> if chunks are missing or the index is no longer
+    /// usable.
+    /// </summary>
+    /// <param name="usable">The range of revisions for which a saved index is usable.</param>
+    public static (List<IndexNode> Leaves, long Revision)? Read(IEnumerable<byte[]> chunks, (long From, long To) usable)
     {
-        using var each = pieces.GetEnumerator();
-        if (!each.MoveNext() || each.Current is not { Length: 24 } header || Number(header, 0) != Format)
+        using var enumerator = chunks.GetEnumerator();
+        if (!enumerator.MoveNext() || enumerator.Current is not { Length: 24 } header || Number(header, 0) != Format)
             return null;
         var (revision, count) = (Number(header, 8), Number(header, 16));
         if (revision < usable.From || revision > usable.To)
@@ -72,21 +73,21 @@ static class SavedIndex
         var leaves = new List<IndexNode>((int)count);
         while (leaves.Count < count)
         {
-            if (!each.MoveNext())
+            if (!enumerator.MoveNext())
                 return null;
-            ReadLeaves(each.Current, leaves);
+            ReadLeaves(enumerator.Current, leaves);
         }
         return (leaves, revision);
     }
 
-    static void ReadLeaves(byte[] piece, List<IndexNode> leaves)
+    static void ReadLeaves(byte[] chunk, List<IndexNode> leaves)
     {
-        for (var at = 0; at < piece.Length; )
+        for (var at = 0; at < chunk.Length; )
         {
-            var keysBytes = BinaryPrimitives.ReadInt32LittleEndian(piece.AsSpan(at));
-            var olderBytes = BinaryPrimitives.ReadInt32LittleEndian(piece.AsSpan(at + 4));
+            var keysBytes = BinaryPrimitives.ReadInt32LittleEndian(chunk.AsSpan(at));
+            var olderBytes = BinaryPrimitives.ReadInt32LittleEndian(chunk.AsSpan(at + 4));
             at += LengthsBytes;
-            leaves.Add(LeafNode.Of(new(piece, at, keysBytes), piece.AsSpan(at + keysBytes, olderBytes)));
+            leaves.Add(LeafNode.FromSaved(new(chunk, at, keysBytes), chunk.AsSpan(at + keysBytes, olderBytes)));
             at += keysBytes + olderBytes;
         }
     }

@@ -5,34 +5,36 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State;
 
 /// <summary>
-/// Filters and sorts what a walk finds. With a limit only the best rows so far are held, in a heap whose top is the
-/// worst of them, so that a sorted page of a large range costs the memory of the page (etcd fetches the whole range).
-/// Equal rows come in order of their keys.
+/// Filters and sorts the rows of an index traversal. If the request has a limit, only that many rows are kept in a
+/// heap. A sorted page of a large range therefore needs memory only for that page, whereas etcd loads the whole range.
+/// Ties are ordered by key.
 /// </summary>
-/// <param name="costMax">Of the rows that are held while they are compared.</param>
-struct SelectedRows(RangeRequest request, RangeReader reader, long revision, long limit, long costMax) : IEntryVisitor
+/// <param name="maxCost">The memory limit for the rows that are retained for sorting, in bytes.</param>
+struct SelectedRows(RangeRequest request, RangeReader reader, long revision, long limit, long maxCost) : IEntryVisitor
 {
     readonly PriorityQueue<Candidate, Candidate>? best = limit < long.MaxValue ? new(OrderOf(request).Reversed) : null;
     readonly List<Candidate> all = [];
     long cost;
 
-    /// <summary>Rows that passed the filters, with those beyond the limit.</summary>
+    /// <summary>The number of rows that passed the filters, including those beyond the limit.</summary>
     public long Matched { get; private set; }
 
-    /// <summary>Compacted: a row was gone from the engine, compaction overtook this read. AnswerTooLarge: what must be
-    /// held to sort it is too much.</summary>
+    /// <summary>
+    /// The error that stopped the traversal. It is <c>Compacted</c> if a concurrent compaction deleted a row, or
+    /// <see cref="StoreError.ResponseTooLarge"/> if sorting needs too much memory.
+    /// </summary>
     public StoreError Error { get; private set; }
 
     public bool Visit(in KeyEntry entry)
     {
         if (!entry.TryAt(revision, out var id))
             return true;
-        if (Describe(entry, id) is not { } candidate)
+        if (ToCandidate(entry, id) is not { } candidate)
         {
             Error = StoreError.Compacted;
             return false;
         }
-        if (!Passes(candidate))
+        if (!MatchesFilters(candidate))
             return true;
         Matched++;
         cost += candidate.Cost;
@@ -42,9 +44,9 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
             best.Enqueue(candidate, candidate);
         else
             cost -= best.EnqueueDequeue(candidate, candidate).Cost;
-        if (cost <= costMax)
+        if (cost <= maxCost)
             return true;
-        Error = StoreError.AnswerTooLarge;
+        Error = StoreError.ResponseTooLarge;
         return false;
     }
 
@@ -59,7 +61,7 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
 
     static RowOrder OrderOf(RangeRequest request) => new(request.SortTarget, request.SortOrder == SortOrder.Descend);
 
-    readonly Candidate? Describe(in KeyEntry entry, RowId id)
+    readonly Candidate? ToCandidate(in KeyEntry entry, RowId id)
     {
         var found = entry.Found(id);
         if (request.SortTarget != SortTarget.Value && found.IsNewest)
@@ -79,7 +81,7 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
         return row.Slice(at, fields.Value.Length);
     }
 
-    readonly bool Passes(in Candidate candidate)
+    readonly bool MatchesFilters(in Candidate candidate)
     {
         var (mod, create) = (candidate.Found.Id.Main.Value, candidate.Create);
         return (request.MaxModRevision == 0 || mod <= request.MaxModRevision)
@@ -88,16 +90,17 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
             && (request.MinCreateRevision == 0 || create >= request.MinCreateRevision);
     }
 
-    /// <param name="Place">In the order of the keys, in which they are found.</param>
+    /// <summary>A row that passed the filters, with the fields needed to sort it.</summary>
+    /// <param name="Ordinal">The row's position in key order.</param>
     internal readonly record struct Candidate(
         FoundRow Found,
-        long Place,
+        long Ordinal,
         long Create,
         long Version,
         ReadOnlyMemory<byte> Value
     )
     {
-        /// <summary>The bytes that it takes while it is held.</summary>
+        /// <summary>The memory that the candidate retains, in bytes.</summary>
         public long Cost => ResponseCost.Found + Value.Length;
     }
 
@@ -109,7 +112,7 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
         {
             var result = target switch
             {
-                SortTarget.Key => x.Place.CompareTo(y.Place),
+                SortTarget.Key => x.Ordinal.CompareTo(y.Ordinal),
                 SortTarget.Version => x.Version.CompareTo(y.Version),
                 SortTarget.Create => x.Create.CompareTo(y.Create),
                 SortTarget.Mod => x.Found.Id.Main.CompareTo(y.Found.Id.Main),
@@ -117,7 +120,7 @@ struct SelectedRows(RangeRequest request, RangeReader reader, long revision, lon
                 _ => 0,
             };
             if (result == 0)
-                return x.Place.CompareTo(y.Place);
+                return x.Ordinal.CompareTo(y.Ordinal);
             return descending ? -result : result;
         }
     }

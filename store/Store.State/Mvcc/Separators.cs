@@ -4,12 +4,14 @@ using System.Runtime.CompilerServices;
 namespace Store.State;
 
 /// <summary>
-/// The keys between the children of an inner node: all keys of a child are at or above its separator, and all of the
-/// child before are below. The first is never compared. They never change, so all copies of a node share them.
+/// The separator keys of an inner node. Each separator is less than or equal to the first key of its child and greater
+/// than all keys of the previous child. The first separator is never compared. Instances are immutable and shared by
+/// all copies of a node.
 /// </summary>
 /// <remarks>
-/// Each key is an array somewhere in memory, and to fetch five of them took longer than the rest of a put. So the eight
-/// bytes behind what all keys begin with stand here as numbers. Only a key with the same number is fetched.
+/// Each key is a separate array. In measurements, dereferencing five of these arrays took longer than all other work in
+/// a put. The first eight bytes after the common prefix of each key are therefore stored inline as an integer. The full
+/// key is read only if that integer matches.
 /// </remarks>
 sealed class Separators
 {
@@ -31,7 +33,7 @@ sealed class Separators
 
     public ReadOnlySpan<byte[]> Keys => keys;
 
-    /// <summary>The slot of the child that holds the key if any does.</summary>
+    /// <summary>Returns the slot of the child that would contain the key.</summary>
     public int SlotOf(ReadOnlySpan<byte> key)
     {
         if (keys.Length < 2)
@@ -53,7 +55,9 @@ sealed class Separators
         return low - 1;
     }
 
-    /// <summary>The first eight bytes, with zeros behind fewer. A smaller number means a smaller key.</summary>
+    /// <summary>
+    /// Returns the first eight bytes as a zero-padded big-endian integer. A smaller integer implies a smaller key.
+    /// </summary>
     static ulong HeadOf(ReadOnlySpan<byte> rest)
     {
         if (rest.Length >= sizeof(ulong))

@@ -1,13 +1,15 @@
 namespace Store.State;
 
 /// <summary>
-/// The bytes that the quota counts, the same on every member whatever its compaction has physically done by now.
+/// Tracks the bytes that count toward the quota. The value is the same on every member, regardless of physical
+/// compaction progress.
 /// </summary>
 /// <remarks>
-/// Every put counts 256 + key + value, a tombstone nothing. Two sums only ever rise: all that was put,
-/// and all that was superseded by a later change. What was superseded up to the compacted revision is gone, so live =
-/// put - superseded(compacted). Each row carries the second sum as of before it: compaction at C finds superseded(C) in
-/// the first row of C + 1 and needs no walk.
+/// Each put counts as 256 bytes plus the size of its key and value. A tombstone counts as zero bytes. Two cumulative
+/// totals are tracked: the bytes written by puts, and the bytes superseded by later changes. Compaction frees
+/// everything that was superseded up to the compacted revision. Live usage is therefore the bytes written minus the
+/// bytes superseded up to that revision. Each row stores the superseded total from just before that row was written. A
+/// compaction to revision C can therefore read the total from the first row of revision C + 1 without a scan.
 /// </remarks>
 readonly record struct SpaceUsage(long PutBytes, long SupersededBytes, long CompactedBytes)
 {

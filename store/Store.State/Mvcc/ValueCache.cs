@@ -3,76 +3,90 @@ using System.Numerics;
 namespace Store.State;
 
 /// <summary>
-/// Keeps encoded rows, mostly the newest, up to a byte budget. A row never changes, so any reader who has its id may
-/// take it from here. Rows stand one after the other in slabs of a fixed size. No object stands for a row: the garbage
-/// collector sees the slabs alone, and never moves them. The writer alone adds and removes; readers find rows beside
-/// it.
+/// Caches encoded rows within a memory budget. Most cached rows are the latest row of their key. Rows are immutable, so
+/// any reader that knows a row's ID can use the cached copy. Rows are stored contiguously in fixed-size slabs without
+/// per-row objects, so the garbage collector sees only the slabs and never moves them. Only the writer adds and removes
+/// rows, and readers look them up concurrently.
 /// </summary>
 /// <remarks>
-/// When there are too many slabs, one is emptied and let go. If much of the space is dead (rows that were replaced) it
-/// is the slab with the least life in it, whose rows move on. Else it is the oldest, and of its rows only those move on
-/// that were read since they came there: the clock algorithm, a slab at a time. A slab is never used again: readers and
-/// events may still hold pieces of it.
-/// <para>
-/// Rows are found by chains. A reader that stands on a row while the writer takes it out, or moves it, goes on with
-/// whatever is behind it then. At worst it misses a row that is here, and asks the engine.
-/// </para>
+/// When the cache is over budget, one slab is evicted. If superseded rows occupy much of the cache, the slab with the
+/// fewest live bytes is evicted, and its live rows are moved to another slab. Otherwise, the oldest slab is evicted,
+/// and a row is moved only if it has been read since it was added to that slab. This is clock eviction at slab
+/// granularity. Slabs are never reused, because readers and events may still reference them.
+/// <para>Rows are located through hash chains. If the writer removes or moves a row while a reader is examining it, the
+/// reader continues with the next row in the chain. At worst, the reader misses a cached row and falls back to the
+/// engine.</para>
 /// </remarks>
 sealed class ValueCache
 {
-    /// <summary>More than the collector moves (85,000 bytes), little enough that a slab is emptied within a
-    /// millisecond.</summary>
-    const int SlabBytesMax = 256 << 10;
+    /// <summary>
+    /// The maximum slab size. It exceeds the large object heap threshold of 85,000 bytes but is small enough that a
+    /// slab can be evicted within a millisecond.
+    /// </summary>
+    const int MaxSlabBytes = 256 << 10;
 
-    /// <summary>When everything has been read lately nothing would be given up: the slab after so many is, so that no
-    /// write pays for the whole cache.</summary>
-    const int TurnsMax = 4;
+    /// <summary>
+    /// The number of evictions per write after which rows are dropped even if they were recently read. Without this
+    /// limit, one write could sweep the entire cache when all rows are in use.
+    /// </summary>
+    const int MaxEvictionsPerWrite = 4;
 
-    const int SlabsMin = 8;
+    const int MinSlabs = 8;
 
-    /// <summary>A row that takes more than this part of a slab has a slab of its own, and is never moved.</summary>
-    const int LargePart = 4;
+    /// <summary>
+    /// A row larger than the slab size divided by this value gets a dedicated slab and is never moved.
+    /// </summary>
+    const int LargeRowDivisor = 4;
 
-    /// <summary>So many bytes of budget have a chain of their own: about a small row.</summary>
-    const int BytesOfChain = 256;
+    /// <summary>
+    /// The number of bytes of the cache budget for which one hash chain is allocated. The value is about the size of a
+    /// small row.
+    /// </summary>
+    const int BytesPerChain = 256;
 
-    /// <summary>With less of the space alive than this share, rows are moved rather than given up.</summary>
-    const double CrowdedShare = 0.75;
+    /// <summary>
+    /// The fraction of the budget above which eviction drops live rows that have not been read recently. Below this
+    /// fraction, live rows are moved to another slab.
+    /// </summary>
+    const double HighOccupancyRatio = 0.75;
 
-    readonly long bytesMax;
+    readonly long maxBytes;
     readonly int slabBytes;
     readonly LinkedList<RowSlab> slabs = new();
     readonly RowLink[] chains;
 
-    /// <summary>The slabs by <see cref="RowPlace.Slot"/>. The first slot stays empty.</summary>
+    /// <summary>The slabs, indexed by <see cref="RowAddress.Slot"/>. Slot 0 is unused.</summary>
     readonly RowSlab?[] slots;
     readonly Stack<int> freeSlots;
     long serial;
-    RowSlab? filling;
+    RowSlab? currentSlab;
 
-    public ValueCache(long bytesMax)
+    public ValueCache(long maxBytes)
     {
-        this.bytesMax = bytesMax;
-        slabBytes = (int)Math.Min(SlabBytesMax, bytesMax / SlabsMin);
-        chains = new RowLink[BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(bytesMax / BytesOfChain, 1, 1 << 24))];
-        // Some more than fit: a slab is made before another is let go.
-        slots = new RowSlab?[(bytesMax / Math.Max(1, slabBytes) + SlabsMin) * LargePart];
+        this.maxBytes = maxBytes;
+        slabBytes = (int)Math.Min(MaxSlabBytes, maxBytes / MinSlabs);
+        chains = new RowLink[BitOperations.RoundUpToPowerOf2((ulong)Math.Clamp(maxBytes / BytesPerChain, 1, 1 << 24))];
+        // Spare slots are needed because a new slab is allocated before an old one is evicted.
+        slots = new RowSlab?[(maxBytes / Math.Max(1, slabBytes) + MinSlabs) * LargeRowDivisor];
         freeSlots = new(Enumerable.Range(1, slots.Length - 1));
     }
 
-    /// <summary>Of all slabs.</summary>
+    /// <summary>The total size of the current slabs, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Of all slabs that there have been.</summary>
-    public long TakenBytes { get; private set; }
+    /// <summary>The cumulative size of all slabs ever allocated, in bytes.</summary>
+    public long TotalAllocatedBytes { get; private set; }
 
-    /// <summary>Of the rows in them that have not been replaced.</summary>
-    long Live { get; set; }
+    /// <summary>The size of the cached rows that have not been superseded, in bytes.</summary>
+    long LiveBytes { get; set; }
 
-    /// <summary>The budget, or less where half of the space would be dead.</summary>
-    long Allowed => Math.Min(bytesMax, Math.Max(slabBytes * SlabsMin, 2 * Live));
+    /// <summary>
+    /// The size that eviction aims for, in bytes. It is normally the budget, but it is lower if superseded rows would
+    /// otherwise occupy more than half of the cache.
+    /// </summary>
+    long TargetBytes => Math.Min(maxBytes, Math.Max(slabBytes * MinSlabs, 2 * LiveBytes));
 
-    /// <summary>For readers, and for the writer.</summary>
+    /// <summary>Returns a cached row, or <c>null</c> on a miss. Safe to call from any thread.</summary>
     public ReadOnlyMemory<byte>? Find(RowId id)
     {
         if (At(id, out var offset) is not { } slab)
@@ -83,17 +97,16 @@ sealed class ValueCache
         return slab.RowAt(offset);
     }
 
-    /// <summary>Memory for a row that is about to be written. The caller fills it and calls
-    /// <see cref="Add"/>.</summary>
+    /// <summary>Reserves memory for a new row. The caller must fill it and then call <see cref="Add"/>.</summary>
     public ReservedRow Reserve(RowId id, int length)
     {
         var space = RowSlab.SpaceFor(length);
-        if (space > bytesMax)
+        if (space > maxBytes)
             return new(GC.AllocateUninitializedArray<byte>(length), null, 0);
-        if (!IsLarge(space) && (filling is null || filling.Capacity - filling.Used < space))
-            filling = NewSlab(slabBytes);
-        var slab = IsLarge(space) ? NewSlab(space) : filling!;
-        var offset = slab.Take(id, length);
+        if (!IsLarge(space) && (currentSlab is null || currentSlab.Capacity - currentSlab.Used < space))
+            currentSlab = NewSlab(slabBytes);
+        var slab = IsLarge(space) ? NewSlab(space) : currentSlab!;
+        var offset = slab.Allocate(id, length);
         return new(slab.RowAt(offset), slab, offset);
     }
 
@@ -101,53 +114,59 @@ sealed class ValueCache
     {
         if (row.Slab is not { } slab)
             return;
-        Enter(slab, row.Offset);
-        // Dead space within the budget can wait for the next writes: after a large deletion all slabs are dead.
-        for (var turn = 1; slabs.Count > 1 && Bytes > (turn <= TurnsMax ? Allowed : bytesMax); turn++)
-            Turn(slab, mayMove: turn < TurnsMax);
+        Link(slab, row.Offset);
+        // While the cache is within its budget, each write evicts only a few slabs. A large deletion can leave every
+        // slab unused, so reclaiming that space is spread over later writes.
+        for (
+            var eviction = 1;
+            slabs.Count > 1 && Bytes > (eviction <= MaxEvictionsPerWrite ? TargetBytes : maxBytes);
+            eviction++
+        )
+            EvictSlab(slab, mayMove: eviction < MaxEvictionsPerWrite);
     }
 
-    /// <summary>Takes in a copy of a row that stands elsewhere.</summary>
+    /// <summary>Adds a copy of a row to the cache.</summary>
     public void AddCopy(RowId id, ReadOnlyMemory<byte> row)
     {
-        if (RowSlab.SpaceFor(row.Length) <= bytesMax && At(id, out _) is null)
+        if (RowSlab.SpaceFor(row.Length) <= maxBytes && At(id, out _) is null)
             Add(Copy(id, row));
     }
 
-    /// <summary>A newer change has replaced the row. It can still be read here, but nothing is done to keep
-    /// it.</summary>
-    /// <returns>The row if it is here.</returns>
+    /// <summary>Marks a row as superseded. It remains readable but is dropped when its slab is evicted.</summary>
+    /// <returns>The row, or <c>null</c> if it is not cached.</returns>
     public ReadOnlyMemory<byte>? Supersede(RowId id)
     {
         if (At(id, out var offset) is not { } slab)
             return null;
         ref var header = ref slab.HeaderAt(offset);
         if (!header.Superseded)
-            Count(slab, -RowSlab.SpaceFor(header.Length));
+            AddLiveBytes(slab, -RowSlab.SpaceFor(header.Length));
         header.Superseded = true;
         return slab.RowAt(offset);
     }
 
-    /// <summary>Empties a slab, but for the one that was just written to.</summary>
-    void Turn(RowSlab spared, bool mayMove)
+    /// <summary>
+    /// Evicts one slab. The <paramref name="excluded"/> slab is never selected, because a row was just written to it.
+    /// </summary>
+    void EvictSlab(RowSlab excluded, bool mayMove)
     {
-        var crowded = Live > bytesMax * CrowdedShare;
-        var victim = (crowded ? Oldest(spared) : Emptiest(spared))!;
+        var isMostlyLive = LiveBytes > maxBytes * HighOccupancyRatio;
+        var victim = (isMostlyLive ? Oldest(excluded) : Emptiest(excluded))!;
         var slab = victim.Value;
         slabs.Remove(victim);
         Bytes -= slab.Capacity;
-        Live -= slab.Live;
-        if (ReferenceEquals(filling, slab))
-            filling = null;
+        LiveBytes -= slab.LiveBytes;
+        if (ReferenceEquals(currentSlab, slab))
+            currentSlab = null;
         for (var offset = 0; offset < slab.Used; )
         {
             var header = slab.HeaderAt(offset);
             var space = RowSlab.SpaceFor(header.Length);
-            Leave(slab.Start.At(offset), header);
-            if (!header.Superseded && mayMove && (!crowded || header.Referenced) && !IsLarge(space))
+            Unlink(slab.Start.At(offset), header);
+            if (!header.Superseded && mayMove && (!isMostlyLive || header.Referenced) && !IsLarge(space))
             {
                 var moved = Copy(header.Id, slab.RowAt(offset));
-                Enter(moved.Slab!, moved.Offset);
+                Link(moved.Slab!, moved.Offset);
             }
             offset += space;
         }
@@ -164,72 +183,73 @@ sealed class ValueCache
 
     RowSlab NewSlab(int capacity)
     {
-        var slab = new RowSlab(capacity, RowPlace.StartOf(freeSlots.Pop(), ++serial));
+        var slab = new RowSlab(capacity, RowAddress.StartOf(freeSlots.Pop(), ++serial));
         slots[slab.Start.Slot] = slab;
         slabs.AddLast(slab);
         Bytes += capacity;
-        TakenBytes += capacity;
+        TotalAllocatedBytes += capacity;
         return slab;
     }
 
     RowSlab? At(RowId id, out int offset)
     {
-        for (var place = ChainOf(id).Place; slots[place.Slot] is { } slab && slab.Start == place.Start; )
+        for (var address = ChainOf(id).Address; slots[address.Slot] is { } slab && slab.Start == address.Start; )
         {
-            offset = place.Offset;
+            offset = address.Offset;
             ref var header = ref slab.HeaderAt(offset);
             if (header.Id == id)
                 return slab;
-            place = header.Next.Place;
+            address = header.Next.Address;
         }
         offset = 0;
         return null;
     }
 
-    void Enter(RowSlab slab, int offset)
+    void Link(RowSlab slab, int offset)
     {
         ref var header = ref slab.HeaderAt(offset);
-        Count(slab, RowSlab.SpaceFor(header.Length));
+        AddLiveBytes(slab, RowSlab.SpaceFor(header.Length));
         ref var chain = ref ChainOf(header.Id);
-        header.Next.Place = chain.Place;
-        chain.Place = slab.Start.At(offset);
+        header.Next.Address = chain.Address;
+        chain.Address = slab.Start.At(offset);
     }
 
-    void Leave(RowPlace place, in RowHeader header)
+    void Unlink(RowAddress address, in RowHeader header)
     {
         ref var link = ref ChainOf(header.Id);
-        while (link.Place != place)
-            link = ref slots[link.Place.Slot]!.HeaderAt(link.Place.Offset).Next;
-        link.Place = header.Next.Place;
+        while (link.Address != address)
+            link = ref slots[link.Address.Slot]!.HeaderAt(link.Address.Offset).Next;
+        link.Address = header.Next.Address;
     }
 
-    void Count(RowSlab slab, int liveBytes)
+    void AddLiveBytes(RowSlab slab, int liveBytes)
     {
-        slab.Live += liveBytes;
-        Live += liveBytes;
+        slab.LiveBytes += liveBytes;
+        LiveBytes += liveBytes;
     }
 
     ref RowLink ChainOf(RowId id) =>
         ref chains[((ulong)id.Main.Value + (ulong)id.Sub * 0x9E3779B97F4A7C15) & (ulong)(chains.Length - 1)];
 
-    bool IsLarge(int space) => space > slabBytes / LargePart;
+    bool IsLarge(int space) => space > slabBytes / LargeRowDivisor;
 
-    LinkedListNode<RowSlab>? Oldest(RowSlab spared) =>
-        slabs.First is { } first && ReferenceEquals(first.Value, spared) ? first.Next : slabs.First;
+    LinkedListNode<RowSlab>? Oldest(RowSlab excluded) =>
+        slabs.First is { } first && ReferenceEquals(first.Value, excluded) ? first.Next : slabs.First;
 
-    LinkedListNode<RowSlab>? Emptiest(RowSlab spared)
+    LinkedListNode<RowSlab>? Emptiest(RowSlab excluded)
     {
         LinkedListNode<RowSlab>? emptiest = null;
         for (var node = slabs.First; node is not null; node = node.Next)
         {
-            if (ReferenceEquals(node.Value, spared))
+            if (ReferenceEquals(node.Value, excluded))
                 continue;
-            if (emptiest is null || node.Value.LiveShare < emptiest.Value.LiveShare)
+            if (emptiest is null || node.Value.LiveRatio < emptiest.Value.LiveRatio)
                 emptiest = node;
         }
         return emptiest;
     }
 }
 
-/// <param name="Slab">Null for a row that would not fit into the empty cache.</param>
+/// <summary>Memory reserved for a row in the <see cref="ValueCache"/>.</summary>
+/// <param name="Slab">The slab that contains the row, or <c>null</c> if the row is larger than the whole cache.</param>
 readonly record struct ReservedRow(Memory<byte> Bytes, RowSlab? Slab, int Offset);

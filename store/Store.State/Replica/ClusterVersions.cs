@@ -1,10 +1,12 @@
 namespace Store.State;
 
-/// <summary>How the version that all members agreed to moves.</summary>
+/// <summary>Determines the cluster version from the versions of the members.</summary>
 public static class ClusterVersions
 {
-    /// <summary>The version to propose now; null when some member has not told its own, or nothing would rise. A
-    /// downgrade is the one thing that lowers it.</summary>
+    /// <summary>
+    /// Returns the cluster version to propose, or <c>null</c> if no change is needed. The version is raised only after
+    /// every member has published its own version. Only a downgrade lowers the cluster version.
+    /// </summary>
     public static string? Next(ClusterView cluster)
     {
         if (cluster.DowngradeTarget.Length > 0)

@@ -3,8 +3,10 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>What to do next. All of it may be done at once and in any order, but for Persist, whose sequence
-/// counts.</summary>
+/// <summary>
+/// The work that the host must perform for the replica. The individual actions can run concurrently and in any order,
+/// except that <see cref="Persist"/> requests must be written in sequence order.
+/// </summary>
 public sealed record Effects
 {
     public PersistRequest? Persist { get; init; }
@@ -12,30 +14,38 @@ public sealed record Effects
     public IReadOnlyList<Reply> Replies { get; init; } = [];
     public IReadOnlyList<ReadReply> Reads { get; init; } = [];
 
-    /// <summary>Tokens that whoever serves clients must know before the replies go out.</summary>
+    /// <summary>The tokens that the client-facing server must register before the replies are sent.</summary>
     public IReadOnlyList<GrantedToken> Tokens { get; init; } = [];
 
-    /// <summary>The answers to grants and revocations of leases that were applied, whoever asked for them: for
-    /// metrics.</summary>
+    /// <summary>
+    /// The responses to all applied lease grants and revocations, regardless of which member proposed them. Used for
+    /// metrics.
+    /// </summary>
     public IReadOnlyList<IMessage> Leases { get; init; } = [];
     public IReadOnlyList<NodeId> SnapshotsNeeded { get; init; } = [];
 
-    /// <summary>Replace the engine by the snapshot received for this point, then call <see cref="Replica.Restored"/>;
-    /// until then nothing is applied.</summary>
+    /// <summary>
+    /// The received snapshot from which the host must restore the storage engine. No entries are applied until the host
+    /// calls <see cref="Replica.Restored"/>.
+    /// </summary>
     public SnapshotMetadata? Restore { get; init; }
 
-    /// <summary>A new view was published: wake watchers.</summary>
+    /// <summary>The newly published view, if any. The host must notify watchers of it.</summary>
     public StateView? Published { get; init; }
 
-    /// <summary>The log on disk may forget everything up to here.</summary>
-    public LogIndex? CutLog { get; init; }
+    /// <summary>The index up to which the WAL can be compacted.</summary>
+    public LogIndex? CompactLog { get; init; }
 
-    /// <summary>Make the engine durable now, then call <see cref="Replica.EngineFlushed"/>. Not repeated until
-    /// then.</summary>
+    /// <summary>
+    /// Whether the host must flush the storage engine and then call <see cref="Replica.EngineFlushed"/>. No further
+    /// flush is requested until the host has made that call.
+    /// </summary>
     public bool FlushEngine { get; init; }
 
-    /// <summary>This member was removed from the cluster some time ago, nobody needs it any more, and it must stop.
-    /// Said once.</summary>
+    /// <summary>
+    /// Whether the member must shut down because it was removed from the cluster and its grace period has elapsed. This
+    /// is reported only once.
+    /// </summary>
     public bool Removed { get; init; }
 }
 
@@ -43,10 +53,14 @@ public readonly record struct Reply(ulong RequestId, StoreError Error, ApplyResu
 
 public readonly record struct ReadReply(ulong ReadId, StoreError Error);
 
-/// <param name="IsPending">What the answer rests on is not applied yet: the revocation of a lease that has run out, or
-/// that all of its time is left again. Ask again after the next view (never "renewed", never "not found" too
-/// early).</param>
+/// <summary>The result of a lease renewal.</summary>
+/// <param name="IsPending">
+/// Whether the result depends on an entry that has not been applied yet. That entry either revokes the expired lease or
+/// resets the lease's checkpointed TTL. The caller must retry after the next view is published, so that it never
+/// reports "renewed" or "not found" prematurely.
+/// </param>
 public readonly record struct LeaseRenewal(StoreError Error, long TtlSeconds, bool IsPending = false);
 
-/// <param name="RemainingSeconds">Whole seconds, rounded down.</param>
+/// <summary>The result of a lease TTL query.</summary>
+/// <param name="RemainingSeconds">The remaining TTL, rounded down to whole seconds.</param>
 public readonly record struct LeaseRemaining(StoreError Error, long GrantedSeconds, long RemainingSeconds);

@@ -1,128 +1,163 @@
 namespace Store.State;
 
 /// <summary>
-/// When leases run out, in ticks; kept only while this member leads. The log knows which leases there are and what was
-/// left at the last checkpoint, the clock alone knows when they end: a new leader starts it anew from there. <example>
-/// Granted for 60 s at tick 100 of 100 ms: ends at tick 700. Renewed at tick 650: ends at 1250. The old end is still in
-/// the queue; when tick 700 comes it is found to be out of date and put back for 1250.
-/// </example>
+/// Tracks lease expiration times, in ticks, while this member is the leader. The log records only the leases and their
+/// remaining TTLs at the last checkpoint. Expiration times are not replicated, so a new leader recomputes them from the
+/// checkpoints.
 /// </summary>
+/// <example>
+/// With 100 ms ticks, a 60 s lease granted at tick 100 expires at tick 700. Renewing it at tick 650 moves the
+/// expiration to tick 1250. The old queue entry remains until tick 700, when it is found to be stale and is requeued
+/// for tick 1250.
+/// </example>
 sealed class LeaseClock(int tickMilliseconds)
 {
-    /// <summary>Longer leases have what is left written to the log this often, so that a change of leader does not
-    /// grant it again (etcd: 5 min).</summary>
+    /// <summary>
+    /// The interval at which the remaining TTL of a long lease is written to the log, so that a leader change does not
+    /// reset the TTL. etcd also uses 5 minutes.
+    /// </summary>
     const long CheckpointSeconds = 300;
 
-    /// <summary>With fewer ends of leases that are gone the queue is not made anew.</summary>
-    const int GoneMin = 10_000;
+    /// <summary>The number of stale entries that a queue can always contain without being rebuilt.</summary>
+    const int MinStaleEntries = 10_000;
 
-    readonly Dictionary<LeaseId, Held> held = [];
-    readonly PriorityQueue<LeaseId, (long Tick, long Id)> ends = new();
+    readonly Dictionary<LeaseId, TrackedLease> tracked = [];
+    readonly PriorityQueue<LeaseId, (long Tick, long Id)> expirations = new();
     readonly PriorityQueue<LeaseId, (long Tick, long Id)> checkpoints = new();
     readonly long retryTicks = Math.Max(1, 5_000 / tickMilliseconds);
 
-    public int Count => held.Count;
+    public int Count => tracked.Count;
 
-    /// <summary>Ends in the queue, with those of leases that are gone.</summary>
-    public int Queued => ends.Count;
+    /// <summary>The number of entries in the expiration queue, including stale entries for removed leases.</summary>
+    public int Queued => expirations.Count;
 
-    public bool Holds(LeaseId id) => held.ContainsKey(id);
+    public bool Contains(LeaseId id) => tracked.ContainsKey(id);
 
-    /// <param name="remainingSeconds">What is left of it; of a fresh lease all.</param>
-    /// <param name="extraTicks">A new leader adds an election timeout: nobody could renew while there was none.</param>
-    public void Hold(LeaseId id, long grantedSeconds, long remainingSeconds, long now, long extraTicks)
+    /// <summary>Starts tracking the expiration of a lease.</summary>
+    /// <param name="remainingSeconds">The remaining TTL, which equals the granted TTL for a new lease.</param>
+    /// <param name="extraTicks">
+    /// A grace period. A new leader adds one election timeout, because clients could not renew leases while there was
+    /// no leader.
+    /// </param>
+    public void Track(LeaseId id, long grantedSeconds, long remainingSeconds, long now, long extraTicks)
     {
         var end = now + Ticks(remainingSeconds) + extraTicks;
-        held[id] = new(end, grantedSeconds, Checkpointed: remainingSeconds < grantedSeconds, AwaitsCheckpoint: false);
-        ends.Enqueue(id, (end, id.Value));
-        AwaitCheckpoint(id, remainingSeconds, now);
+        tracked[id] = new(
+            end,
+            grantedSeconds,
+            Checkpointed: remainingSeconds < grantedSeconds,
+            CheckpointScheduled: false
+        );
+        expirations.Enqueue(id, (end, id.Value));
+        ScheduleCheckpoint(id, remainingSeconds, now);
     }
 
-    /// <summary>Its end may lie years ahead. Whoever granted and revoked all day would fill the memory with
-    /// those.</summary>
-    public void Forget(LeaseId id)
+    /// <summary>
+    /// Stops tracking a lease. The lease's queue entries become stale but may not be due for years, so the queues are
+    /// rebuilt when stale entries accumulate. Otherwise, a client that continually grants and revokes leases could
+    /// exhaust memory.
+    /// </summary>
+    public void Remove(LeaseId id)
     {
-        if (!held.Remove(id) || Math.Max(ends.Count, checkpoints.Count) <= 2 * held.Count + GoneMin)
+        if (
+            !tracked.Remove(id)
+            || Math.Max(expirations.Count, checkpoints.Count) <= 2 * tracked.Count + MinStaleEntries
+        )
             return;
-        var due = checkpoints.UnorderedItems.Where(item => held.ContainsKey(item.Element));
+        var due = checkpoints.UnorderedItems.Where(item => tracked.ContainsKey(item.Element));
         var kept = due.DistinctBy(item => item.Element).ToList();
         checkpoints.Clear();
         checkpoints.EnqueueRange(kept);
-        ends.Clear();
-        ends.EnqueueRange(held.Select(lease => (lease.Key, (lease.Value.End, lease.Key.Value))));
+        expirations.Clear();
+        expirations.EnqueueRange(tracked.Select(lease => (lease.Key, (lease.Value.ExpiresAt, lease.Key.Value))));
     }
 
     public void Clear()
     {
-        held.Clear();
-        ends.Clear();
+        tracked.Clear();
+        expirations.Clear();
         checkpoints.Clear();
     }
 
-    public bool IsExpired(LeaseId id, long now) => held.TryGetValue(id, out var lease) && lease.End <= now;
+    public bool IsExpired(LeaseId id, long now) => tracked.TryGetValue(id, out var lease) && lease.ExpiresAt <= now;
 
-    /// <summary>True when what the log says is left must be lifted back to everything.</summary>
+    /// <summary>
+    /// Extends the lease by its granted TTL. Returns <c>true</c> if the checkpointed TTL in the log must be reset to
+    /// the full TTL.
+    /// </summary>
     public bool Renew(LeaseId id, long now)
     {
-        var lease = held[id];
-        held[id] = lease with { End = now + Ticks(lease.GrantedSeconds), Checkpointed = false };
-        if (!lease.AwaitsCheckpoint)
-            AwaitCheckpoint(id, lease.GrantedSeconds, now);
+        var lease = tracked[id];
+        tracked[id] = lease with { ExpiresAt = now + Ticks(lease.GrantedSeconds), Checkpointed = false };
+        if (!lease.CheckpointScheduled)
+            ScheduleCheckpoint(id, lease.GrantedSeconds, now);
         return lease.Checkpointed;
     }
 
-    public long RemainingSeconds(LeaseId id, long now) => Math.Max(0, held[id].End - now) * tickMilliseconds / 1000;
+    public long RemainingSeconds(LeaseId id, long now) =>
+        Math.Max(0, tracked[id].ExpiresAt - now) * tickMilliseconds / 1000;
 
-    /// <summary>Leases to revoke now, the longest overdue first. One that is not gone some seconds later is given
-    /// again.</summary>
-    public List<LeaseId> TakeExpired(long now, int countMax)
+    /// <summary>
+    /// Returns the expired leases to revoke, earliest expiration first. If a lease has not been revoked after a few
+    /// seconds, it is returned again.
+    /// </summary>
+    public List<LeaseId> TakeExpired(long now, int maxCount)
     {
         var expired = new List<LeaseId>();
-        while (expired.Count < countMax && ends.TryPeek(out var id, out var queued) && queued.Tick <= now)
+        while (expired.Count < maxCount && expirations.TryPeek(out var id, out var queued) && queued.Tick <= now)
         {
-            ends.Dequeue();
-            if (!held.TryGetValue(id, out var lease))
+            expirations.Dequeue();
+            if (!tracked.TryGetValue(id, out var lease))
                 continue;
-            if (lease.End <= now)
+            if (lease.ExpiresAt <= now)
             {
                 expired.Add(id);
-                ends.Enqueue(id, (now + retryTicks, id.Value));
+                expirations.Enqueue(id, (now + retryTicks, id.Value));
             }
-            else if (queued.Tick < lease.End)
+            else if (queued.Tick < lease.ExpiresAt)
             {
-                ends.Enqueue(id, (lease.End, id.Value));
+                expirations.Enqueue(id, (lease.ExpiresAt, id.Value));
             }
         }
         return expired;
     }
 
-    /// <summary>Leases whose remaining time is to be written to the log, with that time in seconds.</summary>
-    public List<(LeaseId Id, long RemainingSeconds)> TakeCheckpoints(long now, int countMax)
+    /// <summary>Returns the leases that are due for a checkpoint, with their remaining TTLs in seconds.</summary>
+    public List<(LeaseId Id, long RemainingSeconds)> TakeCheckpoints(long now, int maxCount)
     {
         var due = new List<(LeaseId, long)>();
-        while (due.Count < countMax && checkpoints.TryPeek(out var id, out var queued) && queued.Tick <= now)
+        while (due.Count < maxCount && checkpoints.TryPeek(out var id, out var queued) && queued.Tick <= now)
         {
             checkpoints.Dequeue();
-            if (!held.TryGetValue(id, out var lease))
+            if (!tracked.TryGetValue(id, out var lease))
                 continue;
             var remaining = RemainingSeconds(id, now);
-            held[id] = lease with { Checkpointed = lease.Checkpointed || remaining > 0, AwaitsCheckpoint = false };
-            AwaitCheckpoint(id, remaining, now);
+            tracked[id] = lease with
+            {
+                Checkpointed = lease.Checkpointed || remaining > 0,
+                CheckpointScheduled = false,
+            };
+            ScheduleCheckpoint(id, remaining, now);
             if (remaining > 0)
                 due.Add((id, remaining));
         }
         return due;
     }
 
-    void AwaitCheckpoint(LeaseId id, long remainingSeconds, long now)
+    void ScheduleCheckpoint(LeaseId id, long remainingSeconds, long now)
     {
         if (remainingSeconds <= CheckpointSeconds)
             return;
         checkpoints.Enqueue(id, (now + Ticks(CheckpointSeconds), id.Value));
-        held[id] = held[id] with { AwaitsCheckpoint = true };
+        tracked[id] = tracked[id] with { CheckpointScheduled = true };
     }
 
     long Ticks(long seconds) => (seconds * 1000 + tickMilliseconds - 1) / tickMilliseconds;
 
-    readonly record struct Held(long End, long GrantedSeconds, bool Checkpointed, bool AwaitsCheckpoint);
+    readonly record struct TrackedLease(
+        long ExpiresAt,
+        long GrantedSeconds,
+        bool Checkpointed,
+        bool CheckpointScheduled
+    );
 }

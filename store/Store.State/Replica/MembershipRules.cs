@@ -4,10 +4,13 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The checks on a change of membership before the leader proposes it. What depends on the log alone is
-/// checked again when the change is applied; what depends on who is alive just now can only be checked here.
+/// Validates a membership change before the leader proposes it. Checks that depend only on replicated state are
+/// repeated when the change is applied. Checks that depend on which members are currently reachable can only be
+/// performed here.
 /// </summary>
-/// <param name="contactWith">Steady for this member itself.</param>
+/// <param name="contactWith">
+/// Returns the connectivity of a member. The local member is always <see cref="Contact.Steady"/>.
+/// </param>
 sealed class MembershipRules(
     ClusterView cluster,
     RaftStatus raft,
@@ -15,8 +18,10 @@ sealed class MembershipRules(
     ReplicaOptions options
 )
 {
-    /// <summary>A learner may vote once it holds this share of the leader's log.</summary>
-    const double ReadyShare = 0.9;
+    /// <summary>
+    /// The fraction of the leader's log that a learner must have replicated before it can be promoted.
+    /// </summary>
+    const double ReadyFraction = 0.9;
 
     readonly List<ClusterMember> voters = [.. cluster.Members.Values.Where(member => !member.IsLearner)];
 
@@ -42,23 +47,23 @@ sealed class MembershipRules(
             return StoreError.MemberExists;
         if (change.Member.PeerURLs.Count == 0)
             return StoreError.MemberBadUrls;
-        if (PeerUrlTaken(change, except: NodeId.None))
+        if (IsPeerUrlInUse(change, except: NodeId.None))
             return StoreError.PeerUrlExists;
         return
             kind == ConfigChangeKind.AddLearner
-            && cluster.Members.Values.Count(member => member.IsLearner) >= options.LearnersMax
+            && cluster.Members.Values.Count(member => member.IsLearner) >= options.MaxLearners
             ? StoreError.TooManyLearners
             : StoreError.None;
     }
 
     /// <summary>
-    /// Whether the cluster would still work with a newcomer that never starts: a voter now, or a learner that somebody
-    /// promotes.
+    /// Checks that the cluster would keep its quorum if the new member never started. The check applies to a new voter
+    /// and also to a learner, which becomes a voter when it is promoted.
     /// </summary>
     StoreError CheckQuorum(ConfigChangeKind kind)
     {
         var started = voters.Count(IsStarted);
-        // A lone started member may always grow to two: there is no other way out of one.
+        // A running single-member cluster may always add a second member, because it has no other way to grow.
         if (
             kind == ConfigChangeKind.AddVoter
             && !(voters.Count == 1 && started == 1)
@@ -79,18 +84,18 @@ sealed class MembershipRules(
         if (member.IsLearner)
             return StoreError.None;
         var others = voters.Where(voter => voter.Id != id).ToList();
-        // Nobody would be left to decide anything, whatever the flag says.
+        // The last voter can never be removed, even if the strict reconfiguration check is disabled.
         if (others.Count == 0)
             return StoreError.MemberNotEnoughStarted;
         if (!options.StrictReconfigCheck)
             return StoreError.None;
         if (others.Count(IsStarted) < Quorum.Size(others.Count))
             return StoreError.MemberNotEnoughStarted;
-        // A member that is down is no part of the quorum that works: taking it away harms nobody.
+        // A member that is down does not contribute to the active quorum, so removing it is safe.
         if (contactWith(id) == Contact.None)
             return StoreError.None;
-        // etcd takes one off for the member that goes, whether it has counted it or not: right after a start nobody
-        // goes.
+        // Like etcd, subtract the member being removed even if it was not counted as active. As a result, no member can
+        // be removed immediately after startup.
         var steady = voters.Count(voter => contactWith(voter.Id) == Contact.Steady);
         return steady - 1 < Quorum.Size(others.Count) ? StoreError.UnhealthyCluster : StoreError.None;
     }
@@ -102,7 +107,7 @@ sealed class MembershipRules(
         if (!member.IsLearner)
             return StoreError.MemberNotLearner;
         var progress = raft.Followers.FirstOrDefault(follower => follower.Id == id);
-        if (progress is null || progress.Match.Value <= raft.LastIndex.Value * ReadyShare)
+        if (progress is null || progress.Match.Value <= raft.LastIndex.Value * ReadyFraction)
             return StoreError.LearnerNotReady;
         if (!options.StrictReconfigCheck)
             return StoreError.None;
@@ -117,10 +122,10 @@ sealed class MembershipRules(
             return StoreError.MemberNotFound;
         if (change.Member.PeerURLs.Count == 0)
             return StoreError.MemberBadUrls;
-        return PeerUrlTaken(change, except: id) ? StoreError.PeerUrlExists : StoreError.None;
+        return IsPeerUrlInUse(change, except: id) ? StoreError.PeerUrlExists : StoreError.None;
     }
 
-    bool PeerUrlTaken(MemberChange change, NodeId except) =>
+    bool IsPeerUrlInUse(MemberChange change, NodeId except) =>
         cluster.Members.Values.Any(member =>
             member.Id != except && member.PeerUrls.Any(change.Member.PeerURLs.Contains)
         );
@@ -128,12 +133,14 @@ sealed class MembershipRules(
     static bool IsStarted(ClusterMember member) => member.Name.Length > 0;
 }
 
-/// <summary>How well this member knows that another is there (etcd's HealthInterval).</summary>
+/// <summary>
+/// Describes how stable this member's connection to a peer is. etcd uses HealthInterval for the same purpose.
+/// </summary>
 enum Contact
 {
     None,
 
-    /// <summary>For less than 5 s: it may be one that starts and ends again and again.</summary>
+    /// <summary>The peer has been connected for less than 5 s and may be crash-looping.</summary>
     New,
     Steady,
 }

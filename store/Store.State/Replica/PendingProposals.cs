@@ -1,8 +1,8 @@
 namespace Store.State;
 
 /// <summary>
-/// Requests proposed here whose outcome is not known yet. All of them wait equally long, so the order of arrival is the
-/// order of running out.
+/// Tracks the requests proposed by this member whose outcome is not known yet. All requests have the same timeout, so
+/// they expire in arrival order.
 /// </summary>
 sealed class PendingProposals(long timeoutTicks)
 {
@@ -11,12 +11,15 @@ sealed class PendingProposals(long timeoutTicks)
 
     public int Count => waiting.Count;
 
-    /// <summary>Of all of them together.</summary>
+    /// <summary>The total size of the pending commands, in bytes.</summary>
     public long Bytes { get; private set; }
 
     public IReadOnlyCollection<ulong> Ids => waiting.Keys;
 
-    /// <param name="command">Kept in case it must be proposed again. Empty for a membership change.</param>
+    /// <summary>Starts tracking a request.</summary>
+    /// <param name="command">
+    /// The encoded command, retained in case it must be proposed again. Empty for a membership change.
+    /// </param>
     public void Add(ulong requestId, ReadOnlyMemory<byte> command, long now)
     {
         waiting.Add(requestId, (now, command));
@@ -28,7 +31,9 @@ sealed class PendingProposals(long timeoutTicks)
 
     public ReadOnlyMemory<byte> CommandOf(ulong requestId) => waiting[requestId].Command;
 
-    /// <summary>Those of the requests that are still pending, oldest first.</summary>
+    /// <summary>
+    /// Returns the IDs in <paramref name="requestIds"/> whose requests are still pending, oldest first.
+    /// </summary>
     public List<ulong> InOrder(IReadOnlySet<ulong> requestIds) =>
         [
             .. arrivals
@@ -45,7 +50,9 @@ sealed class PendingProposals(long timeoutTicks)
         return true;
     }
 
-    /// <summary>Takes out what has waited too long, with the tick at which the wait began.</summary>
+    /// <summary>
+    /// Removes and returns the requests that have timed out, each with the tick at which it was added.
+    /// </summary>
     public IEnumerable<(ulong RequestId, long StartTick)> TakeExpired(long now)
     {
         while (

@@ -3,37 +3,41 @@ using Store.Raft;
 namespace Store.State;
 
 /// <content>
-/// Keeps the log within its memory when entries arrive faster than they are committed, applied and flushed. A leader
-/// lets proposals wait. A follower ignores appends, which the leader repeats after a heartbeat.
+/// Keeps the Raft log within its memory limit when entries arrive faster than they can be committed, applied and
+/// flushed. When the limit is reached, the leader defers new proposals. A follower ignores AppendEntries messages, and
+/// the leader resends them after a heartbeat.
 /// </content>
 public sealed partial class Replica
 {
-    /// <summary>Proposals of other members that wait for room in this leader's log.</summary>
+    /// <summary>The proposals forwarded by other members that are waiting for space in this leader's log.</summary>
     readonly Queue<Message.Propose> deferred = new();
 
-    /// <summary>Bytes of memory that the log keeps alive.</summary>
+    /// <summary>The number of bytes of memory retained by the log.</summary>
     public long LogMemoryBytes => raft.LogMemoryAfter(raft.LogStart);
 
-    /// <summary>Bytes of this member's proposals that wait for their result.</summary>
+    /// <summary>The total size in bytes of this member's proposals that are waiting for a result.</summary>
     public long PendingBytes => pending.Bytes;
 
-    /// <summary>Bytes of other members' proposals that wait for room in the log.</summary>
+    /// <summary>The total size in bytes of the forwarded proposals that are waiting for space in the log.</summary>
     public long DeferredBytes { get; private set; }
 
     bool IsLogFull => IsLeader && retention.IsBacklogFull;
 
-    /// <returns>False if the message is to be processed now.</returns>
-    bool HoldBack(Message message)
+    /// <summary>
+    /// Defers or drops a message if backpressure applies. Returns <c>false</c> if the message should be processed now.
+    /// </summary>
+    bool ApplyBackpressure(Message message)
     {
         if (message is Message.AppendEntries { Entries.Count: > 0 } append)
             return append.Term == raft.CurrentTerm && retention.IsBacklogOverfull;
         if (message is not Message.Propose propose || !IsLeader)
             return false;
-        var admitted = WithoutGrowth(propose);
+        var admitted = DropOverMemoryLimit(propose);
         if (admitted.Entries.Count == propose.Entries.Count && deferred.Count == 0 && !IsLogFull)
             return false;
-        // Each member bounds its pending proposals, so more arrive only after the oldest have timed out.
-        if (admitted.Entries.Count > 0 && DeferredBytes < 2 * options.PendingBytesMax)
+        // Each member limits the size of its own pending proposals. This queue can therefore reach its limit only if
+        // its oldest proposals have already timed out.
+        if (admitted.Entries.Count > 0 && DeferredBytes < 2 * options.MaxPendingBytes)
         {
             deferred.Enqueue(admitted);
             DeferredBytes += BytesOf(admitted);
@@ -42,17 +46,25 @@ public sealed partial class Replica
         return true;
     }
 
-    /// <summary>A member that lags behind checks its proposals against an outdated state. Far beyond the limit the
-    /// leader drops those that add to the state, and they time out.</summary>
-    Message.Propose WithoutGrowth(Message.Propose propose)
+    /// <summary>
+    /// Drops forwarded proposals that would grow the state when the state is already far over its memory limit. The
+    /// dropped requests time out. The leader must repeat the memory check because a lagging follower validates its
+    /// proposals against outdated state.
+    /// </summary>
+    Message.Propose DropOverMemoryLimit(Message.Propose propose)
     {
-        var tolerance = options.State.ResidentBytesMax / 4;
-        if (state.View.ResidentBytes <= options.State.ResidentBytesMax)
+        var tolerance = options.State.MaxResidentBytes / 4;
+        if (state.View.ResidentBytes <= options.State.MaxResidentBytes)
             return propose;
-        return propose with { Entries = [.. propose.Entries.Where(e => !state.LacksMemoryFor(e.Data, tolerance))] };
+        return propose with
+        {
+            Entries = [.. propose.Entries.Where(e => !state.WouldExceedMemoryLimit(e.Data, tolerance))],
+        };
     }
 
-    /// <summary>Proposes what waits, as far as the log has room. Local and forwarded proposals both advance.</summary>
+    /// <summary>
+    /// Submits waiting proposals until the Raft log is full. Neither local nor forwarded proposals are starved.
+    /// </summary>
     void ProposeWithinLimit()
     {
         if (IsLogFull)

@@ -4,69 +4,85 @@ using Store.Raft;
 namespace Store.State;
 
 /// <content>
-/// Detects members whose state has diverged. Every second the leader asks all members for their running hash at the
-/// index that it has applied; a member that is behind responds when it gets there. A member that differs from a
-/// majority of the voters gets a CORRUPT alarm in its name, and is rebuilt. The alarm is cleared when a later
-/// comparison finds that it agrees. A quorum of the voters never has this alarm at once.
+/// Detects members whose state has diverged. Every second, the leader requests each member's running hash at the
+/// leader's applied index. A lagging member responds when it reaches that index. If a member's hash differs from that
+/// of a majority of the voters, the leader raises a CORRUPT alarm for the member, and the member's state is rebuilt.
+/// The alarm is cleared when the hashes match in a later comparison. The alarm is never active on a quorum of voters at
+/// the same time.
 /// </content>
 public sealed partial class Replica
 {
-    const long ComparisonMilliseconds = 1_000;
+    const long ComparisonIntervalMilliseconds = 1_000;
 
-    /// <summary>A member that has not answered by then will not: its hashes do not reach back so far.</summary>
-    const long ComparisonMillisecondsMax = 10_000;
+    /// <summary>
+    /// The timeout for a hash comparison. A member that has not responded by then is assumed to have discarded the hash
+    /// for the requested index.
+    /// </summary>
+    const long ComparisonTimeoutMilliseconds = 10_000;
 
     readonly List<Message> integrityMessages = [];
-    readonly List<NodeId> statesWanted = [];
+    readonly List<NodeId> stateRequesters = [];
     StateComparison? comparison;
 
-    /// <summary>Whom this comparison has already been proposed for.</summary>
-    readonly HashSet<NodeId> judged = [];
+    /// <summary>The members for which an alarm has already been proposed during the current hash comparison.</summary>
+    readonly HashSet<NodeId> proposedFor = [];
     long comparisonStartTick;
     long nextComparisonTick;
 
-    /// <summary>What the leader wants to know and this member is not far enough for.</summary>
-    Message.HashRequest? unanswered;
+    /// <summary>The leader's hash request for an index that this member has not applied yet.</summary>
+    Message.HashRequest? deferredHashRequest;
 
     ImmutableSortedSet<NodeId> diverged = [];
 
-    /// <summary>Verdicts changed here: what was compared before says nothing of who has healed.</summary>
-    LogIndex verdictIndex;
+    /// <summary>
+    /// The log index at which a CORRUPT alarm was last raised or cleared. A hash comparison at an earlier index cannot
+    /// prove that a member has recovered.
+    /// </summary>
+    LogIndex alarmChangeIndex;
 
     ImmutableSortedSet<NodeId> corrupted = [];
 
-    /// <summary>Voters differed when their states were compared last, and nobody could tell who was right.</summary>
+    /// <summary>
+    /// Whether the voters reported different hashes in the last comparison and no hash had a majority.
+    /// </summary>
     bool disputed;
 
     /// <summary>
-    /// The state here is corrupt or may be the wrong one, and must not be sent. A wrong one would count twice:
+    /// Whether the local state is corrupt or possibly incorrect. Such a state must not be sent as a snapshot, because
+    /// an incorrect state could then gain a majority, as in this example:
     /// <list type="number">
-    /// <item>Of three members the leader's state is wrong, another's is right, and the third is away.</item>
-    /// <item>The third comes back, is behind the log, and is given the leader's state.</item>
-    /// <item>Now two agree, and the right one is replaced.</item>
+    /// <item>In a three-member cluster, the leader has an incorrect state, one follower has the correct state, and the
+    /// third member is offline.</item>
+    /// <item>The third member reconnects, is too far behind to catch up from the log, and receives the leader's
+    /// snapshot.</item>
+    /// <item>Two members now agree on the incorrect state, so the correct state is overwritten.</item>
     /// </list>
-    /// A third that comes back by the log decides. Else somebody has to remove the member that is wrong.
+    /// If the third member can catch up from the log instead, its hash breaks the tie. Otherwise an administrator must
+    /// remove the member with the incorrect state.
     /// </summary>
-    public bool IsStateInDoubt => disputed || rebuilding || IsStateCorrupt;
+    public bool IsStateSuspect => disputed || rebuilding || IsStateCorrupt;
 
-    /// <summary>False: it is for the core.</summary>
-    bool TakeIntegrityMessage(Message message)
+    /// <summary>
+    /// Handles a message that belongs to the integrity protocol. Returns <c>false</c> if the message is intended for
+    /// the Raft core.
+    /// </summary>
+    bool TryHandleIntegrityMessage(Message message)
     {
         switch (message)
         {
-            case Message.HashRequest question when question.To == self:
-                Answer(question);
+            case Message.HashRequest hashRequest when hashRequest.To == self:
+                RespondToHashRequest(hashRequest);
                 return true;
-            case Message.HashReply answer when answer.To == self:
-                if (!IsLeader || comparison?.Index != answer.Index)
+            case Message.HashReply response when response.To == self:
+                if (!IsLeader || comparison?.Index != response.Index)
                     return true;
-                comparison.Tell(answer.From, answer.Hash);
-                if (!ReportsCorruption(answer.From))
-                    respondedIntact.Add(answer.From);
-                Judge(comparison);
+                comparison.Record(response.From, response.Hash);
+                if (!ReportsCorruption(response.From))
+                    intactMembers.Add(response.From);
+                EvaluateComparison(comparison);
                 return true;
             case Message.StateRequest request when request.To == self:
-                // Behind what the asker has applied, the state could not take the place of its own.
+                // A snapshot can replace the requester's state only if it is at or after the requester's applied index.
                 if (
                     (IsLeader || leader.IsNone)
                     && !diverged.Contains(self)
@@ -74,10 +90,10 @@ public sealed partial class Replica
                     && state.Applied >= request.Applied
                     && state.Config.Contains(request.From)
                 )
-                    statesWanted.Add(request.From);
+                    stateRequesters.Add(request.From);
                 return true;
             case Message.CorruptionReport report when report.To == self:
-                TakeReport(report);
+                HandleCorruptionReport(report);
                 return true;
             case Message.InstallSnapshot install when (rebuilding || halted) && restoring is null && install.To == self:
                 raft.ReplaceState(install);
@@ -87,70 +103,86 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>Corrupt files do not affect the running hash, so a degraded member can break a tie. Its report precedes
-    /// the response, which would otherwise clear its alarm.</summary>
-    void Answer(Message.HashRequest question)
+    /// <summary>
+    /// Responds to a hash request. Corrupt files do not affect the running hash, so a degraded member can still break a
+    /// tie. A degraded member sends its corruption report first, because the leader would clear the member's alarm if
+    /// it received only the hash.
+    /// </summary>
+    void RespondToHashRequest(Message.HashRequest hashRequest)
     {
-        if (!MayApply || question.Index > state.Applied)
-            unanswered = question;
-        else if (state.HashAt(question.Index) is { } hash)
+        if (!CanApply || hashRequest.Index > state.Applied)
+            deferredHashRequest = hashRequest;
+        else if (state.HashAt(hashRequest.Index) is { } hash)
         {
             ReportCorruption();
-            integrityMessages.Add(new Message.HashReply(self, question.From, raft.CurrentTerm, question.Index, hash));
+            integrityMessages.Add(
+                new Message.HashReply(self, hashRequest.From, raft.CurrentTerm, hashRequest.Index, hash)
+            );
         }
     }
 
-    /// <summary>After each apply, and when the state was replaced.</summary>
-    void FollowVerdicts()
+    /// <summary>
+    /// Responds to a deferred hash request and reacts to changes in the CORRUPT alarms. Called after each apply and
+    /// after a snapshot restore.
+    /// </summary>
+    void UpdateIntegrityState()
     {
-        if (unanswered is { } question && MayApply && question.Index <= state.Applied)
+        if (deferredHashRequest is { } hashRequest && CanApply && hashRequest.Index <= state.Applied)
         {
-            unanswered = null;
-            Answer(question);
+            deferredHashRequest = null;
+            RespondToHashRequest(hashRequest);
         }
 
-        DropSettledFindings();
+        DropResolvedFindings();
         var cluster = state.View.Cluster;
         if (ReferenceEquals(cluster.Diverged, diverged) && ReferenceEquals(cluster.Corrupted, corrupted))
             return;
         untrusted |= cluster.Diverged.Contains(self) && !diverged.Contains(self);
-        (diverged, corrupted, verdictIndex, comparison) = (cluster.Diverged, cluster.Corrupted, state.Applied, null);
-        FollowCorruption();
+        (diverged, corrupted, alarmChangeIndex, comparison) = (
+            cluster.Diverged,
+            cluster.Corrupted,
+            state.Applied,
+            null
+        );
+        UpdateCorruptionState();
     }
 
-    List<NodeId> Others()
+    List<NodeId> OtherMembers()
     {
         var config = raft.Status.Config;
         return [.. config.Voters.Concat(config.Learners).Where(member => member != self)];
     }
 
-    /// <summary>On the leader, periodically. False: its state cannot be used, and it is handing over.</summary>
+    /// <summary>
+    /// Runs the leader's periodic state comparison. Returns <c>false</c> if the leader's own state is unusable and it
+    /// is transferring leadership.
+    /// </summary>
     bool CompareStates()
     {
         if (diverged.Contains(self))
         {
-            HandOver();
+            TryTransferLeadership();
             return false;
         }
         if (!halted)
             ProposeCorruptionAlarms();
-        LeaveLeadershipIfCorrupt();
+        TransferLeadershipIfCorrupt();
         if (halted)
             return false;
 
         if (now < nextComparisonTick)
             return true;
-        nextComparisonTick = now + options.Ticks(ComparisonMilliseconds);
-        var others = Others();
+        nextComparisonTick = now + options.Ticks(ComparisonIntervalMilliseconds);
+        var others = OtherMembers();
         if (others.Count == 0)
             return true;
         if (
             comparison is null
-            || others.TrueForAll(member => comparison.HasTold(member) || (!disputed && ReportsCorruption(member)))
-            || now - comparisonStartTick > options.Ticks(ComparisonMillisecondsMax)
+            || others.TrueForAll(member => comparison.HasReported(member) || (!disputed && ReportsCorruption(member)))
+            || now - comparisonStartTick > options.Ticks(ComparisonTimeoutMilliseconds)
         )
-            Begin();
-        foreach (var member in others.Where(member => !comparison!.HasTold(member) || corrupted.Contains(member)))
+            BeginComparison();
+        foreach (var member in others.Where(member => !comparison!.HasReported(member) || corrupted.Contains(member)))
         {
             integrityMessages.Add(new Message.HashRequest(self, member, raft.CurrentTerm, comparison!.Index));
         }
@@ -158,25 +190,26 @@ public sealed partial class Replica
         return true;
     }
 
-    void Begin()
+    void BeginComparison()
     {
-        // Whoever differed may be gone: what the last comparison has found counts, and nothing from before.
-        disputed = comparison?.Judge(state.Config).Disputed == true;
+        // Do not carry over disputes from older comparisons, because the member that disagreed may have been removed
+        // since then.
+        disputed = comparison?.Evaluate(state.Config).Disputed == true;
         (comparison, comparisonStartTick) = (new(state.Applied), now);
-        judged.Clear();
-        comparison.Tell(self, state.HashAt(state.Applied)!.Value);
+        proposedFor.Clear();
+        comparison.Record(self, state.HashAt(state.Applied)!.Value);
     }
 
-    void Judge(StateComparison compared)
+    void EvaluateComparison(StateComparison compared)
     {
-        var verdict = compared.Judge(state.Config);
+        var verdict = compared.Evaluate(state.Config);
         disputed = verdict.Disputed || (disputed && verdict.Agreed.Count == 0);
-        foreach (var member in verdict.Diverged.Where(member => !diverged.Contains(member) && judged.Add(member)))
+        foreach (var member in verdict.Diverged.Where(member => !diverged.Contains(member) && proposedFor.Add(member)))
             RaiseDivergence(member);
 
-        if (diverged.Count > 0 && compared.Index >= verdictIndex)
+        if (diverged.Count > 0 && compared.Index >= alarmChangeIndex)
         {
-            foreach (var member in verdict.Agreed.Where(member => diverged.Contains(member) && judged.Add(member)))
+            foreach (var member in verdict.Agreed.Where(member => diverged.Contains(member) && proposedFor.Add(member)))
             {
                 ProposeAsLeader(
                     new()
@@ -187,7 +220,7 @@ public sealed partial class Replica
             }
         }
 
-        if (verdict.Undecidable && judged.Add(NodeId.None))
+        if (verdict.Undecidable && proposedFor.Add(NodeId.None))
             RaiseDivergence(NodeId.None);
     }
 }

@@ -5,19 +5,22 @@ using Store.Raft;
 namespace Store.State;
 
 /// <content>
-/// Revokes expired leases in self-clocked batches: the next batch is proposed when the previous one has been applied.
-/// The rate thus adapts to the disks and the network, and a client's write waits behind at most one batch. Each lease
-/// is revoked by an entry of its own, and so in a revision of its own, as in etcd.
+/// Revokes expired leases in batches. Each batch is proposed after the previous batch has been applied. The revocation
+/// rate therefore adapts to disk and network speed, and a client write waits behind at most one batch. As in etcd, each
+/// lease is revoked by a separate log entry and thus in a separate revision.
 /// </content>
 public sealed partial class Replica
 {
-    /// <summary>Leases plus their keys in one batch: a few milliseconds of work. A lease is never split.</summary>
+    /// <summary>
+    /// The maximum size of one revocation batch, counting each lease and each attached key as one. A full batch takes a
+    /// few milliseconds to apply. A lease is never split across batches.
+    /// </summary>
     const int RevokeBatchCost = 1_000;
 
-    /// <summary>More leases may have expired than have been proposed for revocation.</summary>
+    /// <summary>Whether there may be expired leases whose revocation has not been proposed yet.</summary>
     bool hasExpired;
 
-    /// <summary>The last entry of the batch in flight.</summary>
+    /// <summary>The index of the last entry in the in-flight batch.</summary>
     LogIndex revokingUntil;
 
     void RevokeExpired()
@@ -25,7 +28,7 @@ public sealed partial class Replica
         if (!hasExpired || state.Applied < revokingUntil || raft.Role != RaftRole.Leader || removed)
             return;
         var batch = TakeRevocations();
-        // Proposed directly, for the reason given at ProposeAsLeader.
+        // Bypass the proposal queue; see ProposeAsLeader for the reason.
         hasExpired = batch.Count > 0 && raft.Propose(batch) == ProposeError.None;
         if (!hasExpired)
             return;
@@ -40,11 +43,11 @@ public sealed partial class Replica
         {
             if (state.FindLease(id) is not { } lease)
             {
-                leases.Forget(id);
+                leases.Remove(id);
                 continue;
             }
             var command = new Command { LeaseRevoke = new() { ID = id.Value } };
-            state.Seal(command, LeaseId.None);
+            state.PrepareProposal(command, LeaseId.None);
             batch.Add(new(EntryKind.Normal, command.ToByteArray()));
             cost += lease.KeyCount;
         }

@@ -3,26 +3,32 @@ using Store.Raft;
 namespace Store.State;
 
 /// <content>
-/// A leader change fails no proposal, and none is applied twice:
+/// Retries proposals that were lost in a leader change. No proposal is applied twice, for the following reasons:
 /// <list type="number">
-/// <item>A proposal enters a log only in the term in which it was proposed (<see cref="Message.Propose"/>).</item>
-/// <item>Terms never decrease along the log. Once this member has applied an entry of a later term, it has applied
-/// every entry of the earlier term that will ever be committed.</item>
-/// <item>A request that is still pending then is provably lost, and is proposed again.</item>
+/// <item>A proposal can be appended to the log only during the term in which it was submitted (see
+/// <see cref="Message.Propose"/>).</item>
+/// <item>Terms never decrease along the log. Once this member has applied an entry from a later term, no further
+/// entries from the earlier term can be committed.</item>
+/// <item>A request that is still pending at that point is therefore known to be lost and can be proposed again.</item>
 /// </list>
-/// The exception is a snapshot: it may contain the request, and does not tell. Such a request fails as in etcd.
+/// This reasoning does not hold after a snapshot restore, because the member cannot determine whether the snapshot
+/// includes the request. Such a request fails, as it does in etcd.
 /// </content>
 public sealed partial class Replica
 {
-    /// <summary>Requests that were proposed in <see cref="orphanedTerm"/> or earlier, and were pending when it
-    /// ended.</summary>
+    /// <summary>
+    /// The requests that were proposed in <see cref="orphanedTerm"/> or earlier and were still pending when that term
+    /// ended.
+    /// </summary>
     readonly HashSet<ulong> orphaned = [];
     Term orphanedTerm;
 
-    /// <summary>Requests whose entry may be covered by a snapshot that replaced the state.</summary>
+    /// <summary>
+    /// The requests whose entries may be included in a restored snapshot, so their outcome is unknown.
+    /// </summary>
     readonly HashSet<ulong> undecidable = [];
 
-    /// <summary>Pending requests that were handed to the Raft core.</summary>
+    /// <summary>The pending requests that have been submitted to the Raft core.</summary>
     IEnumerable<ulong> InFlight =>
         pending.Ids.Except(proposalIds).Except(changes.Select(waiting => waiting.Change.RequestId));
 
@@ -33,32 +39,33 @@ public sealed partial class Replica
         orphaned.UnionWith(InFlight);
     }
 
-    /// <summary>Called when a snapshot has replaced the state.</summary>
+    /// <summary>Marks the outcome of all in-flight requests as unknown. Called after a snapshot restore.</summary>
     void MarkProposalsUndecidable()
     {
         undecidable.Clear();
         undecidable.UnionWith(InFlight);
     }
 
+    /// <summary>Resubmits the requests that were lost in an earlier term.</summary>
     /// <param name="applied">The term of the last applied entry.</param>
     void RetryLostProposals(Term applied)
     {
         if (orphaned.Count == 0 || applied <= orphanedTerm)
             return;
-        var again = new List<ulong>();
+        var retries = new List<ulong>();
         foreach (var requestId in pending.InOrder(orphaned))
         {
             if (undecidable.Remove(requestId))
                 Fail(requestId, StoreError.TimeoutDueToLeaderFail);
             else if (pending.CommandOf(requestId).IsEmpty)
-                // Only the new leader can validate a membership change, so the caller sends it there.
+                // Only the new leader can validate a membership change, so the caller must resend it to that leader.
                 Fail(requestId, StoreError.NotLeader);
             else
-                again.Add(requestId);
+                retries.Add(requestId);
         }
         orphaned.Clear();
-        proposalIds.InsertRange(0, again);
-        proposals.InsertRange(0, again.Select(id => new ProposedEntry(EntryKind.Normal, pending.CommandOf(id))));
+        proposalIds.InsertRange(0, retries);
+        proposals.InsertRange(0, retries.Select(id => new ProposedEntry(EntryKind.Normal, pending.CommandOf(id))));
         proposalsArrived = true;
     }
 }

@@ -7,59 +7,80 @@ namespace Store.State;
 /// <content>
 /// Replaces a state that is corrupt or has diverged:
 /// <list type="number">
-/// <item>A member learns of corruption from its engine, whatever found it, and of divergence from the log.</item>
-/// <item>It reports corruption to all members. The leader raises a CORRUPT alarm in its name.</item>
-/// <item>If it leads, it transfers leadership to a healthy member.</item>
-/// <item>Under a healthy leader it stops applying and serving, and requests that leader's state. Without one, a corrupt
-/// member serves what it can read. A diverged member serves nothing, because its data is wrong.</item>
-/// <item>With the new state it stops reporting and responds to hash comparisons, and the leader clears the alarm.
-/// </item>
+/// <item>The storage engine notifies the member when any operation detects corruption. The member learns of divergence
+/// from the Raft log.</item>
+/// <item>The member reports the corruption to all other members, and the leader raises a CORRUPT alarm for the
+/// member.</item>
+/// <item>If the affected member is the leader, it transfers leadership to a healthy member.</item>
+/// <item>If there is a healthy leader, the member stops applying entries and serving requests, and then requests a
+/// snapshot from the leader. Without a healthy leader, a corrupt member keeps serving the data that it can still read.
+/// A diverged member rejects all requests, because its data is incorrect.</item>
+/// <item>After installing the new state, the member stops reporting corruption and responds to hash comparisons again.
+/// The leader then clears the alarm.</item>
 /// </list>
-/// Every step is derived from the current situation and repeated until it takes effect. A lost message, a dropped
-/// proposal, a change of leader or a restart only delays it.
+/// Each step is derived from the current state and is repeated until it takes effect. A lost message, a dropped
+/// proposal, a leader change or a restart therefore only delays the rebuild.
 /// </content>
 public sealed partial class Replica
 {
-    const long ReportMilliseconds = 500;
+    const long ReportIntervalMilliseconds = 500;
     const long ReportValidMilliseconds = 2_000;
     const long StateRequestMilliseconds = 2_000;
 
-    /// <summary>A failing leadership transfer blocks writes, so a leader that still works retries rarely.</summary>
+    /// <summary>
+    /// The interval between leadership transfer attempts by a degraded leader. The interval is long because writes are
+    /// blocked during each attempt.
+    /// </summary>
     const long DegradedTransferMilliseconds = 5_000;
 
-    /// <summary>A rebuilt member that is still not found to agree is rebuilt again.</summary>
-    const long RebuildAgainMilliseconds = 30_000;
+    /// <summary>
+    /// The time after which a rebuilt member is rebuilt again if no comparison has confirmed its state.
+    /// </summary>
+    const long RebuildRetryMilliseconds = 30_000;
 
     readonly Dictionary<NodeId, (long Tick, CorruptionKind Kind)> corruptionReports = [];
 
-    /// <summary>Members that responded to a hash comparison with no valid report, and have sent none since.</summary>
-    readonly HashSet<NodeId> respondedIntact = [];
+    /// <summary>
+    /// The members whose files are presumed intact. A member is added when it responds to a hash comparison without
+    /// reporting corruption, and is removed when it sends a corruption report.
+    /// </summary>
+    readonly HashSet<NodeId> intactMembers = [];
 
-    /// <summary>Members that a content comparison found diverged, until the log has their alarm. None stands for the
-    /// alarm that stops the whole cluster.</summary>
+    /// <summary>
+    /// The diverged members that a content comparison has found and whose alarms are not in the Raft log yet.
+    /// <see cref="NodeId.None"/> represents the cluster-wide alarm.
+    /// </summary>
     readonly SortedSet<NodeId> findings = [];
 
-    /// <summary>The engine's files are corrupt, as of the last tick.</summary>
+    /// <summary>Whether the storage engine's files were corrupt at the last tick.</summary>
     bool corrupt;
 
-    /// <summary>The state machine failed in the middle of a batch, or never loaded. Only a new one can apply.</summary>
+    /// <summary>
+    /// Whether the state machine failed in the middle of a batch or could not be loaded. If so, the state must be
+    /// replaced before any more entries can be applied.
+    /// </summary>
     bool halted;
 
-    /// <summary>The published view is wrong or a placeholder, and must not be served.</summary>
+    /// <summary>
+    /// Whether the published view must not be served to clients, because it is either incorrect or only a placeholder.
+    /// </summary>
     bool untrusted;
 
-    /// <summary>A replacement is expected. Nothing is applied, so that it does not arrive behind this state.</summary>
+    /// <summary>
+    /// Whether the member is waiting for a replacement state. No entries are applied in the meantime, so that the local
+    /// state does not advance past the incoming snapshot.
+    /// </summary>
     bool rebuilding;
     long nextReportTick;
     long nextStateRequestTick;
     long nextTransferTick;
-    long rebuildAgainTick;
+    long rebuildRetryTick;
 
     /// <summary>The last tick at which this member was healthy or being rebuilt.</summary>
     long lastRepairableTick;
 
-    /// <summary>When there was a leader last.</summary>
-    long lastLedTick;
+    /// <summary>The last tick at which the cluster had a known leader.</summary>
+    long lastLeaderTick;
 
     public StateCondition Condition =>
         rebuilding || diverged.Contains(self) ? StateCondition.Rebuilding
@@ -67,46 +88,56 @@ public sealed partial class Replica
         : corrupt ? StateCondition.Degraded
         : StateCondition.Healthy;
 
-    /// <summary>The state is corrupt, and no healthy member has been available to replace it for a request timeout, or
-    /// there is no other member.</summary>
+    /// <summary>
+    /// Whether the state is corrupt and cannot be replaced, either because there is no other member or because no
+    /// healthy member has been available for a full request timeout.
+    /// </summary>
     public bool IsUnrepairable =>
         (halted || corrupt)
         && !rebuilding
-        && (now - lastRepairableTick > options.RequestTimeoutTicks || Others().Count == 0);
+        && (now - lastRepairableTick > options.RequestTimeoutTicks || OtherMembers().Count == 0);
 
     bool IsStateCorrupt => halted || state.IsCorrupt;
 
-    bool MayApply => restoring is null && !rebuilding && !halted;
+    bool CanApply => restoring is null && !rebuilding && !halted;
 
-    /// <summary>Why requests that need the log or a read index are rejected here.</summary>
-    StoreError CorruptionRefusal =>
+    /// <summary>
+    /// The error to return for proposals and linearizable reads while the state is corrupt, or None if those requests
+    /// are allowed.
+    /// </summary>
+    StoreError CorruptionError =>
         rebuilding ? StoreError.MemberRebuilding
         : !halted ? StoreError.None
         : IsUnrepairable ? StoreError.StateCorrupt
         : StoreError.MemberRebuilding;
 
-    /// <summary>The state did not load and this replica was given a placeholder. It applies and serves nothing until
-    /// the state of another member is installed.</summary>
+    /// <summary>
+    /// Reports that the state could not be loaded, so the replica started with a placeholder state. The replica does
+    /// not apply entries or serve requests until a snapshot from another member is installed.
+    /// </summary>
     public void ReportStateLost()
     {
         (halted, untrusted) = (true, true);
-        FollowCorruption();
+        UpdateCorruptionState();
     }
 
-    /// <summary>Raises the alarm of members that a content comparison found diverged. <see cref="NodeId.None"/> raises
-    /// the alarm that stops the cluster. Findings are kept until the log has them, whichever member leads.</summary>
+    /// <summary>
+    /// Raises the CORRUPT alarm for the diverged members that a content comparison has found. Pass
+    /// <see cref="NodeId.None"/> to raise the cluster-wide alarm. The alarms are retried, even across leader changes,
+    /// until they are in the Raft log.
+    /// </summary>
     public void ReportDiverged(IReadOnlyList<NodeId> members)
     {
         findings.UnionWith(members);
-        PursueFindings();
+        EscalateFindings();
     }
 
-    /// <summary><see cref="StateMachine.CompactSome"/>, paused while the state is corrupt.</summary>
-    public bool CompactSome(int rowsMax, Revision? upTo = null)
+    /// <summary>Calls <see cref="StateMachine.CompactBatch"/> unless the state is corrupt.</summary>
+    public bool CompactBatch(int maxRows, Revision? upTo = null)
     {
         try
         {
-            return !IsStateCorrupt && state.CompactSome(rowsMax, upTo);
+            return !IsStateCorrupt && state.CompactBatch(maxRows, upTo);
         }
         catch (EngineException e) when (e.IsCorruption)
         {
@@ -114,18 +145,21 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>Null if an entry needs corrupt data. The entries then stay committed, for the next state.</summary>
+    /// <summary>
+    /// Applies the entries, or returns <c>null</c> if applying an entry requires reading corrupt data. In that case the
+    /// entries remain queued until the state has been replaced.
+    /// </summary>
     IReadOnlyList<ApplyResult>? TryApply(List<Entry> entries)
     {
         try
         {
-            return state.Apply(entries, isAwaited, options.ApplyChangesMax);
+            return state.Apply(entries, isAwaited, options.MaxApplyChanges);
         }
         catch (EngineException e) when (e.IsCorruption)
         {
             committed.InsertRange(0, entries);
             halted = true;
-            FollowCorruption();
+            UpdateCorruptionState();
             FailWaitingRequests();
             return null;
         }
@@ -134,10 +168,10 @@ public sealed partial class Replica
     void RebuildTick()
     {
         if (!leader.IsNone)
-            lastLedTick = now;
-        if (diverged.Contains(self) && now >= rebuildAgainTick && !IsLeader && restoring is null)
+            lastLeaderTick = now;
+        if (diverged.Contains(self) && now >= rebuildRetryTick && !IsLeader && restoring is null)
             untrusted = true;
-        FollowCorruption();
+        UpdateCorruptionState();
         ExpireAttempt();
         if (!IsStateCorrupt)
             ResetAttempts();
@@ -145,15 +179,15 @@ public sealed partial class Replica
             lastRepairableTick = now;
         if (now >= nextReportTick && (IsStateCorrupt || findings.Count > 0))
         {
-            nextReportTick = now + options.Ticks(ReportMilliseconds);
+            nextReportTick = now + options.Ticks(ReportIntervalMilliseconds);
             ReportCorruption();
-            PursueFindings();
+            EscalateFindings();
         }
         if ((rebuilding || halted) && restoring is null && !IsLeader && now >= nextStateRequestTick)
             RequestState();
     }
 
-    void FollowCorruption()
+    void UpdateCorruptionState()
     {
         corrupt = state.IsCorrupt;
         if (restoring is not null)
@@ -166,18 +200,24 @@ public sealed partial class Replica
         FailWaitingRequests();
     }
 
-    /// <summary>A rebuild outlasts an election, but not a long time without a leader: a member that does not apply
-    /// cannot campaign behind a membership change.</summary>
+    /// <summary>
+    /// Whether a healthy leader can be expected to send a replacement state. A rebuild continues during an election but
+    /// is abandoned after a long period without a leader. The member must then resume applying entries, because it
+    /// cannot campaign while it has an unapplied membership change.
+    /// </summary>
     bool ExpectsReplacement =>
         leader.IsNone
-            ? rebuilding && now - lastLedTick < options.RequestTimeoutTicks
+            ? rebuilding && now - lastLeaderTick < options.RequestTimeoutTicks
             : !IsLeader && !IsKnownCorrupt(leader);
 
-    /// <summary>Nothing more is applied here, so no result will come. What was sent may still be committed.</summary>
+    /// <summary>
+    /// Fails all waiting requests, because this member has stopped applying entries and cannot produce their results.
+    /// Proposals that were already sent may still be committed.
+    /// </summary>
     void FailWaitingRequests()
     {
-        reads.FailAll(CorruptionRefusal, readReplies);
-        DropProposals(CorruptionRefusal);
+        reads.FailAll(CorruptionError, readReplies);
+        DropProposals(CorruptionError);
         var unknown = IsUnrepairable ? StoreError.StateCorrupt : StoreError.Timeout;
         foreach (var requestId in pending.Ids.Order().ToList())
             Fail(requestId, unknown);
@@ -189,15 +229,15 @@ public sealed partial class Replica
         if (!IsStateCorrupt)
             return;
         var kind = halted ? CorruptionKind.Halted : CorruptionKind.Files;
-        foreach (var member in Others())
+        foreach (var member in OtherMembers())
             integrityMessages.Add(new Message.CorruptionReport(self, member, raft.CurrentTerm, self, kind));
     }
 
-    void PursueFindings()
+    void EscalateFindings()
     {
-        DropSettledFindings();
-        // A member that does not apply would not see the alarm, and would have it raised again and again.
-        if (leader.IsNone || !MayApply)
+        DropResolvedFindings();
+        // A member that is not applying entries would never observe the alarm and would request it repeatedly.
+        if (leader.IsNone || !CanApply)
             return;
         foreach (var member in findings)
         {
@@ -210,20 +250,23 @@ public sealed partial class Replica
         }
     }
 
-    void DropSettledFindings()
+    void DropResolvedFindings()
     {
         if (findings.Count > 0)
-            findings.RemoveWhere(IsSettled);
+            findings.RemoveWhere(IsResolved);
     }
 
-    bool IsSettled(NodeId finding) =>
+    bool IsResolved(NodeId finding) =>
         state.View.Cluster.IsCorrupt
         || (!finding.IsNone && (state.View.Cluster.Diverged.Contains(finding) || !state.Config.Contains(finding)));
 
-    /// <summary>As in etcd, all writes stop if no majority agrees: no member is known to be right.</summary>
+    /// <summary>
+    /// Proposes the CORRUPT alarm for a diverged member or for the whole cluster. As in etcd, all writes stop if no
+    /// state has a majority, because no member is then known to be correct.
+    /// </summary>
     void RaiseDivergence(NodeId finding)
     {
-        if (IsSettled(finding))
+        if (IsResolved(finding))
             return;
         var stop = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt };
         ProposeAsLeader(
@@ -231,16 +274,16 @@ public sealed partial class Replica
         );
     }
 
-    void TakeReport(Message.CorruptionReport report)
+    void HandleCorruptionReport(Message.CorruptionReport report)
     {
         if (!raft.Status.Config.Contains(report.From))
             return;
         if (report.Kind != CorruptionKind.Diverged)
         {
             corruptionReports[report.From] = (now, report.Kind);
-            respondedIntact.Remove(report.From);
+            intactMembers.Remove(report.From);
         }
-        else if (MayApply)
+        else if (CanApply)
             RaiseDivergence(report.Member);
     }
 
@@ -254,8 +297,12 @@ public sealed partial class Replica
 
     bool IsKnownCorrupt(NodeId member) => ReportsCorruption(member) || state.View.Cluster.Corrupted.Contains(member);
 
-    /// <summary>On the leader. An agreeing hash cannot clear an alarm for corrupt files, since bit rot does not change
-    /// the running hash. A response without a report does. Silence does not: the member may be down.</summary>
+    /// <summary>
+    /// Raises and clears the alarms for members with corrupt files. Runs on the leader. A matching hash cannot clear
+    /// such an alarm, because bit rot does not change the running hash. The alarm is cleared when the member responds
+    /// to a hash request without sending a corruption report. A response is required because a member that is down also
+    /// sends no reports.
+    /// </summary>
     void ProposeCorruptionAlarms()
     {
         var cluster = state.View.Cluster;
@@ -264,7 +311,8 @@ public sealed partial class Replica
         foreach (var member in cluster.Members.Keys)
         {
             var isCorrupt = ReportsCorruption(member);
-            var responds = member == self || (comparison?.HasTold(member) == true && respondedIntact.Contains(member));
+            var responds =
+                member == self || (comparison?.HasReported(member) == true && intactMembers.Contains(member));
             if (isCorrupt ? cluster.HasCorruptAlarm(member) : !(responds && cluster.Corrupted.Contains(member)))
                 continue;
             var verdict = new Divergence
@@ -277,51 +325,54 @@ public sealed partial class Replica
         }
     }
 
-    /// <summary>A leader cannot replace its own state. It transfers leadership to a member that is better off and needs
-    /// no snapshot.</summary>
-    void LeaveLeadershipIfCorrupt()
+    /// <summary>
+    /// Transfers leadership if the local state is corrupt, because a leader cannot replace its own state. The target
+    /// must be healthier than this member and must not need a snapshot.
+    /// </summary>
+    void TransferLeadershipIfCorrupt()
     {
         if (!IsStateCorrupt || now < nextTransferTick || raft.Status is not { TransferTarget.IsNone: true } status)
             return;
         bool IsSuspect(NodeId member) => IsKnownCorrupt(member) || diverged.Contains(member);
-        var heir = status
+        var transferee = status
             .Followers.Where(member =>
                 !member.IsLearner && IsActive(member.Id) && member.Match.Next >= status.FirstIndex
             )
             .Where(member => halted ? ReportOf(member.Id) != CorruptionKind.Halted : !IsSuspect(member.Id))
-            .OrderBy(member => member.Id == triedHeir)
+            .OrderBy(member => member.Id == lastTransferee)
             .ThenBy(member => IsSuspect(member.Id))
             .ThenByDescending(member => member.Match)
             .FirstOrDefault();
-        if (heir is null)
+        if (transferee is null)
             return;
-        triedHeir = heir.Id;
+        lastTransferee = transferee.Id;
         nextTransferTick = halted ? now : now + options.Ticks(DegradedTransferMilliseconds);
-        raft.TransferLeadership(heir.Id);
+        raft.TransferLeadership(transferee.Id);
     }
 
     void RequestState()
     {
-        // The core would ignore the snapshot.
+        // The Raft core ignores snapshots in this recovery phase.
         if (raft.Recovery == RecoveryPhase.WaitingForQuorum)
             return;
-        // An election may be under way, and every member that is asked sends its whole state.
-        if (leader.IsNone && now - lastLedTick < options.RequestTimeoutTicks)
+        // Wait for any election to finish. Without a leader, the request goes to all members, and each of them would
+        // send a full snapshot.
+        if (leader.IsNone && now - lastLeaderTick < options.RequestTimeoutTicks)
             return;
         nextStateRequestTick = now + options.Ticks(StateRequestMilliseconds);
         var oldestUsable = LogIndex.Max(state.View.Applied, raft.LogStart);
-        foreach (var member in leader.IsNone ? Others() : [leader])
+        foreach (var member in leader.IsNone ? OtherMembers() : [leader])
             integrityMessages.Add(new Message.StateRequest(self, member, raft.CurrentTerm, oldestUsable));
     }
 
-    void Rebuilt()
+    void OnRebuilt()
     {
         (rebuilding, untrusted, halted) = (false, false, false);
-        (diverged, verdictIndex, comparison) = (state.View.Cluster.Diverged, state.Applied, null);
+        (diverged, alarmChangeIndex, comparison) = (state.View.Cluster.Diverged, state.Applied, null);
         findings.Remove(self);
         ResetAttempts();
-        rebuildAgainTick = now + options.Ticks(RebuildAgainMilliseconds);
-        FollowVerdicts();
-        FollowCorruption();
+        rebuildRetryTick = now + options.Ticks(RebuildRetryMilliseconds);
+        UpdateIntegrityState();
+        UpdateCorruptionState();
     }
 }

@@ -1,28 +1,37 @@
 namespace Store.State;
 
 /// <content>
-/// A rebuilding member does not apply, so its log fills up and it stops acknowledging entries. That must not last if
-/// the rebuild cannot finish. An attempt fails when no transfer begins in time, or one ends without a usable state.
-/// A member that can still apply then continues as degraded until the next attempt.
+/// Times out rebuild attempts that cannot complete. A timeout is needed because a rebuilding member does not apply
+/// entries, so its log eventually fills up and it stops acknowledging new entries. An attempt fails if no snapshot
+/// transfer starts in time, or if a transfer ends without a usable state. After a failed attempt, a member that can
+/// still apply entries runs in degraded mode until the next attempt.
 /// </content>
 public sealed partial class Replica
 {
-    /// <summary>Long enough to take part in a hash comparison. Doubles with every failed attempt.</summary>
-    const long RebuildPauseMillisecondsMin = 2_000;
-    const long RebuildPauseMillisecondsMax = 120_000;
+    /// <summary>
+    /// The initial backoff between rebuild attempts. It is long enough for the member to take part in a hash
+    /// comparison, and it doubles after each failed attempt.
+    /// </summary>
+    const long MinRebuildBackoffMilliseconds = 2_000;
+    const long MaxRebuildBackoffMilliseconds = 120_000;
 
-    long rebuildPauseMilliseconds = RebuildPauseMillisecondsMin;
+    long rebuildBackoffMilliseconds = MinRebuildBackoffMilliseconds;
     long nextAttemptTick;
     long attemptStartTick;
     bool isReceivingSnapshot;
 
     bool IsRebuildPaused => !halted && now < nextAttemptTick;
 
-    /// <summary>A snapshot is arriving. The caller ends a transfer that stalls, and then calls
-    /// <see cref="ReportReceiveEnded"/>. One transfer runs at a time.</summary>
+    /// <summary>
+    /// Reports that a snapshot transfer has started. Only one transfer runs at a time. The caller must cancel a stalled
+    /// transfer and then call <see cref="ReportReceiveEnded"/>.
+    /// </summary>
     public void ReportReceiveStarted() => isReceivingSnapshot = true;
 
-    /// <summary>The transfer has failed, or its snapshot was offered and the resulting effects were taken.</summary>
+    /// <summary>
+    /// Reports that a snapshot transfer has ended. After a successful transfer, call this method only when the snapshot
+    /// has been passed to the replica and the resulting <see cref="Effects"/> have been collected.
+    /// </summary>
     public void ReportReceiveEnded()
     {
         isReceivingSnapshot = false;
@@ -39,10 +48,10 @@ public sealed partial class Replica
     {
         if (!rebuilding || untrusted || halted || restoring is not null)
             return;
-        nextAttemptTick = now + options.Ticks(rebuildPauseMilliseconds);
-        rebuildPauseMilliseconds = Math.Min(2 * rebuildPauseMilliseconds, RebuildPauseMillisecondsMax);
-        FollowCorruption();
+        nextAttemptTick = now + options.Ticks(rebuildBackoffMilliseconds);
+        rebuildBackoffMilliseconds = Math.Min(2 * rebuildBackoffMilliseconds, MaxRebuildBackoffMilliseconds);
+        UpdateCorruptionState();
     }
 
-    void ResetAttempts() => (nextAttemptTick, rebuildPauseMilliseconds) = (now, RebuildPauseMillisecondsMin);
+    void ResetAttempts() => (nextAttemptTick, rebuildBackoffMilliseconds) = (now, MinRebuildBackoffMilliseconds);
 }

@@ -4,28 +4,36 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <content>Proposals, changes of membership, reads and hand-overs: taking them in, and what becomes of those that get
-/// no answer.</content>
+/// <content>
+/// Accepts proposals, membership changes, reads and leadership transfers, and handles their timeouts.
+/// </content>
 public sealed partial class Replica
 {
-    const long HealthMilliseconds = 5_000;
+    const long HealthIntervalMilliseconds = 5_000;
 
-    /// <summary>Of the change of membership that was proposed here last: the next one is judged by the state behind
-    /// it.</summary>
+    /// <summary>
+    /// The index of the last membership change that this member proposed. The next change is validated only after that
+    /// index has been applied.
+    /// </summary>
     LogIndex lastChange;
 
-    /// <summary>Proposes a command with its request id set. The answer comes once in <see cref="Effects.Replies"/>: a
-    /// result, an error, or Timeout when its fate is unknown.</summary>
+    /// <summary>
+    /// Proposes a command, which must have a request ID. Exactly one reply is returned in
+    /// <see cref="Effects.Replies"/>. The reply contains a result or an error, and the error is Timeout if the outcome
+    /// is unknown.
+    /// </summary>
     public void Propose(Command command) => Propose(command.RequestId, command.ToByteArray());
 
-    /// <summary>The same with the command already encoded: shells encode on their own threads.</summary>
+    /// <summary>
+    /// Proposes a command that is already encoded, which lets the host encode commands on other threads.
+    /// </summary>
     public void Propose(ulong requestId, ReadOnlyMemory<byte> command)
     {
         Invariant.Require(requestId != 0);
-        var refusal = state.LacksMemoryFor(command) ? StoreError.StateMemoryFull : Refusal();
-        if (refusal != StoreError.None)
+        var rejection = state.WouldExceedMemoryLimit(command) ? StoreError.StateMemoryFull : CheckCanPropose();
+        if (rejection != StoreError.None)
         {
-            replies.Add(new(requestId, refusal, null));
+            replies.Add(new(requestId, rejection, null));
             return;
         }
 
@@ -36,19 +44,20 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// Checks and proposes a change of membership; answered like a command. Only the leader can judge
-    /// it: elsewhere NotLeader, and at a leader that is to be removed NotLeader once it has handed over. NotLeader
-    /// always means that nothing was proposed.
+    /// Validates and proposes a membership change. The result is returned in <see cref="Effects.Replies"/>. Only the
+    /// leader can validate a change, so other members reply with NotLeader. If the change removes the leader, the
+    /// leader first transfers leadership and then also replies with NotLeader. A NotLeader reply guarantees that the
+    /// change was not proposed.
     /// </summary>
     public void ChangeMembership(ConfigChangeKind kind, MemberChange change)
     {
         Invariant.Require(change.RequestId != 0);
-        var refusal = Refusal();
-        if (refusal == StoreError.None && !IsLeader)
-            refusal = leader.IsNone ? StoreError.NoLeader : StoreError.NotLeader;
-        if (refusal != StoreError.None)
+        var rejection = CheckCanPropose();
+        if (rejection == StoreError.None && !IsLeader)
+            rejection = leader.IsNone ? StoreError.NoLeader : StoreError.NotLeader;
+        if (rejection != StoreError.None)
         {
-            replies.Add(new(change.RequestId, refusal, null));
+            replies.Add(new(change.RequestId, rejection, null));
             return;
         }
 
@@ -57,20 +66,24 @@ public sealed partial class Replica
         proposalsArrived = true;
     }
 
-    /// <summary>Answered in <see cref="Effects.Reads"/> once the state is at least as new as every write acknowledged
-    /// before this call, or with an error.</summary>
+    /// <summary>
+    /// Starts a linearizable read. The reply is returned in <see cref="Effects.Reads"/> once the state includes every
+    /// write that was acknowledged before this call, or when the read fails.
+    /// </summary>
     public void Read(ulong readId)
     {
         if (removed)
             readReplies.Add(new(readId, StoreError.Stopped));
-        else if (CorruptionRefusal is not StoreError.None and var refusal)
-            readReplies.Add(new(readId, refusal));
+        else if (CorruptionError is not StoreError.None and var rejection)
+            readReplies.Add(new(readId, rejection));
         else
             reads.Add(readId, now);
     }
 
-    /// <summary>Answered in <see cref="Effects.Replies"/> under the request id when the target leads, or with an
-    /// error.</summary>
+    /// <summary>
+    /// Starts a leadership transfer. The reply is returned in <see cref="Effects.Replies"/> when the target has become
+    /// the leader or the transfer has failed.
+    /// </summary>
     public void TransferLeadership(ulong requestId, NodeId target)
     {
         var error = StoreError.None;
@@ -86,34 +99,34 @@ public sealed partial class Replica
             return;
         }
 
-        // The core gives up after one election timeout; one more for the target's election.
+        // Allow one election timeout for the Raft core to complete the transfer and another for the target's election.
         transfer = (requestId, target, now + 2 * options.Raft.ElectionTimeoutTicks);
         raft.TransferLeadership(target);
     }
 
-    /// <summary>Why nothing can be proposed now.</summary>
-    StoreError Refusal()
+    /// <summary>Returns the reason why proposals are currently rejected, or None if they are accepted.</summary>
+    StoreError CheckCanPropose()
     {
         if (removed)
             return StoreError.Stopped;
-        if (CorruptionRefusal is not StoreError.None and var corruption)
+        if (CorruptionError is not StoreError.None and var corruption)
             return corruption;
-        if (pending.Count >= options.PendingProposalsMax || pending.Bytes >= options.PendingBytesMax)
+        if (pending.Count >= options.MaxPendingProposals || pending.Bytes >= options.MaxPendingBytes)
             return StoreError.TooManyRequests;
-        if (raft.CommitIndex > state.Applied + options.ApplyBacklogMax)
+        if (raft.CommitIndex > state.Applied + options.MaxApplyBacklog)
             return StoreError.TooManyRequests;
         return StoreError.None;
     }
 
     /// <summary>
-    /// Everything that arrived since the last turn in one proposal. What the core cannot take now waits, for a leader
-    /// or for its time to run out. So does what would be sent to a leader that has just died: nobody could tell
-    /// afterwards whether it had come through, and its client would wait in vain.
+    /// Submits all queued commands as one batch. Commands that the Raft core cannot accept yet remain queued until a
+    /// leader is elected or they time out. Commands also remain queued while the leader is unreachable. Sending them
+    /// would leave their outcome unknown, and their clients would wait needlessly.
     /// </summary>
     void ProposeWaiting()
     {
         proposalsArrived = false;
-        if (leader.IsNone || outOfReach.Contains(leader))
+        if (leader.IsNone || unreachablePeers.Contains(leader))
             return;
         if (proposals.Count > 0)
         {
@@ -135,11 +148,14 @@ public sealed partial class Replica
             ProposeChange();
     }
 
-    /// <summary>One change at a time, judged by the state in which it is proposed: an earlier one may have made it
-    /// impossible.</summary>
+    /// <summary>
+    /// Proposes the next membership change. Changes are proposed one at a time. Each change is validated against the
+    /// current state, because an earlier change may have made it invalid.
+    /// </summary>
     void ProposeChange()
     {
-        // It stays in the queue, and is tried again at the next tick.
+        // The previous membership change has not been applied yet, so leave this change queued and retry on the next
+        // tick.
         if (state.Applied < lastChange)
             return;
         var (kind, change) = changes.Peek();
@@ -150,14 +166,15 @@ public sealed partial class Replica
             error == StoreError.None
             && kind == ConfigChangeKind.Remove
             && new NodeId(change.Member.ID) == self
-            && HandOver()
+            && TryTransferLeadership()
         )
             return;
         if (error == StoreError.None)
         {
             var data = new ConfigChange(kind, new(change.Member.ID), change.ToByteArray()).Encode();
             var outcome = raft.Propose([new(EntryKind.ConfigChange, data)]);
-            // Behind an unapplied change or a hand-over: stays in the queue and is tried again at the next tick.
+            // The change is blocked by an unapplied change or a leadership transfer, so leave it queued and retry on
+            // the next tick.
             if (outcome is ProposeError.ConfigChangePending or ProposeError.TransferInProgress or ProposeError.NoLeader)
                 return;
             if (outcome == ProposeError.None)
@@ -178,24 +195,25 @@ public sealed partial class Replica
     }
 
     /// <summary>
-    /// A leader does not remove itself: it hands over first, and the change is then refused with NotLeader for the new
-    /// leader to make. Otherwise the last one to know that its removal is committed would be the one who goes. False
-    /// when there is nobody to hand over to.
+    /// Transfers leadership to the most suitable voter. Returns <c>false</c> if there is no eligible target. A leader
+    /// transfers leadership instead of removing itself, and then rejects the removal with NotLeader so that the new
+    /// leader performs it. Otherwise the removed leader could be the only member that knows that the removal is
+    /// committed.
     /// </summary>
-    bool HandOver()
+    bool TryTransferLeadership()
     {
         var status = raft.Status;
         if (!status.TransferTarget.IsNone)
             return true;
-        var heirs = status
+        var candidates = status
             .Followers.Where(member => !member.IsLearner && !diverged.Contains(member.Id))
-            .OrderBy(member => member.Id == triedHeir)
+            .OrderBy(member => member.Id == lastTransferee)
             .ThenByDescending(member => IsActive(member.Id))
             .ThenByDescending(member => member.Match);
-        if (heirs.FirstOrDefault() is not { } heir)
+        if (candidates.FirstOrDefault() is not { } transferee)
             return false;
-        triedHeir = heir.Id;
-        raft.TransferLeadership(heir.Id);
+        lastTransferee = transferee.Id;
+        raft.TransferLeadership(transferee.Id);
         return true;
     }
 
@@ -217,23 +235,23 @@ public sealed partial class Replica
     {
         foreach (var (requestId, startTick) in pending.TakeExpired(now))
             replies.Add(new(requestId, TimeoutReason(startTick), null));
-        // These have waited for a leader until their time was over. Nobody expects them any more.
+        // Drop the queued proposals that timed out while waiting for a leader.
         var expired = proposalIds.TakeWhile(id => !pending.Contains(id)).Count();
         proposalIds.RemoveRange(0, expired);
         proposals.RemoveRange(0, expired);
         while (changes.TryPeek(out var head) && !pending.Contains(head.Change.RequestId))
             changes.Dequeue();
         reads.Expire(now, leaderSinceTick, readReplies);
-        if (transfer is { } handOver && now >= handOver.Deadline)
+        if (transfer is { } pendingTransfer && now >= pendingTransfer.Deadline)
         {
-            replies.Add(new(handOver.RequestId, StoreError.Timeout, null));
+            replies.Add(new(pendingTransfer.RequestId, StoreError.Timeout, null));
             transfer = null;
         }
     }
 
     /// <summary>
-    /// The fate of the request is unknown; the error tells what probably happened to it: the leader it went to was lost
-    /// just before another was elected, or the leader, or the quorum, could not be reached.
+    /// Returns the error for a request that timed out. The outcome of the request is unknown, but the error indicates
+    /// the likely cause, such as a recent leader failure or an unreachable leader or quorum.
     /// </summary>
     StoreError TimeoutReason(long startTick)
     {
@@ -255,23 +273,24 @@ public sealed partial class Replica
             : StoreError.Timeout;
     }
 
-    /// <summary>Heard from within the last election timeout.</summary>
+    /// <summary>Returns whether a message from the member has arrived within the last election timeout.</summary>
     bool IsActive(NodeId id) =>
-        id == self || (heardTicks.TryGetValue(id, out var tick) && now - tick <= options.Raft.ElectionTimeoutTicks);
+        id == self
+        || (lastMessageTicks.TryGetValue(id, out var tick) && now - tick <= options.Raft.ElectionTimeoutTicks);
 
     /// <summary>
-    /// For changes of membership. A member that dies is known to be gone at once, because its connection
-    /// breaks; one that hangs after 5 s of silence.
+    /// Returns the connectivity of a member, for validating membership changes. A crashed member is detected
+    /// immediately because its connection closes. An unresponsive member is detected after 5 s without messages.
     /// </summary>
     Contact ContactWith(NodeId id)
     {
         if (id == self)
             return Contact.Steady;
-        var health = options.Ticks(HealthMilliseconds);
+        var health = options.Ticks(HealthIntervalMilliseconds);
         if (
             !connectedTicks.TryGetValue(id, out var connected)
-            || !heardTicks.TryGetValue(id, out var heard)
-            || now - heard > health
+            || !lastMessageTicks.TryGetValue(id, out var lastMessageTick)
+            || now - lastMessageTick > health
         )
             return Contact.None;
         return now - connected >= health ? Contact.Steady : Contact.New;
@@ -279,10 +298,14 @@ public sealed partial class Replica
 
     void FinishTransfer()
     {
-        if (transfer is not { } handOver || leader.IsNone || leader == self)
+        if (transfer is not { } pendingTransfer || leader.IsNone || leader == self)
             return;
         replies.Add(
-            new(handOver.RequestId, leader == handOver.Target ? StoreError.None : StoreError.LeaderChanged, null)
+            new(
+                pendingTransfer.RequestId,
+                leader == pendingTransfer.Target ? StoreError.None : StoreError.LeaderChanged,
+                null
+            )
         );
         transfer = null;
     }

@@ -6,20 +6,20 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// One member: consensus and state machine together. Inputs go in by method, everything to be done comes out as
-/// <see cref="Effects"/>. The rules "persist before reply" and "apply before answer" live here. Deterministic; one
-/// caller at a time.
-/// <para>
-/// What arrives between two calls of <see cref="TakeEffects"/> is one batch: one proposal to the core, one round for
-/// all reads. Committed entries are applied in the call after the one that handed out the messages and writes which
-/// came with them, so that nobody waits for an apply who need not: call until <see cref="HasEffects"/> is false.
-/// </para>
+/// Combines the Raft core and the state machine of one member. The host provides inputs by calling methods, and all
+/// resulting work is returned as <see cref="Effects"/>. This class ensures that state is persisted and entries are
+/// applied before the corresponding responses are sent. It is deterministic and not thread-safe.
+/// <para>All inputs between two calls to <see cref="TakeEffects"/> form one batch, with one Raft proposal and one
+/// ReadIndex round. The first call returns the messages and disk writes for a batch. Committed entries are applied in
+/// the following call, so that applying them does not delay that I/O. Call <see cref="TakeEffects"/> until
+/// <see cref="HasEffects"/> is <c>false</c>.</para>
 /// </summary>
 public sealed partial class Replica
 {
     /// <summary>
-    /// A removed member goes on for so many election timeouts: long enough that whoever has not heard that the removal
-    /// is committed loses patience, stands for election where this member still counts, and gets its vote.
+    /// The number of election timeouts for which a removed member keeps running. Another member may not know yet that
+    /// the removal is committed. The delay lets that member campaign in the old configuration and receive the removed
+    /// member's vote.
     /// </summary>
     const int RemovedElectionTimeouts = 3;
 
@@ -39,10 +39,14 @@ public sealed partial class Replica
     Term term;
     RaftRole role;
 
-    /// <summary>When the first leader since the start was found; null before.</summary>
-    long? firstLedTick;
+    /// <summary>
+    /// The tick at which this member first saw a leader after starting, or <c>null</c> if it has not seen one yet.
+    /// </summary>
+    long? firstLeaderTick;
 
-    /// <summary>When the present leader was found, or the last one where there is none.</summary>
+    /// <summary>
+    /// The tick at which this member learned of the most recent leader. The value is kept while there is no leader.
+    /// </summary>
     long leaderSinceTick;
 
     List<ProposedEntry> proposals = [];
@@ -50,8 +54,8 @@ public sealed partial class Replica
     readonly Queue<(ConfigChangeKind Kind, MemberChange Change)> changes = new();
     (ulong RequestId, NodeId Target, long Deadline)? transfer;
 
-    /// <summary>To whom a leader that is to be removed has last tried to hand over.</summary>
-    NodeId triedHeir;
+    /// <summary>The target of the last leadership transfer that this member initiated automatically.</summary>
+    NodeId lastTransferee;
     bool proposalsArrived;
     bool leaderChanged;
 
@@ -59,14 +63,14 @@ public sealed partial class Replica
     SnapshotMetadata? restoring;
     bool removed;
 
-    /// <summary>When a removed member has gone on for long enough; null while that is not in sight.</summary>
+    /// <summary>The tick at which a removed member shuts down, or <c>null</c> if no shutdown is scheduled.</summary>
     long? leaveTick;
     bool leaving;
 
     List<Reply> replies = [];
     List<ReadReply> readReplies = [];
     List<GrantedToken> tokens = [];
-    List<IMessage> leaseAnswers = [];
+    List<IMessage> leaseResponses = [];
 
     public Replica(ReplicaOptions options, RaftStart start, StateMachine state, Random random)
     {
@@ -80,8 +84,8 @@ public sealed partial class Replica
         retention = new(raft, options);
         leases = new(options.TickMilliseconds);
         LeaveIfRemoved();
-        FollowVerdicts();
-        FollowCorruption();
+        UpdateIntegrityState();
+        UpdateCorruptionState();
     }
 
     public StateMachine State => state;
@@ -90,112 +94,126 @@ public sealed partial class Replica
 
     public LogIndex CommitIndex => raft.CommitIndex;
 
-    /// <summary>Requests proposed here that wait for their result.</summary>
+    /// <summary>The number of requests proposed by this member that are waiting for a result.</summary>
     public int PendingCount => pending.Count;
 
     public NodeId Leader => leader;
 
     public bool IsLeader => role == RaftRole.Leader;
 
-    /// <summary>A write to the log has waited for longer than an election timeout: this member does not lead, unless it
-    /// is the only voter.</summary>
-    public bool DiskHangs => raft.DiskHangs;
+    /// <summary>
+    /// Whether a WAL write has been pending for longer than an election timeout. A member with a stalled disk does not
+    /// act as the leader unless it is the only voter.
+    /// </summary>
+    public bool IsDiskStalled => raft.IsDiskStalled;
 
-    /// <summary>The leader of another name, or the same after a gap, was seen so many times (the first one
-    /// included).</summary>
+    /// <summary>
+    /// The number of leader changes observed, including the first election and any reelection of the same leader.
+    /// </summary>
     public long LeaderChanges { get; private set; }
 
-    /// <summary>Set by the shell before a tick. A leader records it in the log as the time of the newest
-    /// revision.</summary>
+    /// <summary>
+    /// The current time, set by the host before each tick. A leader records it in the log as the time of the latest
+    /// revision.
+    /// </summary>
     public ClockReading Clock { get; set; }
 
-    /// <summary>May be read on any thread.</summary>
+    /// <summary>The current estimate of the cluster clock. This property can be read from any thread.</summary>
     public ClockEstimate? ClockEstimate => clocks.Estimate;
 
     public void Tick()
     {
         now++;
         raft.Tick();
-        clocks.Observe(state.Timed, Clock.MonotonicMs);
+        clocks.Observe(state.LatestTimedRevision, Clock.MonotonicMs);
         ObserveLeadership();
         ExpireRequests();
-        if (reads.Retry(now, atOnce: false) is { } context)
+        if (reads.Retry(now, immediately: false) is { } context)
         {
             ReadIndexRetries++;
             raft.ReadIndex(context);
         }
         ResumeProposing();
         if (IsLeader && !removed)
-            LeadTick();
+            LeaderTick();
         RebuildTick();
         if (now >= leaveTick)
             (leaving, leaveTick) = (true, null);
     }
 
-    /// <summary>Read-index rounds that had to be asked again: lost, late, or by way of a leader that was none any
-    /// more.</summary>
+    /// <summary>
+    /// The number of ReadIndex requests that were retried because they were lost, delayed or sent to a former leader.
+    /// </summary>
     public long ReadIndexRetries { get; private set; }
 
     /// <summary>
-    /// Why the message is a lie by all that this member knows; null when it may be true. The core ends its process at
-    /// such a message, which is right for mistakes of its own. A shell whose peers may lie asks here first, and keeps
-    /// lies from it.
+    /// Returns the reason why the message contradicts this member's state, or <c>null</c> if the message is plausible.
+    /// The Raft core treats such a message as an invariant violation and terminates the process, which is appropriate
+    /// only for local bugs. A host that does not trust its peers must call this method first and drop invalid messages.
     /// </summary>
-    public string? DoubtOf(Message message)
+    public string? ValidateMessage(Message message)
     {
         if (message is not (Message.AppendEntries or Message.Heartbeat))
             return null;
         if (message.Term == raft.CurrentTerm && !raft.Leader.IsNone && raft.Leader != message.From)
-            return $"it leads term {message.Term}, which {raft.Leader} leads";
-        // A disk that has lost what this member acknowledged in an earlier life shows soon after the start, and the
-        // core begins its recovery. Later, no peer can know more of this log than this member does.
+            return $"the sender claims to be the leader of term {message.Term}, but the leader of that term is"
+                + $" {raft.Leader}";
+        // If the disk lost entries that this member acknowledged before a restart, the loss is detected soon after
+        // startup and the Raft core begins recovery. Later on, a commit index beyond the end of the local log can only
+        // be invalid.
         return
             message is Message.Heartbeat { Commit: var commit }
             && commit > raft.LastIndex
-            && now - firstLedTick > options.RequestTimeoutTicks
-            ? $"it knows of entry {commit} here, and the last one is {raft.LastIndex}"
+            && now - firstLeaderTick > options.RequestTimeoutTicks
+            ? $"commit index {commit} is greater than this member's last log index {raft.LastIndex}"
             : null;
     }
 
     public void Receive(Message message)
     {
-        heardTicks[message.From] = now;
-        // It may have said this before the connection broke.
-        if (outOfReach.Count > 0 && unreachableTicks.GetValueOrDefault(message.From) < now)
-            outOfReach.Remove(message.From);
-        // 1. A snapshot is being installed. 2. The next leader, who has heard nothing of it, sends its own, of a later
-        // point. 3. Taken in now, the first would be finished under the name of the second. So it is left lying as if
-        // lost: its sender finds out by probing where this member stands.
+        lastMessageTicks[message.From] = now;
+        // A message that arrives in the same tick as a disconnect does not prove that the peer is reachable, because it
+        // may have been sent before the disconnect.
+        if (unreachablePeers.Count > 0 && unreachableTicks.GetValueOrDefault(message.From) < now)
+            unreachablePeers.Remove(message.From);
+        // While a snapshot is being installed, a new leader may send a newer snapshot. Accepting it now would complete
+        // the first installation with the second snapshot's metadata. Drop the message as if it were lost. The leader
+        // then probes to find this member's log position.
         if (message is Message.InstallSnapshot && restoring is not null)
             return;
-        if (!HoldBack(message) && !TakeIntegrityMessage(message))
+        if (!ApplyBackpressure(message) && !TryHandleIntegrityMessage(message))
             raft.Step(message);
     }
 
     public void Persisted(ulong sequence) => raft.Persisted(sequence);
 
-    /// <summary>There is a connection to the member, until <see cref="ReportUnreachable"/>.</summary>
+    /// <summary>
+    /// Reports that a connection to the member is established. It is considered open until
+    /// <see cref="ReportUnreachable"/> is called.
+    /// </summary>
     public void ReportConnected(NodeId id) => connectedTicks.TryAdd(id, now);
 
     public void ReportUnreachable(NodeId id)
     {
         connectedTicks.Remove(id);
         unreachableTicks[id] = now;
-        outOfReach.Add(id);
+        unreachablePeers.Add(id);
         raft.ReportUnreachable(id);
     }
 
-    /// <inheritdoc cref="RaftNode.ReportSnapshotMade"/>
-    public void ReportSnapshotMade(NodeId id, LogIndex index) => raft.ReportSnapshotMade(id, index);
+    /// <inheritdoc cref="RaftNode.ReportSnapshotCreated"/>
+    public void ReportSnapshotCreated(NodeId id, LogIndex index) => raft.ReportSnapshotCreated(id, index);
 
     public void ReportSnapshot(NodeId id, LogIndex index, bool delivered) => raft.ReportSnapshot(id, index, delivered);
 
-    /// <summary>The shell has replaced the engine's content by the snapshot of <see cref="Effects.Restore"/>: goes on
-    /// from there. The shell may close the replaced engine after this call.</summary>
+    /// <summary>
+    /// Reports that the host has restored the storage engine from the snapshot in <see cref="Effects.Restore"/>, and
+    /// resumes from that state. The host may close the previous engine after this call.
+    /// </summary>
     public void Restored(StateMachine state)
     {
         Invariant.Require(restoring is not null && state.Applied == restoring.Index);
-        this.state.GiveWayTo(state);
+        this.state.ReplaceWith(state);
         this.state = state;
         restoring = null;
         MarkProposalsUndecidable();
@@ -203,11 +221,13 @@ public sealed partial class Replica
         retention.EngineFlushed(state.Applied);
         LeaveIfRemoved();
         publish = true;
-        Rebuilt();
+        OnRebuilt();
     }
 
-    /// <summary>The engine has made everything up to here durable: the log may be cut after it, less what lagging
-    /// followers may want.</summary>
+    /// <summary>
+    /// Reports that the storage engine is durable up to the given index. The Raft log can be compacted up to that
+    /// index, except for the entries that lagging followers may need.
+    /// </summary>
     public void EngineFlushed(LogIndex index)
     {
         retention.EngineFlushed(index);
@@ -222,53 +242,53 @@ public sealed partial class Replica
         || replies.Count > 0
         || readReplies.Count > 0
         || publish
-        || (MayApply && retention.WantsFlush(state.Applied))
+        || (CanApply && retention.NeedsFlush(state.Applied))
         || integrityMessages.Count > 0
-        || statesWanted.Count > 0
-        || (committed.Count > 0 && MayApply)
-        || (reads.WantsRound && !leader.IsNone);
+        || stateRequesters.Count > 0
+        || (committed.Count > 0 && CanApply)
+        || (reads.NeedsRound && !leader.IsNone);
 
     public Effects TakeEffects()
     {
         ObserveLeadership();
-        if (committed.Count > 0 && MayApply)
+        if (committed.Count > 0 && CanApply)
             ApplyCommitted();
         ProposeWithinLimit();
-        if (reads.WantsRound && !leader.IsNone)
+        if (reads.NeedsRound && !leader.IsNone)
             raft.ReadIndex(reads.NextContext(now));
 
-        var ready = raft.HasReady ? raft.TakeReady() : Nothing;
+        var ready = raft.HasReady ? raft.TakeReady() : EmptyReady;
         Accept(ready);
-        // With nothing on its way to the disk or to others there is nobody whom an apply would keep waiting.
-        if (ready.Persist is null && ready.Messages.Count == 0 && committed.Count > 0 && MayApply)
+        // Apply the committed entries immediately if doing so does not delay any disk write or message.
+        if (ready.Persist is null && ready.Messages.Count == 0 && committed.Count > 0 && CanApply)
             ApplyCommitted();
         ObserveLeadership();
         reads.Release(state.Applied, readReplies);
-        var cut = retention.TakeCut();
-        if (cut is { } upTo)
+        var compactTo = retention.NextCompactionIndex();
+        if (compactTo is { } upTo)
             raft.CompactLog(upTo);
-        return Take(ready, cut);
+        return CreateEffects(ready, compactTo);
     }
 
-    static readonly Ready Nothing = new();
+    static readonly Ready EmptyReady = new();
 
-    readonly Dictionary<NodeId, long> heardTicks = [];
+    readonly Dictionary<NodeId, long> lastMessageTicks = [];
     readonly Dictionary<NodeId, long> unreachableTicks = [];
 
-    /// <summary>Since when the connections stand that there are.</summary>
+    /// <summary>The tick at which each open connection was established.</summary>
     readonly Dictionary<NodeId, long> connectedTicks = [];
 
-    /// <summary>Members to whom the connection broke, and who have not been heard since.</summary>
-    readonly HashSet<NodeId> outOfReach = [];
+    /// <summary>The members that have disconnected and have not sent a message since.</summary>
+    readonly HashSet<NodeId> unreachablePeers = [];
     bool publish;
 
     void Accept(Ready ready)
     {
-        foreach (var answer in ready.Reads)
-            reads.Confirm(answer);
+        foreach (var response in ready.Reads)
+            reads.Confirm(response);
         if (ready.Restore is { } snapshot)
         {
-            // What was committed before the snapshot is part of it.
+            // The snapshot already includes all committed entries up to its index.
             restoring = snapshot;
             committed.RemoveAll(entry => entry.Index <= snapshot.Index);
         }
@@ -278,7 +298,7 @@ public sealed partial class Replica
             committed.AddRange(ready.Committed);
     }
 
-    Effects Take(Ready ready, LogIndex? cut)
+    Effects CreateEffects(Ready ready, LogIndex? compactTo)
     {
         leaderChanged = false;
         var effects = new Effects
@@ -288,18 +308,18 @@ public sealed partial class Replica
             Replies = Drain(ref replies),
             Reads = Drain(ref readReplies),
             SnapshotsNeeded =
-                statesWanted.Count > 0 ? [.. ready.SnapshotsNeeded.Union(statesWanted)] : ready.SnapshotsNeeded,
+                stateRequesters.Count > 0 ? [.. ready.SnapshotsNeeded.Union(stateRequesters)] : ready.SnapshotsNeeded,
             Tokens = Drain(ref tokens),
-            Leases = Drain(ref leaseAnswers),
+            Leases = Drain(ref leaseResponses),
             Restore = ready.Restore,
             Published = publish ? state.View : null,
-            CutLog = cut,
-            FlushEngine = MayApply && retention.TakeFlush(state.Applied),
+            CompactLog = compactTo,
+            FlushEngine = CanApply && retention.TryRequestFlush(state.Applied),
             Removed = leaving,
         };
         leaving = false;
         integrityMessages.Clear();
-        statesWanted.Clear();
+        stateRequesters.Clear();
         publish = false;
         return effects;
     }
@@ -314,10 +334,10 @@ public sealed partial class Replica
 
     void ApplyCommitted()
     {
-        var entries = TakeSlice();
+        var entries = TakeApplyBatch();
         if (TryApply(entries) is not { } results)
             return;
-        PutBack(entries);
+        RequeueUnapplied(entries);
         var next = 0;
         foreach (var entry in entries)
         {
@@ -325,22 +345,24 @@ public sealed partial class Replica
             if (entry.Kind == EntryKind.ConfigChange)
                 ApplyChange(entry, result);
             if (result is not null)
-                Answer(result);
+                CompleteRequest(result);
         }
         RetryLostProposals(entries[^1].Term);
         raft.Applied(entries[^1].Index);
         publish = true;
         if (IsLeader)
-            FollowLeases(results);
-        FollowVerdicts();
+            UpdateLeaseClock(results);
+        UpdateIntegrityState();
     }
 
-    /// <summary>So much that messages and heartbeats need not wait for long; the rest comes with the next
-    /// call.</summary>
-    List<Entry> TakeSlice()
+    /// <summary>
+    /// Removes the next batch of committed entries from the queue. The batch is small enough not to delay messages and
+    /// heartbeats for long; the remaining entries are applied in later calls.
+    /// </summary>
+    List<Entry> TakeApplyBatch()
     {
         var (count, bytes) = (0, 0L);
-        while (count < committed.Count && count < options.ApplyEntriesMax && bytes < options.ApplyBytesMax)
+        while (count < committed.Count && count < options.MaxApplyEntries && bytes < options.MaxApplyBytes)
             bytes += committed[count++].SizeBytes;
         var slice = committed;
         committed = slice.Count == count ? [] : slice.GetRange(count, slice.Count - count);
@@ -348,8 +370,8 @@ public sealed partial class Replica
         return slice;
     }
 
-    /// <summary>What the state has left of the slice comes with the next one.</summary>
-    void PutBack(List<Entry> slice)
+    /// <summary>Puts the entries that the state machine did not apply at the front of the queue again.</summary>
+    void RequeueUnapplied(List<Entry> slice)
     {
         if (slice[^1].Index <= state.Applied)
             return;
@@ -358,8 +380,10 @@ public sealed partial class Replica
         slice.RemoveRange(first, slice.Count - first);
     }
 
-    /// <summary>A change that the state refused (the member exists, was removed, ...) changes no votes either: the same
-    /// on every member.</summary>
+    /// <summary>
+    /// Applies a membership change to the Raft core. If the state machine rejected the change, every member skips it.
+    /// For example, a change is rejected if it adds a member that already exists or was removed.
+    /// </summary>
     void ApplyChange(Entry entry, ApplyResult? result)
     {
         if (result is { Error: not StoreError.None })
@@ -377,12 +401,12 @@ public sealed partial class Replica
         leaveTick = now + RemovedElectionTimeouts * options.Raft.ElectionTimeoutTicks;
     }
 
-    void Answer(ApplyResult result)
+    void CompleteRequest(ApplyResult result)
     {
         if (result.Token is { } token)
             tokens.Add(token);
         if (result.Response is LeaseGrantResponse or LeaseRevokeResponse)
-            leaseAnswers.Add(result.Response);
+            leaseResponses.Add(result.Response);
         if (result.RequestId != 0 && pending.Remove(result.RequestId))
             replies.Add(new(result.RequestId, result.Error, result));
     }
@@ -397,25 +421,25 @@ public sealed partial class Replica
         if (term != previousTerm)
             OrphanProposals(previousTerm);
         if (IsLeader || wasLeader)
-            ChangeLead();
+            OnLeadershipChanged();
         if (leader != previous || term != previousTerm)
-            ChangeLeader();
+            OnLeaderChanged();
         FinishTransfer();
     }
 
-    void ChangeLeader()
+    void OnLeaderChanged()
     {
         if (leader.IsNone)
             return;
         LeaderChanges++;
         leaderSinceTick = now;
-        firstLedTick ??= now;
+        firstLeaderTick ??= now;
         leaderChanged = true;
         if (proposals.Count > 0 || changes.Count > 0)
             proposalsArrived = true;
-        // Reads go on at once. etcd ends them with "leader changed", which reaches the users of a Kubernetes before
-        // 1.25: its API servers do not repeat reads.
-        if (reads.Retry(now, atOnce: true) is { } context)
+        // Retry pending reads immediately. etcd instead fails them with "leader changed". That error reaches users of
+        // Kubernetes versions before 1.25, whose API servers do not retry reads.
+        if (reads.Retry(now, immediately: true) is { } context)
             raft.ReadIndex(context);
     }
 }

@@ -2,61 +2,87 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Times are in ticks of <see cref="RaftOptions"/>'s heartbeat; one tick is
-/// <see cref="TickMilliseconds"/>.</summary>
+/// <summary>
+/// The settings of a replica. Durations are measured in Raft ticks (see <see cref="RaftOptions"/>), each of which lasts
+/// <see cref="TickMilliseconds"/>.
+/// </summary>
 public sealed record ReplicaOptions
 {
     public required RaftOptions Raft { get; init; }
     public required int TickMilliseconds { get; init; }
     public required StateOptions State { get; init; }
 
-    /// <summary>What a cluster that has none yet gets as <see cref="ClusterView.Incarnation"/> when this member leads
-    /// it: random. 0 for none.</summary>
+    /// <summary>
+    /// The random value to propose as <see cref="ClusterView.Incarnation"/> if this member becomes the leader of a
+    /// cluster that has no incarnation yet. Zero disables the proposal.
+    /// </summary>
     public ulong Incarnation { get; init; }
 
-    /// <summary>Of Kubernetes, where this member runs; empty elsewhere. See <see cref="CopiedClusters"/>.</summary>
+    /// <summary>
+    /// The Kubernetes namespace in which this member runs, or empty outside Kubernetes. See
+    /// <see cref="IncarnationRule"/>.
+    /// </summary>
     public string Namespace { get; init; } = "";
 
-    public int LearnersMax { get; init; } = 1;
+    public int MaxLearners { get; init; } = 1;
     public bool StrictReconfigCheck { get; init; } = true;
 
-    /// <summary>Proposals waiting for their result before more are refused with TooManyRequests.</summary>
-    public int PendingProposalsMax { get; init; } = 20_000;
+    /// <summary>The maximum number of pending proposals. Further proposals are rejected with TooManyRequests.</summary>
+    public int MaxPendingProposals { get; init; } = 20_000;
 
-    /// <summary>Bytes of proposals that wait for their result before more are rejected with TooManyRequests.</summary>
-    public long PendingBytesMax { get; init; } = 32 << 20;
+    /// <summary>
+    /// The maximum total size of pending proposals, in bytes. Further proposals are rejected with TooManyRequests.
+    /// </summary>
+    public long MaxPendingBytes { get; init; } = 32 << 20;
 
-    /// <summary>Bytes of memory for the log, see <see cref="LogRetention"/>. One batch of proposals or one message may
-    /// exceed it.</summary>
+    /// <summary>
+    /// The memory limit for the log, in bytes (see <see cref="LogRetention"/>). A single proposal batch or message may
+    /// exceed it.
+    /// </summary>
     public long LogMemoryBytes { get; init; } = 1L << 30;
 
-    /// <summary>Committed entries that wait for being applied before proposals are refused with TooManyRequests
-    ///.</summary>
-    public ulong ApplyBacklogMax { get; init; } = 5_000;
+    /// <summary>
+    /// The maximum number of committed entries waiting to be applied. Above this limit, proposals are rejected with
+    /// TooManyRequests.
+    /// </summary>
+    public ulong MaxApplyBacklog { get; init; } = 5_000;
 
-    /// <summary>Entries that are applied at a time, and their bytes: some milliseconds of work.</summary>
-    public int ApplyEntriesMax { get; init; } = 1_000;
+    /// <summary>
+    /// The maximum number of entries in one apply batch. Together with <see cref="MaxApplyBytes"/>, it limits a batch
+    /// to a few milliseconds of work.
+    /// </summary>
+    public int MaxApplyEntries { get; init; } = 1_000;
 
-    public long ApplyBytesMax { get; init; } = 256 << 10;
+    public long MaxApplyBytes { get; init; } = 256 << 10;
 
-    /// <summary>The same bound in changes of keys. A small entry may make very many: the revocation of a lease deletes
-    /// all of its keys.</summary>
-    public int ApplyChangesMax { get; init; } = 2_000;
+    /// <summary>
+    /// The maximum number of key changes in one apply batch. A small entry can change many keys; for example, revoking
+    /// a lease deletes all of its keys.
+    /// </summary>
+    public int MaxApplyChanges { get; init; } = 2_000;
 
-    /// <summary>Entries kept behind the applied index so that a follower that was away for a moment needs no
-    /// snapshot.</summary>
+    /// <summary>
+    /// The number of applied entries to retain so that a briefly disconnected follower can catch up without a snapshot.
+    /// </summary>
     public ulong CatchUpEntries { get; init; } = 5_000;
 
-    /// <summary>The same bound in bytes; the smaller of both holds.</summary>
+    /// <summary>
+    /// The maximum total size of the retained applied entries, in bytes. The stricter of this limit and
+    /// <see cref="CatchUpEntries"/> applies.
+    /// </summary>
     public long CatchUpBytes { get; init; } = 32 << 20;
 
-    /// <summary>So many more bytes of the log stay, in memory and on disk, for members that are far behind or take a
-    /// snapshot. Whoever needs more starts again with the next snapshot.</summary>
-    public long AwaitedLogBytes { get; init; } = 256 << 20;
+    /// <summary>
+    /// The number of additional bytes of Raft log to retain, in memory and on disk, for members that are lagging or
+    /// receiving a snapshot. A member that falls further behind is sent a new snapshot.
+    /// </summary>
+    public long LaggingFollowerLogBytes { get; init; } = 256 << 20;
 
-    /// <summary>How many ticks cover the time; at least one.</summary>
+    /// <summary>Converts milliseconds to ticks, rounding up to at least one tick.</summary>
     public long Ticks(long milliseconds) => Math.Max(1, (milliseconds + TickMilliseconds - 1) / TickMilliseconds);
 
-    /// <summary>The longest a request waits for its outcome: 5 s and two election timeouts.</summary>
+    /// <summary>
+    /// The maximum time that a request waits for its outcome, which is 5 s plus two election timeouts.
+    /// </summary>
     public long RequestTimeoutTicks => Ticks(5_000) + 2 * Raft.ElectionTimeoutTicks;
 }

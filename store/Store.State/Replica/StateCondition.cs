@@ -1,19 +1,25 @@
 namespace Store.State;
 
-/// <summary>What a member's state can be used for. In every condition the member votes and acknowledges entries,
-/// because its log is intact.</summary>
+/// <summary>
+/// The health of a member's state machine. The member votes and acknowledges entries in every condition, because its
+/// log is intact.
+/// </summary>
 public enum StateCondition
 {
     Healthy,
 
-    /// <summary>Files are corrupt and there is no healthy leader or the last rebuild attempt has failed. The member
-    /// applies entries and serves every request that does not need the corrupt data.</summary>
+    /// <summary>
+    /// Some files are corrupt, and either there is no healthy leader or the last rebuild attempt failed. The member
+    /// applies entries and serves all requests that do not need the corrupt data.
+    /// </summary>
     Degraded,
 
-    /// <summary>Like <see cref="Degraded"/>, but the next entry needs corrupt data. Only serializable reads are served.
+    /// <summary>
+    /// The member is degraded and cannot apply the next entry, because doing so requires reading corrupt data. Only
+    /// serializable reads are served.
     /// </summary>
     Halted,
 
-    /// <summary>The member waits for the state of a healthy member, and serves nothing.</summary>
+    /// <summary>The member is waiting for a snapshot from a healthy member and serves no requests.</summary>
     Rebuilding,
 }

@@ -3,59 +3,64 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Linearizable reads (dissertation §6.4): whoever waits when a round starts shares it, and only one round is under way
-/// at a time, so that under load a round serves many. A lost round is asked again under a fresh context; an answer to
-/// any of its contexts is good, because all of them were asked after its reads arrived. Contexts start at a random
-/// place and only rise: an answer meant for an earlier life of this member fits nothing.
+/// Batches linearizable reads into ReadIndex rounds (Raft dissertation §6.4). Only one round is in progress at a time.
+/// A round covers all reads that were waiting when it started, so it serves many reads under load. Each ReadIndex
+/// request is identified by a number called its context, and a lost request is retried with a new context. A response
+/// to any request of the round is valid, because every request was sent after the round's reads arrived. Contexts start
+/// at a random value and only increase, so responses to requests from before a restart are ignored.
 /// </summary>
 sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks)
 {
     readonly List<Waiter> confirmed = [];
     List<Waiter> waiting = [];
-    List<Waiter> asked = [];
+    List<Waiter> inFlight = [];
     ulong nextContext = firstContext;
     ulong roundFirstContext;
-    long askedTick;
+    long requestedTick;
 
-    bool RoundUnderWay => asked.Count > 0;
+    bool RoundInProgress => inFlight.Count > 0;
 
-    /// <summary>True when <see cref="NextContext"/> would start a round.</summary>
-    public bool WantsRound => !RoundUnderWay && waiting.Count > 0;
+    /// <summary>Whether reads are waiting and <see cref="NextContext"/> can start a round.</summary>
+    public bool NeedsRound => !RoundInProgress && waiting.Count > 0;
 
     public void Add(ulong readId, long now) => waiting.Add(new(readId, now, LogIndex.Zero));
 
-    /// <summary>The context of a new round over everybody who waits.</summary>
+    /// <summary>
+    /// Starts a ReadIndex round for all waiting reads and returns the context that identifies the request.
+    /// </summary>
     public ulong NextContext(long now)
     {
-        Invariant.Require(WantsRound);
-        (asked, waiting) = (waiting, asked);
+        Invariant.Require(NeedsRound);
+        (inFlight, waiting) = (waiting, inFlight);
         roundFirstContext = FreshContext();
-        askedTick = now;
+        requestedTick = now;
         return roundFirstContext;
     }
 
-    /// <summary>A fresh context for a round that was lost or is late; null when there is nothing to ask
-    /// again.</summary>
-    public ulong? Retry(long now, bool atOnce)
+    /// <summary>
+    /// Returns a new request context if the current ReadIndex request was lost or is overdue, or <c>null</c> if no
+    /// retry is needed.
+    /// </summary>
+    public ulong? Retry(long now, bool immediately)
     {
-        if (!RoundUnderWay || (!atOnce && now - askedTick < retryTicks))
+        if (!RoundInProgress || (!immediately && now - requestedTick < retryTicks))
             return null;
-        askedTick = now;
+        requestedTick = now;
         return FreshContext();
     }
 
-    public void Confirm(ReadState answer)
+    public void Confirm(ReadState response)
     {
-        // Contexts rise without gaps: the round owns [roundFirstContext, nextContext). Subtraction keeps that true
-        // across the wrap.
-        if (!RoundUnderWay || answer.Context - roundFirstContext >= nextContext - roundFirstContext)
+        // Contexts are consecutive, so those of the current round are in the range [roundFirstContext, nextContext).
+        // Comparing differences keeps the check correct when the counter wraps around.
+        if (!RoundInProgress || response.Context - roundFirstContext >= nextContext - roundFirstContext)
             return;
-        foreach (var waiter in asked)
-            confirmed.Add(waiter with { Index = answer.Index });
-        asked.Clear();
+        foreach (var waiter in inFlight)
+            confirmed.Add(waiter with { Index = response.Index });
+        inFlight.Clear();
     }
 
-    /// <summary>Reads whose index is applied.</summary>
+    /// <summary>Completes the reads whose read index has been applied.</summary>
     public void Release(LogIndex applied, List<ReadReply> replies)
     {
         if (confirmed.Count == 0)
@@ -73,7 +78,9 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
 
     public void FailAll(StoreError error, List<ReadReply> replies) => Fail(long.MaxValue, _ => error, replies);
 
-    /// <summary>A read whose time is up hears that the leader changed under it, if that is so.</summary>
+    /// <summary>
+    /// Fails the reads that have timed out. A read fails with LeaderChanged if the leader changed while it was waiting.
+    /// </summary>
     public void Expire(long now, long leaderSinceTick, List<ReadReply> replies) =>
         Fail(
             now - timeoutTicks,
@@ -81,10 +88,12 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
             replies
         );
 
-    /// <summary>Fails the reads that started by the tick. The error depends on their start.</summary>
+    /// <summary>
+    /// Fails the reads that started at or before the given tick, with an error that depends on each read's start tick.
+    /// </summary>
     void Fail(long lastStartTick, Func<long, StoreError> errorOf, List<ReadReply> replies)
     {
-        foreach (var waiters in (ReadOnlySpan<List<Waiter>>)[asked, waiting, confirmed])
+        foreach (var waiters in (ReadOnlySpan<List<Waiter>>)[inFlight, waiting, confirmed])
         {
             foreach (var waiter in waiters)
                 if (waiter.StartTick <= lastStartTick)
@@ -93,7 +102,7 @@ sealed class WaitingReads(ulong firstContext, long timeoutTicks, long retryTicks
         }
     }
 
-    /// <summary>Never zero: to the core zero means "no round".</summary>
+    /// <summary>Returns the next context. Zero is skipped because the Raft core uses it to mean "no round".</summary>
     ulong FreshContext()
     {
         if (nextContext == 0)

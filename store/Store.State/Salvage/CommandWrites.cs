@@ -5,7 +5,10 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
 
-/// <summary>The keys that a command may write, on any branch, and the comparisons that decide it.</summary>
+/// <summary>
+/// Collects the key ranges that a command may write on any transaction branch, and the comparisons that select the
+/// branch.
+/// </summary>
 sealed class CommandWrites
 {
     public CommandWrites(Command? command)
@@ -28,12 +31,12 @@ sealed class CommandWrites
         }
     }
 
-    /// <summary>An empty end stands for a single key.</summary>
+    /// <summary>The key ranges that may be written. An empty end denotes a single key.</summary>
     public List<(ByteString Key, ByteString End)> Ranges { get; } = [];
 
     public List<Compare> Compares { get; } = [];
 
-    /// <summary>What it writes depends on the state that it is applied to.</summary>
+    /// <summary>Whether the command's writes depend on the state to which it is applied.</summary>
     public bool IsConditional { get; private set; }
 
     void Add(PutRequest put)

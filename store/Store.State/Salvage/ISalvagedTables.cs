@@ -1,26 +1,32 @@
 namespace Store.State;
 
-/// <summary>The records of a damaged engine that passed their checksums, and the key ranges that did not.</summary>
+/// <summary>
+/// Provides access to a damaged storage engine. Exposes the records that passed checksum verification and the key
+/// ranges that could not be read.
+/// </summary>
 public interface ISalvagedTables
 {
-    /// <summary>Every intact version of every key: in key order, and newest first within a key.</summary>
+    /// <summary>Returns every intact version of every key, in key order and newest first within each key.</summary>
     IEnumerable<SalvagedRecord> Scan(Table table);
 
     IReadOnlyList<UnreadableRange> Unreadable { get; }
 
-    /// <summary>False if the engine's list of files is lost, so that a missing file would go unnoticed.</summary>
+    /// <summary>Whether the engine's file list is intact. Without it, a missing file cannot be detected.</summary>
     bool HasFileList { get; }
 
-    /// <inheritdoc cref="IKeyValueEngine.Saved"/>
+    /// <inheritdoc cref="IKeyValueEngine.ReadSaved"/>
     IEnumerable<byte[]> Saved();
 }
 
-/// <param name="Value">Null for a deletion.</param>
-/// <param name="Sequence">Orders the writes of all tables. Zero for some of the oldest.</param>
+/// <summary>One version of a key that was recovered from a damaged storage engine.</summary>
+/// <param name="Value">The value, or <c>null</c> for a deletion.</param>
+/// <param name="Sequence">
+/// The sequence number that orders writes across all tables. It is zero for some of the oldest records.
+/// </param>
 public readonly record struct SalvagedRecord(byte[] Key, byte[]? Value, ulong Sequence);
 
-/// <summary>Records with keys between these inclusive bounds are lost. Null is unbounded.</summary>
-/// <param name="FirstSequence">No lost record is older than this.</param>
+/// <summary>A key range whose records are lost. Both bounds are inclusive, and <c>null</c> means unbounded.</summary>
+/// <param name="FirstSequence">A lower bound for the sequence numbers of the lost records.</param>
 public sealed record UnreadableRange(Table Table, byte[]? From, byte[]? To, ulong FirstSequence)
 {
     internal bool Overlaps(byte[] from, byte[] end) =>
@@ -33,6 +39,6 @@ public sealed record UnreadableRange(Table Table, byte[]? From, byte[]? To, ulon
 
     internal RowId LastRow => To is null ? new(new(long.MaxValue), 0) : RowOf(To);
 
-    /// <summary>A bound may be a shortened key.</summary>
+    /// <summary>Converts a range bound to a row ID. The bound is padded because it may be a truncated key.</summary>
     static RowId RowOf(byte[] bound) => Row.ReadKey([.. bound.Concat(new byte[Row.KeyBytes]).Take(Row.KeyBytes)]);
 }

@@ -3,30 +3,34 @@ using Google.Protobuf;
 namespace Store.State;
 
 /// <summary>
-/// Finds the rows that a checkpoint has lost, and the keys that are affected. The evidence is:
+/// Finds the rows that are missing from a checkpoint and the keys that they affect, using the following evidence:
 /// <list type="bullet">
-/// <item>Revisions after the compacted one are consecutive, and the engine reports its unreadable ranges.</item>
-/// <item>The live keys add up to a known size (<see cref="SpaceUsage"/>).</item>
-/// <item>The saved index names the newest row of every key, as of its own revision.</item>
-/// <item>Each row records how many bytes were superseded before it. The difference across a gap bounds the size of any
-/// key that the gap overwrote or deleted, and is zero if the gap only created keys.</item>
+/// <item>Revisions after the compaction revision must be consecutive.</item>
+/// <item>The storage engine reports the ranges that it cannot read.</item>
+/// <item>The sizes of the live keys must add up to the total in <see cref="SpaceUsage"/>.</item>
+/// <item>The saved key index identifies the latest row of every key at the time the index was saved.</item>
+/// <item>Each row records the total number of bytes that had been overwritten or deleted before the row was written.
+/// The increase in that total across a gap is an upper bound for the size of any key that was overwritten or deleted in
+/// the gap. The increase is zero if the missing rows only created keys.</item>
 /// </list>
 /// </summary>
 sealed class LostRowScan
 {
-    readonly StateMetadata numbers;
+    readonly StateMetadata stateMetadata;
     readonly List<UnreadableRange> unreadable;
     readonly List<Gap> gaps = [];
 
-    /// <summary>See <see cref="Compactor.Reached"/>.</summary>
+    /// <summary>
+    /// The revision up to which compaction has deleted superseded rows. See <see cref="Compactor.Reached"/>.
+    /// </summary>
     readonly long deletedUpTo;
 
     public LostRowScan(SalvageCheckpoint checkpoint)
     {
-        (Checkpoint, numbers) = (checkpoint, checkpoint.Numbers);
+        (Checkpoint, stateMetadata) = (checkpoint, checkpoint.Metadata);
         unreadable = checkpoint.Unreadable(Table.Revisions);
         var progress = checkpoint.Meta().FirstOrDefault(row => row.Key.SequenceEqual(MetaKeys.CompactionProgress));
-        deletedUpTo = progress.Value is null ? -1 : Compactor.ReachedIn(progress.Value);
+        deletedUpTo = progress.Value is null ? -1 : Compactor.DecodeReached(progress.Value);
         Metadata = checkpoint.LostMetadata();
         var keys = FindGaps();
         if (gaps.Count == 0)
@@ -44,24 +48,32 @@ sealed class LostRowScan
 
     public IReadOnlyList<ByteString> Unverified { get; } = [];
 
-    /// <summary>The newest changes that only the saved index still has: everything but their values.</summary>
+    /// <summary>
+    /// The latest change of each key whose row is lost. The saved key index provides the metadata of these changes but
+    /// not their values.
+    /// </summary>
     public Dictionary<ByteString, KeyChange> LostChanges { get; } = [];
 
-    /// <summary>Keys that were deleted and compacted, but whose rows reappeared because a deletion is lost.</summary>
+    /// <summary>
+    /// The keys that were deleted and compacted, but whose old rows reappeared because the storage engine lost the
+    /// record of their removal.
+    /// </summary>
     public HashSet<ByteString> Resurrected { get; } = [];
 
     public bool IsIntact => Lost.Count == 0 && Metadata == LostMetadata.None;
 
-    /// <summary>Whether commands have the same outcome on this state as they originally had.</summary>
+    /// <summary>
+    /// Whether commands that are replayed on this state are guaranteed to have their original outcome.
+    /// </summary>
     public bool IsExact => Lost.All(lost => lost.AreKeysKnown) && Metadata == LostMetadata.None;
 
-    Dictionary<ByteString, Newest> FindGaps()
+    Dictionary<ByteString, LatestRow> FindGaps()
     {
-        Dictionary<ByteString, Newest> keys = [];
+        Dictionary<ByteString, LatestRow> keys = [];
         var (previous, superseded) = (RowId.None, 0L);
         foreach (var (id, row) in Checkpoint.Rows())
         {
-            Examine(previous, id, Row.SupersededBytes(row) - superseded);
+            CheckForGap(previous, id, Row.SupersededBytes(row) - superseded);
             var fields = Row.Fields(row);
             var key = ByteString.CopyFrom(fields.Key);
             var replaced = keys.GetValueOrDefault(key);
@@ -69,18 +81,18 @@ sealed class LostRowScan
             keys[key] = new(id, Row.IsTombstone(row) ? 0 : SpaceUsage.CostOf(fields.Key.Length, fields.Value.Length));
             previous = id;
         }
-        var space = numbers.Space;
-        var hasTotals = numbers.Index > 0;
-        var end = new RowId(new(numbers.Revision + 1), 0);
-        Examine(previous, end, hasTotals ? space.SupersededBytes - superseded : long.MaxValue);
+        var space = stateMetadata.Space;
+        var hasTotals = stateMetadata.Index > 0;
+        var end = new RowId(new(stateMetadata.Revision + 1), 0);
+        CheckForGap(previous, end, hasTotals ? space.SupersededBytes - superseded : long.MaxValue);
         var liveBytes = keys.Values.Sum(key => (long)key.Cost);
         if (gaps.Count == 0 && hasTotals && liveBytes != space.PutBytes - space.SupersededBytes)
-            gaps.Add(new(Revision.Initial.Value, numbers.Revision, previous, long.MaxValue));
+            gaps.Add(new(Revision.Initial.Value, stateMetadata.Revision, previous, long.MaxValue));
         return keys;
     }
 
-    /// <summary>Records a gap if rows may be missing between two intact ones.</summary>
-    void Examine(RowId before, RowId after, long supersededBytes)
+    /// <summary>Records a gap if rows may be missing between two intact rows.</summary>
+    void CheckForGap(RowId before, RowId after, long supersededBytes)
     {
         if (!HasGap(before, after))
             return;
@@ -96,11 +108,12 @@ sealed class LostRowScan
     {
         if (after == before with { Sub = before.Sub + 1 })
             return false;
-        var next = Math.Max(Math.Max(before.Main.Value, numbers.Compacted), Revision.Initial.Value) + 1;
-        if (after.Main.Value > numbers.Compacted && after != new RowId(new(next), 0))
+        var next = Math.Max(Math.Max(before.Main.Value, stateMetadata.Compacted), Revision.Initial.Value) + 1;
+        if (after.Main.Value > stateMetadata.Compacted && after != new RowId(new(next), 0))
             return true;
-        // Among consecutive revisions, only the last rows of one can be missing; a range would then begin there.
-        var isSparse = before.Main.Value <= numbers.Compacted;
+        // Between consecutive revisions, only the last rows of the earlier revision can be missing. In that case an
+        // unreadable range starts at that revision.
+        var isSparse = before.Main.Value <= stateMetadata.Compacted;
         return unreadable.Exists(range =>
             range.FirstRow.CompareTo(after) < 0
             && range.LastRow.CompareTo(before) > 0
@@ -108,10 +121,13 @@ sealed class LostRowScan
         );
     }
 
-    /// <returns>The revision of the saved index, or zero if there is no usable one.</returns>
-    long CompareWithIndex(Dictionary<ByteString, Newest> keys)
+    /// <summary>
+    /// Compares the surviving rows with the saved index. Returns the revision of the saved index, or zero if no usable
+    /// index exists.
+    /// </summary>
+    long CompareWithIndex(Dictionary<ByteString, LatestRow> keys)
     {
-        if (SavedIndex.Read(Checkpoint.Tables.Saved(), (deletedUpTo, numbers.Revision)) is not { } saved)
+        if (SavedIndex.Read(Checkpoint.Tables.Saved(), (deletedUpTo, stateMetadata.Revision)) is not { } saved)
             return 0;
         var index = new KeyIndex();
         index.Load(saved.Leaves);
@@ -126,32 +142,37 @@ sealed class LostRowScan
         return saved.Revision;
     }
 
-    bool MayBeStale(Newest key, long indexed)
+    bool MayBeStale(LatestRow key, long indexed)
     {
         if (key.Cost == 0)
             return false;
-        // Up to deletedUpTo, compaction has removed every superseded row, unless the deletion itself is lost.
+        // Compaction has removed every superseded row up to deletedUpTo. Such a row can still be present only if the
+        // storage engine lost the record of its removal.
         var mayBeSuperseded = gaps.Exists(gap =>
             key.Id.CompareTo(gap.After) <= 0 && gap.Last > Math.Max(indexed, deletedUpTo) && key.Cost <= gap.Superseded
         );
         return mayBeSuperseded
             || (
                 indexed == 0
-                && key.Id.Main.Value <= numbers.Compacted
+                && key.Id.Main.Value <= stateMetadata.Compacted
                 && unreadable.Exists(range =>
                     range.FirstRow.CompareTo(key.Id) <= 0 && key.Id.CompareTo(range.LastRow) <= 0
                 )
             );
     }
 
-    /// <param name="Cost">Zero for a tombstone.</param>
-    readonly record struct Newest(RowId Id, int Cost);
+    /// <summary>The latest surviving row of a key.</summary>
+    /// <param name="Cost">The space used by the row, or zero for a tombstone.</param>
+    readonly record struct LatestRow(RowId Id, int Cost);
 
+    /// <summary>A range of revisions in which rows may be missing.</summary>
     /// <param name="After">The last intact row before the end of the gap.</param>
-    /// <param name="Superseded">An upper bound for the cost of a row that the gap superseded.</param>
+    /// <param name="Superseded">
+    /// An upper bound for the size of any row that was overwritten or deleted within the gap.
+    /// </param>
     readonly record struct Gap(long First, long Last, RowId After, long Superseded);
 
-    readonly struct LostChangeFinder(Dictionary<ByteString, Newest> keys, Dictionary<ByteString, KeyChange> lost)
+    readonly struct LostChangeFinder(Dictionary<ByteString, LatestRow> keys, Dictionary<ByteString, KeyChange> lost)
         : IEntryVisitor
     {
         public bool Visit(in KeyEntry entry)

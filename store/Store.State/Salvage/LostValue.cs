@@ -1,8 +1,9 @@
 namespace Store.State;
 
 /// <summary>
-/// A placeholder for a value that is lost while the saved index still has its key, revisions and lease. With it,
-/// transactions in the log compare as they originally did. Keys that still have it after the replay are omitted.
+/// A placeholder for a lost value whose key, revisions and lease are still known from the saved key index. The
+/// placeholder lets replayed transactions evaluate their comparisons as they did originally. Keys that still have the
+/// placeholder after the replay are omitted from the result.
 /// </summary>
 static class LostValue
 {

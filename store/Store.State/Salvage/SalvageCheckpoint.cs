@@ -3,27 +3,35 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// The state as of one flush. Each flush writes the <see cref="MetaKeys.Applied"/> row, and older versions of it remain
-/// until the engine compacts them. So a state whose newest files are damaged can be rebuilt from an older checkpoint
-/// and the log.
+/// The state as of one flush of the storage engine. Each flush writes the <see cref="MetaKeys.Applied"/> row, and older
+/// versions of that row remain until the engine compacts them. If the newest files are damaged, the state can therefore
+/// be rebuilt from an older checkpoint and the Raft log.
 /// </summary>
-/// <param name="Sequence">The checkpoint contains the writes up to this one. Null for the empty state.</param>
-sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, ulong? Sequence)
+/// <param name="Sequence">
+/// The sequence number of the last write in the checkpoint, or <c>null</c> for the empty state.
+/// </param>
+sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, ulong? Sequence)
 {
-    public LogIndex Index => new(Numbers.Index);
+    public LogIndex Index => new(Metadata.Index);
 
     public static SalvageCheckpoint Empty(ISalvagedTables tables) => new(tables, StateMetadata.New, null);
 
-    /// <summary>All intact records, for a state that has lost every version of its applied index.</summary>
-    public static SalvageCheckpoint Unnumbered(ISalvagedTables tables) =>
+    /// <summary>
+    /// Returns a checkpoint that contains all intact records. Used when no version of the applied index row is
+    /// readable.
+    /// </summary>
+    public static SalvageCheckpoint WithoutMetadata(ISalvagedTables tables) =>
         new(tables, StateMetadata.New, ulong.MaxValue);
 
-    /// <summary>All intact rows up to a revision. Without numbers to check, they are treated as compacted.</summary>
+    /// <summary>
+    /// Returns a checkpoint that contains all intact rows up to a revision. The history is treated as compacted,
+    /// because no metadata is available to verify that it is complete.
+    /// </summary>
     public static SalvageCheckpoint RowsUpTo(ISalvagedTables tables, long revision) =>
         new(tables, StateMetadata.New with { Revision = revision, Compacted = revision }, ulong.MaxValue);
 
-    /// <summary>Newest first.</summary>
-    public static List<SalvageCheckpoint> AllOf(ISalvagedTables tables)
+    /// <summary>Returns all surviving checkpoints, newest first.</summary>
+    public static List<SalvageCheckpoint> FindAll(ISalvagedTables tables)
     {
         var all = tables
             .Scan(Table.Meta)
@@ -32,7 +40,8 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, u
             .DistinctBy(checkpoint => checkpoint.Index)
             .OrderByDescending(checkpoint => checkpoint.Index)
             .ToList();
-        // Compaction keeps deleting rows after the last entry was applied. That belongs to the last flush.
+        // Compaction can keep deleting rows after the last entry is applied. Include those deletions in the newest
+        // checkpoint.
         if (
             all is [var newest, ..]
             && !tables.Unreadable.Any(range => range.Table == Table.Meta && range.FirstSequence > newest.Sequence)
@@ -43,11 +52,14 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, u
 
     public IEnumerable<EngineRow> Meta() => Visible(Table.Meta, record => record.Sequence <= Sequence);
 
-    /// <summary>A row never changes, so only its deletion depends on the sequence.</summary>
+    /// <summary>
+    /// Returns the revision rows of the checkpoint. Rows are never modified, so only row deletions need to be filtered
+    /// by sequence number.
+    /// </summary>
     public IEnumerable<(RowId Id, byte[] Row)> Rows() =>
         Visible(Table.Revisions, record => record.Value is not null || MayContain(record.Sequence))
             .Select(row => (Id: Row.ReadKey(row.Key), Row: row.Value))
-            .TakeWhile(row => row.Id.Main.Value <= Numbers.Revision);
+            .TakeWhile(row => row.Id.Main.Value <= Metadata.Revision);
 
     public List<UnreadableRange> Unreadable(Table table) =>
         [
@@ -60,7 +72,7 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, u
     public LostMetadata LostMetadata()
     {
         var ranges = Unreadable(Table.Meta);
-        // Every cluster has members. If they are gone, a whole file is missing.
+        // Every cluster has members, so the absence of member rows means that an entire file is missing.
         var hasData = Index > LogIndex.Zero || (Sequence is not null && Tables.Scan(Table.Revisions).Any());
         var lacksFile = hasData && !Meta().Any(row => row.Key.AsSpan().StartsWith(MetaKeys.Members));
         bool IsLost(params byte[][] kinds) =>
@@ -70,15 +82,18 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Numbers, u
             lost |= State.LostMetadata.Leases;
         if (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles))
             lost |= State.LostMetadata.Authentication;
-        // Every kind of row counts, including future ones, unless it is reported above or no command depends on it.
-        byte[][] exempt = [MetaKeys.Leases, MetaKeys.Users, MetaKeys.Roles, MetaKeys.Times];
+        // Report damage to any other kind of row as a loss, including kinds that are added in the future. The exempt
+        // kinds either have been reported above or do not affect the outcome of any command.
+        byte[][] exempt = [MetaKeys.Leases, MetaKeys.Users, MetaKeys.Roles, MetaKeys.RevisionTimes];
         if (lacksFile || ranges.Exists(range => !exempt.Any(range.IsWithin)))
             lost |= State.LostMetadata.Other;
         return lost;
     }
 
-    /// <summary>The engine resets old sequences to zero; the checkpoint's position among the writes is then
-    /// unknown.</summary>
+    /// <summary>
+    /// Returns whether the checkpoint may include the write with the given sequence number. The storage engine resets
+    /// old sequence numbers to zero, so a checkpoint with sequence number zero may include any write.
+    /// </summary>
     bool MayContain(ulong sequence) => Sequence == 0 || sequence <= Sequence;
 
     IEnumerable<EngineRow> Visible(Table table, Func<SalvagedRecord, bool> isIncluded)

@@ -3,10 +3,14 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>Everything that a salvage could not recover.</summary>
-/// <param name="LostKeys">Their newest value is lost. They are omitted, because an older value would be stale.</param>
-/// <param name="UnverifiedKeys">A lost or unrepeatable write may have changed, created or deleted them. They keep
-/// their last known state.</param>
+/// <summary>Describes the data that a salvage could not recover.</summary>
+/// <param name="LostKeys">
+/// The keys whose latest value is lost. They are omitted, because an older value would be stale.
+/// </param>
+/// <param name="UnverifiedKeys">
+/// The keys that may be outdated, because a write that affects them may have been lost or replayed incorrectly. These
+/// keys keep their last known state.
+/// </param>
 public sealed record SalvageLosses(
     IReadOnlyList<LostEntries> Entries,
     IReadOnlyList<LostRevisions> Revisions,
@@ -19,17 +23,24 @@ public sealed record SalvageLosses(
         Entries.Count + Revisions.Count + LostKeys.Count + UnverifiedKeys.Count == 0 && Metadata == LostMetadata.None;
 }
 
-/// <summary>Log entries that are missing from both the log and the state. They may have changed anything.</summary>
-/// <param name="Last">Null if the end of the log is lost; then there may have been no such entries at all.</param>
-/// <param name="AfterRevision">The revision that was recovered before them.</param>
+/// <summary>
+/// A range of log entries that are missing from both the Raft log and the state. The entries may have changed any data.
+/// </summary>
+/// <param name="Last">
+/// The last missing index, or <c>null</c> if the end of the log is unreadable. In the latter case, it is unknown
+/// whether any entries are missing.
+/// </param>
+/// <param name="AfterRevision">The last revision that was recovered before the missing entries.</param>
 public sealed record LostEntries(LogIndex First, LogIndex? Last, Revision AfterRevision);
 
-/// <summary>Revisions of which some or all changes are unreadable.</summary>
-/// <param name="AreKeysKnown">The saved index names every affected key. Otherwise, keys that were last written in
-/// these revisions can be missing without being listed.</param>
+/// <summary>A range of revisions in which some or all changes are unreadable.</summary>
+/// <param name="AreKeysKnown">
+/// Whether the saved index identifies every affected key. If not, keys that were last written in these revisions may be
+/// missing without being reported.
+/// </param>
 public sealed record LostRevisions(Revision First, Revision Last, bool AreKeysKnown);
 
-/// <summary>Tables of which some rows may be missing or outdated.</summary>
+/// <summary>The metadata tables in which some rows may be missing or outdated.</summary>
 [Flags]
 public enum LostMetadata
 {
@@ -37,6 +48,8 @@ public enum LostMetadata
     Leases = 1,
     Authentication = 2,
 
-    /// <summary>Any other rows that may decide the outcome of a command, such as alarms and disk levels.</summary>
+    /// <summary>
+    /// Any other rows that can affect the outcome of a command, such as alarms and the disk space status of members.
+    /// </summary>
     Other = 4,
 }

@@ -5,11 +5,12 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Applies log entries to a state that may be incomplete, and tracks which keys cannot be trusted. Once something
-/// unknown is missing, a conditional or failing command may have had another outcome originally, so its keys become
-/// unverified. An unconditional write verifies its keys again, unless lost metadata may have rejected it originally.
+/// Applies log entries to a state that may be incomplete, and tracks which keys cannot be trusted. If the extent of the
+/// data loss is unknown, a command that is conditional or that fails during the replay may originally have had a
+/// different outcome. The keys of such a command are marked as unverified. An unconditional write marks its keys as
+/// verified again. The exception is a state with lost metadata, because the write might originally have been rejected.
 /// </summary>
-sealed class SalvageReplay(StateMachine state, LostRowScan survey)
+sealed class SalvageReplay(StateMachine state, LostRowScan scan)
 {
     internal static readonly Comparer<ByteString> KeyOrder = Comparer<ByteString>.Create(
         static (a, b) => a.Span.SequenceCompareTo(b.Span)
@@ -17,30 +18,31 @@ sealed class SalvageReplay(StateMachine state, LostRowScan survey)
 
     public StateMachine State { get; set; } = state;
 
-    public bool IsExact { get; set; } = survey.IsExact;
+    public bool IsExact { get; set; } = scan.IsExact;
 
-    public SortedSet<ByteString> Unverified { get; } = new(survey.Unverified, KeyOrder);
+    public SortedSet<ByteString> Unverified { get; } = new(scan.Unverified, KeyOrder);
 
     public void Apply(Entry entry)
     {
-        // The state machine accepts no gap in the indexes.
+        // Renumber the entry, because the state machine requires consecutive indexes.
         Entry[] renumbered = [entry with { Index = State.Applied.Next }];
         var before = State.View;
         var error = State.Apply(renumbered, static _ => false)[0].Error;
-        if (IsExact && survey.IsIntact)
+        if (IsExact && scan.IsIntact)
             return;
         var writes = WritesOf(entry);
         if (writes.Ranges.Count == 0)
             return;
-        // The history before lost rows counts as compacted here, although it originally was not.
+        // The replay treats the history before any lost rows as compacted. A command that fails with Compacted may
+        // therefore have succeeded originally.
         IsExact &= error != StoreError.Compacted && !writes.Compares.Exists(ReadsLostValue);
-        if (error == StoreError.None && !writes.IsConditional && survey.Metadata == LostMetadata.None)
+        if (error == StoreError.None && !writes.IsConditional && scan.Metadata == LostMetadata.None)
             writes.Ranges.ForEach(Verify);
         else if (!IsExact)
             Unverified.UnionWith(KeysOf(writes, before).Concat(KeysOf(writes, State.View)));
     }
 
-    /// <summary>Marks the keys of an entry that is too damaged to be applied.</summary>
+    /// <summary>Skips an entry that is too damaged to apply, and marks its keys as unverified.</summary>
     public void Skip(Entry damaged) => Unverified.UnionWith(KeysOf(WritesOf(damaged), State.View));
 
     static CommandWrites WritesOf(Entry entry) =>
@@ -48,8 +50,8 @@ sealed class SalvageReplay(StateMachine state, LostRowScan survey)
 
     bool ReadsLostValue(Compare compare) =>
         compare.Target == Compare.Types.CompareTarget.Value
-        && survey.LostChanges.Count > 0
-        && (!compare.RangeEnd.IsEmpty || survey.LostChanges.ContainsKey(compare.Key));
+        && scan.LostChanges.Count > 0
+        && (!compare.RangeEnd.IsEmpty || scan.LostChanges.ContainsKey(compare.Key));
 
     void Verify((ByteString Key, ByteString End) range)
     {

@@ -9,30 +9,31 @@ sealed class SalvagedRows(IKeyValueEngine engine)
 
     readonly EngineBatch batch = new();
 
-    public StateMachine Load(LostRowScan survey)
+    public StateMachine Load(LostRowScan scan)
     {
-        var numbers = survey.Checkpoint.Numbers;
-        foreach (var (key, value) in survey.Checkpoint.Meta())
+        var stateMetadata = scan.Checkpoint.Metadata;
+        foreach (var (key, value) in scan.Checkpoint.Meta())
         {
-            // Such a row may be outdated, and would then reject writes that were acknowledged.
-            if (!survey.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
+            // Skip the rows for alarms and disk space status if they may be outdated. They could cause the replay to
+            // reject writes that were originally acknowledged.
+            if (!scan.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
                 Put(Table.Meta, key, value);
         }
-        foreach (var (id, row) in survey.Checkpoint.Rows())
+        foreach (var (id, row) in scan.Checkpoint.Rows())
         {
-            if (!survey.Resurrected.Contains(ByteString.CopyFrom(Row.Fields(row).Key)))
+            if (!scan.Resurrected.Contains(ByteString.CopyFrom(Row.Fields(row).Key)))
                 Put(Table.Revisions, Row.EngineKey(id), row);
         }
-        foreach (var (key, change) in survey.LostChanges)
+        foreach (var (key, change) in scan.LostChanges)
             Put(Table.Revisions, Row.EngineKey(change.Id), LostValue.RowOf(key.Span, change));
         Write();
         KeepAuthentication();
-        // No command may read history that has gaps.
-        return Open(survey.Lost is [.., var last] ? CompactedTo(numbers, last.Last) : numbers);
+        // Mark the history as compacted up to the last gap, so that no command reads incomplete history.
+        return Open(scan.Lost is [.., var last] ? CompactedTo(stateMetadata, last.Last) : stateMetadata);
     }
 
-    /// <summary>Adds rows that are newer than the state, when the entries that produced them are lost.</summary>
-    /// <param name="rows">Ascending, and not empty.</param>
+    /// <summary>Appends rows that are newer than the state and whose log entries are lost.</summary>
+    /// <param name="rows">At least one row, in ascending order.</param>
     public StateMachine Append(IEnumerable<(RowId Id, byte[] Row)> rows)
     {
         var last = Revision.None;
@@ -41,11 +42,13 @@ sealed class SalvagedRows(IKeyValueEngine engine)
             Put(Table.Revisions, Row.EngineKey(id), row);
             last = id.Main;
         }
-        var numbers = StateMetadata.Decode(engine.Get(Table.Meta, MetaKeys.Applied)!);
-        return Open(CompactedTo(numbers with { Revision = last.Value, Space = default }, last));
+        var stateMetadata = StateMetadata.Decode(engine.Get(Table.Meta, MetaKeys.Applied)!);
+        return Open(CompactedTo(stateMetadata with { Revision = last.Value, Space = default }, last));
     }
 
-    /// <summary>Without the row that says whether authentication is enabled, it stays enabled if root exists.</summary>
+    /// <summary>
+    /// Recreates the authentication status row if it is lost. Authentication stays enabled if the root user exists.
+    /// </summary>
     void KeepAuthentication()
     {
         if (engine.Get(Table.Meta, MetaKeys.Auth) is not null)
@@ -56,19 +59,22 @@ sealed class SalvagedRows(IKeyValueEngine engine)
             Put(Table.Meta, MetaKeys.Auth, AuthTable.Encode(AuthView.Initial with { Enabled = hasRoot }));
     }
 
-    /// <summary>An alarm with a value concerns only the state of one member.</summary>
+    /// <summary>
+    /// Returns whether a metadata row can cause writes to be rejected. An alarm row with a non-empty value concerns
+    /// only one member's state and does not block writes.
+    /// </summary>
     static bool RejectsWrites(ReadOnlySpan<byte> key, byte[] value) =>
         key.StartsWith(MetaKeys.Disks) || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
-    static StateMetadata CompactedTo(StateMetadata numbers, Revision revision) =>
-        numbers with
+    static StateMetadata CompactedTo(StateMetadata stateMetadata, Revision revision) =>
+        stateMetadata with
         {
-            Compacted = Math.Max(numbers.Compacted, revision.Value),
+            Compacted = Math.Max(stateMetadata.Compacted, revision.Value),
         };
 
-    StateMachine Open(StateMetadata numbers)
+    StateMachine Open(StateMetadata stateMetadata)
     {
-        Put(Table.Meta, MetaKeys.Applied, numbers.Encode(StateFormat.First));
+        Put(Table.Meta, MetaKeys.Applied, stateMetadata.Encode(StateFormat.First));
         Write();
         return StateMachine.Open(engine, new());
     }

@@ -4,66 +4,72 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Rebuilds the newest possible state from a damaged engine and a damaged log. It starts from the least damaged
-/// checkpoint that the log continues, and applies every intact entry after it, including those after a gap. Like a
-/// forced new cluster, it keeps entries that are not known to be committed, because they may have been acknowledged.
+/// Rebuilds the most recent recoverable state from a damaged storage engine and a damaged Raft log. The salvage starts
+/// from the least damaged checkpoint from which the log can be replayed. It then applies every later entry that is
+/// intact, including entries after a gap. As with --force-new-cluster, entries that are not known to be committed are
+/// kept, because they may have been acknowledged to clients.
 /// </summary>
 public sealed class StateSalvage
 {
     readonly ISalvagedTables tables;
     readonly SalvagedLog log;
     readonly SalvageCheckpoint newest;
-    readonly LostRowScan survey;
+    readonly LostRowScan scan;
     readonly SalvagedRows rows;
     readonly SalvageReplay replay;
     readonly List<LostEntries> lostEntries = [];
     readonly List<LostRevisions> lostRevisions;
     readonly HashSet<ByteString> lostKeys;
 
-    /// <param name="scratch">An empty engine. It must stay open until the result has been read.</param>
-    /// <exception cref="StateFormatException">A newer version wrote the state.</exception>
+    /// <summary>Performs the salvage.</summary>
+    /// <param name="scratch">An empty engine, which must stay open until the result has been read.</param>
+    /// <exception cref="StateFormatException">The state was written by a newer version.</exception>
     public StateSalvage(ISalvagedTables tables, SalvagedLog log, IKeyValueEngine scratch)
     {
         this.tables = tables;
-        var checkpoints = SalvageCheckpoint.AllOf(tables);
-        newest = checkpoints.FirstOrDefault() ?? SalvageCheckpoint.Unnumbered(tables);
-        // A snapshot has replaced the history of such a log.
+        var checkpoints = SalvageCheckpoint.FindAll(tables);
+        newest = checkpoints.FirstOrDefault() ?? SalvageCheckpoint.WithoutMetadata(tables);
+        // If the log entry at the checkpoint's index has a different term than the checkpoint, a snapshot has replaced
+        // the log.
         var isObsolete = log.Entries.Any(entry =>
-            entry.Index == newest.Index && entry.Term.Value != newest.Numbers.Term
+            entry.Index == newest.Index && entry.Term.Value != newest.Metadata.Term
         );
         this.log = isObsolete ? SalvagedLog.Lost : log;
-        survey = Choose(checkpoints);
-        lostRevisions = [.. survey.Lost];
+        scan = ChooseCheckpoint(checkpoints);
+        lostRevisions = [.. scan.Lost];
         rows = new(scratch);
-        replay = new(rows.Load(survey), survey);
-        (Index, Term) = (survey.Checkpoint.Index, new(survey.Checkpoint.Numbers.Term));
+        replay = new(rows.Load(scan), scan);
+        (Index, Term) = (scan.Checkpoint.Index, new(scan.Checkpoint.Metadata.Term));
         Replay();
-        lostKeys = [.. survey.LostChanges.Keys.Where(HasLostValue)];
+        lostKeys = [.. scan.LostChanges.Keys.Where(HasLostValue)];
         Losses = new(
             lostEntries,
             lostRevisions,
             [.. lostKeys.Order(SalvageReplay.KeyOrder)],
             [.. replay.Unverified.Where(key => !lostKeys.Contains(key))],
-            survey.Metadata
+            scan.Metadata
         );
     }
 
-    /// <summary>The last log entry that was recovered.</summary>
+    /// <summary>The index of the last recovered log entry.</summary>
     public LogIndex Index { get; private set; }
 
     public Term Term { get; private set; }
 
-    /// <summary>The recovered state. It still contains <see cref="SalvageLosses.LostKeys"/>.</summary>
+    /// <summary>The recovered state, which still contains the <see cref="SalvageLosses.LostKeys"/>.</summary>
     public StateView View => replay.State.View;
 
     public SalvageLosses Losses { get; }
 
-    /// <summary>The recovered state without the lost keys, as <see cref="StateRestore"/> reads it.</summary>
-    /// <param name="pinned">A pin of <see cref="View"/>.</param>
+    /// <summary>
+    /// Returns one bucket of the recovered state, without the lost keys, in the form that <see cref="StateRestore"/>
+    /// expects.
+    /// </summary>
+    /// <param name="pinned">A pinned <see cref="View"/>.</param>
     public IEnumerable<BackendPair> Read(PinnedView pinned, string bucket)
     {
-        var pairs = EtcdBackend.Of(pinned).FirstOrDefault(each => each.Name == bucket)?.Pairs ?? [];
-        return bucket == BackendKeys.Key && survey.LostChanges.Count > 0 ? pairs.Where(IsRecovered) : pairs;
+        var pairs = EtcdBackend.Buckets(pinned).FirstOrDefault(each => each.Name == bucket)?.Pairs ?? [];
+        return bucket == BackendKeys.Key && scan.LostChanges.Count > 0 ? pairs.Where(IsRecovered) : pairs;
     }
 
     bool IsRecovered(BackendPair pair)
@@ -75,7 +81,7 @@ public sealed class StateSalvage
     bool HasLostValue(ByteString key) =>
         View.Range(new() { Key = key }).KeyValues is [var found] && LostValue.Is(KeyValueCodec.Read(found.Span).Value);
 
-    LostRowScan Choose(List<SalvageCheckpoint> checkpoints)
+    LostRowScan ChooseCheckpoint(List<SalvageCheckpoint> checkpoints)
     {
         if (checkpoints.Count == 0)
             return new(log.HasAll(LogIndex.Zero, new(1)) ? SalvageCheckpoint.Empty(tables) : newest);
@@ -83,7 +89,8 @@ public sealed class StateSalvage
             .Append(SalvageCheckpoint.Empty(tables))
             .Where(each => log.HasAll(each.Index, newest.Index));
         List<LostRowScan> damaged = [];
-        // Without a list of files, the oldest checkpoint depends on the fewest files that could be missing unnoticed.
+        // Without the file list, a missing file cannot be detected. Prefer the oldest checkpoint in that case, because
+        // it depends on the fewest files.
         foreach (
             var candidate in (tables.HasFileList ? usable : usable.Reverse()).Select(each => new LostRowScan(each))
         )
@@ -103,26 +110,28 @@ public sealed class StateSalvage
 
     void Replay()
     {
-        foreach (var entry in log.Entries.Where(entry => entry.Index > survey.Checkpoint.Index))
+        foreach (var entry in log.Entries.Where(entry => entry.Index > scan.Checkpoint.Index))
         {
             var hasOtherVoters = replay.State.Config.Voters.Count > 1;
             if (hasOtherVoters && entry.Index > newest.Index && log.PossiblyOverwritten.Contains(entry.Index))
                 continue;
             if (entry.Index > Index.Next)
-                Lose(entry.Index - 1);
+                RecordLostEntries(entry.Index - 1);
             replay.Apply(entry);
             (Index, Term) = (entry.Index, entry.Term);
         }
         if (!log.IsEndKnown || log.Last < Index)
-            Lose(last: null);
+            RecordLostEntries(last: null);
         else if (log.Last > Index)
-            Lose(log.Last);
+            RecordLostEntries(log.Last);
         else if (lostEntries.Count == 0 && NewerRows().Any())
-            Lose(last: null);
+            RecordLostEntries(last: null);
     }
 
-    /// <summary>The entries after <see cref="Index"/> are missing, up to <paramref name="last"/>.</summary>
-    void Lose(LogIndex? last)
+    /// <summary>
+    /// Records that the entries after <see cref="Index"/>, up to <paramref name="last"/>, are missing.
+    /// </summary>
+    void RecordLostEntries(LogIndex? last)
     {
         foreach (var damaged in log.Unverified.Where(entry => entry.Index > Index && !(entry.Index > last)))
             replay.Skip(damaged);
@@ -132,10 +141,10 @@ public sealed class StateSalvage
         lostEntries.Add(new(Index.Next, last, View.Revision));
     }
 
-    /// <summary>Rows of flushes whose checkpoint is lost.</summary>
+    /// <summary>Returns the rows from later flushes whose checkpoint metadata is lost.</summary>
     IEnumerable<(RowId Id, byte[] Row)> NewerRows()
     {
-        var known = Math.Max(newest.Numbers.Revision, View.Revision.Value);
+        var known = Math.Max(newest.Metadata.Revision, View.Revision.Value);
         return SalvageCheckpoint.RowsUpTo(tables, long.MaxValue).Rows().Where(row => row.Id.Main.Value > known);
     }
 
@@ -146,7 +155,8 @@ public sealed class StateSalvage
         var all = new LostRowScan(SalvageCheckpoint.RowsUpTo(tables, View.Revision.Value));
         lostRevisions.AddRange(all.Lost.Where(lost => lost.Last > before.Revision));
         replay.Unverified.UnionWith(all.Unverified.Concat(all.LostChanges.Keys).Concat(all.Resurrected));
-        // A key without any row was deleted and compacted in the meantime, unless its rows are lost.
+        // A key that no longer has any rows is unverified. It may have been deleted and compacted, or its rows may be
+        // lost.
         var stored = all.Checkpoint.Rows().Select(row => ByteString.CopyFrom(Row.Fields(row.Row).Key)).ToHashSet();
         var everyKey = ByteString.CopyFrom(0);
         replay.Unverified.UnionWith(

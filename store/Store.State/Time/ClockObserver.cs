@@ -1,43 +1,52 @@
 namespace Store.State;
 
 /// <summary>
-/// Compares the revision times that a member applies with its own monotonic clock. When the member becomes the leader,
-/// the result separates the skew between the two leaders from the time that has elapsed.
+/// Estimates the leader's clock by comparing the revision timestamps that this member applies with the local monotonic
+/// clock. If this member later becomes the leader, it uses the estimate to distinguish elapsed time from clock skew
+/// between itself and the previous leader.
 /// </summary>
 sealed class ClockObserver
 {
-    /// <summary>Times are applied at least a second apart. Two that were replayed differ by more than this.</summary>
+    /// <summary>
+    /// The maximum difference between two observations that are considered to agree. Time records are normally created
+    /// at least one second apart, so two old records that are replayed together exceed this tolerance.
+    /// </summary>
     const long AgreementMs = 400;
 
-    TimedRevision? seen;
+    TimedRevision? lastObserved;
     ClockEstimate? candidate;
     bool hasTicked;
 
     public ClockEstimate? Estimate { get; private set; }
 
-    /// <summary>Called at every tick.</summary>
+    /// <summary>Updates the estimate from the latest time record. Called on every tick.</summary>
     public void Observe(TimedRevision? newest, long monotonicMs)
     {
-        // The time that a member starts with comes from its disk, and may be of any age.
+        // Ignore the time record that is loaded from disk at startup, because its age is unknown.
         if (!hasTicked)
-            (seen, hasTicked) = (newest, true);
-        if (newest is not { } time || time.Revision == seen?.Revision)
+            (lastObserved, hasTicked) = (newest, true);
+        if (newest is not { } time || time.Revision == lastObserved?.Revision)
             return;
         var observed = new ClockEstimate(time.Epoch, time.SteadyMs - monotonicMs);
         if (ConfirmsCandidate(time, observed) || HasLessDelay(observed))
             Estimate = observed;
-        (seen, candidate) = (time, observed);
+        (lastObserved, candidate) = (time, observed);
     }
 
-    /// <summary>A time that is applied late, after a restart or a partition, says nothing about the current time. So
-    /// two consecutive times must agree.</summary>
+    /// <summary>
+    /// Returns whether two consecutive time records yield the same estimate. A single record is not sufficient, because
+    /// it may be applied late after a restart or network partition and would then not reflect the current time.
+    /// </summary>
     bool ConfirmsCandidate(TimedRevision time, ClockEstimate observed) =>
         candidate?.Epoch == observed.Epoch
-        && time.SteadyMs - seen?.SteadyMs > 2 * AgreementMs
+        && time.SteadyMs - lastObserved?.SteadyMs > 2 * AgreementMs
         && Math.Abs(observed.OriginMs - candidate.OriginMs) <= AgreementMs;
 
-    /// <summary>No time is applied before it was read. A single one that seems early therefore proves that the estimate
-    /// came from delayed times.</summary>
+    /// <summary>
+    /// Returns whether the new observation was less delayed than those behind the current estimate. A time record
+    /// cannot be applied before it is created. A single record that arrives earlier than the estimate predicts
+    /// therefore proves that the estimate was based on delayed records.
+    /// </summary>
     bool HasLessDelay(ClockEstimate observed) =>
         Estimate?.Epoch == observed.Epoch && observed.OriginMs > Estimate.OriginMs;
 }

@@ -2,17 +2,21 @@ using Store.Protocol.Replicated;
 
 namespace Store.State;
 
-/// <summary>One reading of a member's clocks. The monotonic clock tells a step of the wall clock from elapsed
-/// time.</summary>
-/// <param name="WallMs">Milliseconds since 1970; zero if the member has no clock.</param>
-/// <param name="MonotonicMs">Milliseconds since an origin that is the same for all readings with this boot id.</param>
-/// <param name="BootId">Identifies the machine and its current boot; zero if unknown.</param>
+/// <summary>
+/// A reading of a member's wall clock and monotonic clock. The monotonic clock distinguishes a wall clock jump from
+/// elapsed time.
+/// </summary>
+/// <param name="WallMs">Milliseconds since the Unix epoch, or zero if the member has no clock.</param>
+/// <param name="MonotonicMs">Milliseconds since an origin that is shared by all readings with the same boot ID.</param>
+/// <param name="BootId">Identifies the machine and its current boot, or zero if unknown.</param>
 public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ulong BootId = 0)
 {
-    /// <summary>Null if this member has not observed the clock of an earlier leader.</summary>
+    /// <summary>
+    /// The estimate of the previous leader's clock, or <c>null</c> if this member has not observed an earlier leader.
+    /// </summary>
     public ClockEstimate? Estimate { get; init; }
 
-    /// <summary>The command that records this reading as the time of the newest revision.</summary>
+    /// <summary>Returns the command that records this reading as the time of the latest revision.</summary>
     internal Command ToCommand() =>
         new()
         {
@@ -26,13 +30,15 @@ public readonly record struct ClockReading(long WallMs, long MonotonicMs = 0, ul
             },
         };
 
-    internal static ClockReading Of(RevisionTime clock) =>
+    internal static ClockReading FromCommand(RevisionTime clock) =>
         new(clock.WallMs, clock.MonotonicMs, clock.BootId)
         {
             Estimate = clock.EstimateEpoch == 0 ? null : new(clock.EstimateEpoch, clock.EstimateOriginMs),
         };
 }
 
-/// <summary>Relates a member's monotonic clock to the revision times of one epoch.</summary>
-/// <param name="OriginMs"><see cref="TimedRevision.SteadyMs"/> at the origin of the monotonic clock.</param>
+/// <summary>Converts a member's monotonic clock to the time scale used for the revisions of one clock epoch.</summary>
+/// <param name="OriginMs">
+/// The value of <see cref="TimedRevision.SteadyMs"/> when the monotonic clock reads zero.
+/// </param>
 public sealed record ClockEstimate(uint Epoch, long OriginMs);

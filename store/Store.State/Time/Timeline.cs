@@ -1,39 +1,53 @@
 namespace Store.State;
 
 /// <summary>
-/// Maps a time to a position of a history whose times were recorded by clocks that may have been wrong. The order of
-/// the positions is certain. Where the times allow more than one position, all are returned. See
+/// Maps a time to a position, such as a revision, in a history whose timestamps may come from incorrect clocks. Only
+/// the order of the positions is reliable. If the time could refer to several positions, all of them are returned. See
 /// docs/design/clocks.md.
 /// </summary>
-/// <param name="runs">In the order of their positions.</param>
-/// <param name="nowMs">The current time, in milliseconds since 1970.</param>
+/// <param name="runs">The clock runs, ordered by position.</param>
+/// <param name="nowMs">The current time, in milliseconds since the Unix epoch.</param>
 public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
 {
-    /// <summary>A smaller difference between two clocks is within the resolution of recorded times.</summary>
+    /// <summary>The resolution of recorded times. Smaller differences between two clocks are ignored.</summary>
     public const long ToleranceMs = 2_000;
 
-    /// <summary>A smaller step is skew. It only makes the times around it ambiguous.</summary>
-    public const long SkewMaxMs = 60_000;
+    /// <summary>
+    /// The threshold below which a clock jump is treated as clock skew. Skew makes a time ambiguous only if the time is
+    /// close to the jump.
+    /// </summary>
+    public const long MaxSkewMs = 60_000;
 
-    /// <summary>A time that is this far after now, or before the history, is known to be wrong.</summary>
+    /// <summary>
+    /// The plausibility limit for timestamps. A timestamp is considered incorrect if it is more than this far in the
+    /// future or this far before the start of the history.
+    /// </summary>
     public const long ImplausibleMs = 7 * TimeSpan.MillisecondsPerDay;
 
-    const long NearSkewMs = 2 * SkewMaxMs;
+    const long NearSkewMs = 2 * MaxSkewMs;
 
-    /// <summary>Returns at least one range, in order.</summary>
-    /// <param name="isAge">The time was computed from the current clock, so no other clock can be meant.</param>
-    /// <param name="positionAt">Given a run's index and a time between its first and last, returns the last position
-    /// that was recorded by then.</param>
+    /// <summary>
+    /// Returns the ranges of positions to which the time may refer, in order. There is always at least one range.
+    /// </summary>
+    /// <param name="isAge">
+    /// Whether the time was given relative to now. A relative time is interpreted only according to the current clock.
+    /// </param>
+    /// <param name="positionAt">
+    /// Given a run index and a time within that run, returns the last position recorded at or before that time.
+    /// </param>
     public IReadOnlyList<PositionRange> Resolve(long timeMs, bool isAge, Func<int, long, long> positionAt)
     {
         var shifts = Shifts(timeMs, ignoresSkew: !isAge && !IsNearSkew(timeMs));
-        var found = ByCurrentClock(Plausible(shifts, timeMs), timeMs, positionAt);
+        var found = FindByCorrectedTime(Plausible(shifts, timeMs), timeMs, positionAt);
         if (!isAge)
-            AddByFormerClocks(found, shifts, timeMs, positionAt);
+            AddByRecordedTime(found, shifts, timeMs, positionAt);
         return [.. found.Distinct().OrderBy(range => (range.First, range.Last))];
     }
 
-    /// <summary>The last time of each run by the current clock; null for a time that is known to be wrong.</summary>
+    /// <summary>
+    /// Returns the last timestamp of each run, adjusted to the current clock. The element is <c>null</c> for a run
+    /// whose timestamps are known to be incorrect.
+    /// </summary>
     public long?[] CorrectedTimes()
     {
         var times = new long?[runs.Count];
@@ -42,12 +56,14 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         return times;
     }
 
-    /// <summary>Disjoint periods, in order, that contain every time for which <see cref="Resolve"/> finds more than one
-    /// position. They may contain others too.</summary>
-    public List<(long FromMs, long UntilMs)> DoubtfulPeriods()
+    /// <summary>
+    /// Returns ordered, disjoint periods that cover every time for which <see cref="Resolve"/> finds more than one
+    /// position. The periods may also include unambiguous times.
+    /// </summary>
+    public List<(long FromMs, long UntilMs)> AmbiguousPeriods()
     {
         List<(long FromMs, long UntilMs)> merged = [];
-        foreach (var (from, until) in Doubts().Order())
+        foreach (var (from, until) in FindAmbiguousPeriods().Order())
         {
             if (merged is [.., var last] && from <= last.UntilMs)
                 merged[^1] = (last.FromMs, Math.Max(last.UntilMs, until));
@@ -57,7 +73,7 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         return merged;
     }
 
-    IEnumerable<(long FromMs, long UntilMs)> Doubts()
+    IEnumerable<(long FromMs, long UntilMs)> FindAmbiguousPeriods()
     {
         var shifts = Shifts(nowMs, ignoresSkew: true);
         var corrected = Plausible(shifts, nowMs);
@@ -68,7 +84,7 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             if (ahead[i] || behind[i - 1] || after.Index > before.Index + 1 || after.FirstMs < before.LastMs)
                 yield return (Math.Min(before.LastMs, after.FirstMs), Math.Max(before.LastMs, after.FirstMs));
         }
-        foreach (var (from, until, _) in DoubtfulOutages(shifts))
+        foreach (var (from, until, _) in AmbiguousOutages(shifts))
             yield return (from, until);
         if (corrected is [.., var newest] && (newest.Index < runs.Count - 1 || behind[^1]))
             yield return (newest.LastMs, Math.Max(newest.LastMs, nowMs));
@@ -81,15 +97,21 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         }
     }
 
-    /// <summary>Until when the clock of a run is known to have been in use, by that clock.</summary>
+    /// <summary>
+    /// Returns the latest time at which the clock of a run is known to have been in use. The time is expressed
+    /// according to that clock.
+    /// </summary>
     long EndOf(int index) =>
         StepBefore(index + 1) is { } step ? runs[index + 1].FirstMs - step : runs[index].LastMs + 1;
 
-    /// <summary>For each run, what must be added to its times to undo the measured steps after it.</summary>
+    /// <summary>
+    /// Returns the offset to add to the timestamps of each run. The offset compensates for the clock jumps that were
+    /// measured after the run.
+    /// </summary>
     long[] Shifts(long timeMs, bool ignoresSkew)
     {
         Dictionary<uint, long> current = [];
-        // The reference of an epoch is its last clock that is not known to be wrong.
+        // Within each epoch, use the most recent plausible clock as the reference.
         var past = runs.Where(run => run.FirstMs <= Horizon(timeMs)).ToList();
         var earliest =
             past is [var first, ..] && first.FirstMs <= nowMs ? first.FirstMs - ImplausibleMs : long.MinValue;
@@ -102,11 +124,11 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         ];
     }
 
-    static bool IsSkew(long stepMs) => stepMs is > -SkewMaxMs and < SkewMaxMs;
+    static bool IsSkew(long stepMs) => stepMs is > -MaxSkewMs and < MaxSkewMs;
 
     long Horizon(long timeMs) => Math.Max(nowMs, timeMs) + ImplausibleMs;
 
-    /// <summary>The measured step of the clock before a run; null if it is unknown.</summary>
+    /// <summary>Returns the measured clock jump before a run, or <c>null</c> if it is unknown.</summary>
     long? StepBefore(int index) =>
         index > 0 && index < runs.Count && runs[index].Epoch == runs[index - 1].Epoch
             ? runs[index].OffsetMs - runs[index - 1].OffsetMs
@@ -122,7 +144,7 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         var all = runs.Select((run, i) => new CorrectedRun(i, run.FirstMs + shifts[i], run.LastMs + shifts[i]))
             .ToList();
         var past = all.FindAll(run => run.FirstMs <= Horizon(timeMs));
-        // If all times are in the future, it is the current clock that is wrong.
+        // If all recorded times are in the future, assume that the current clock is incorrect.
         if (past is not [var first, ..])
             return all;
         if (timeMs >= first.FirstMs)
@@ -130,8 +152,10 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         return past;
     }
 
-    /// <summary>Finds every place where the corrected times pass the given one.</summary>
-    List<PositionRange> ByCurrentClock(List<CorrectedRun> corrected, long timeMs, Func<int, long, long> positionAt)
+    /// <summary>
+    /// Finds every position at which the corrected timestamps pass from before the requested time to after it.
+    /// </summary>
+    List<PositionRange> FindByCorrectedTime(List<CorrectedRun> corrected, long timeMs, Func<int, long, long> positionAt)
     {
         var (ahead, behind) = OutOfOrder(corrected);
         List<PositionRange> found = [];
@@ -140,14 +164,17 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             if (i < corrected.Count && corrected[i] is var run && run.FirstMs <= timeMs)
             {
                 if (timeMs < run.LastMs)
-                    found.Add(PositionRange.Of(positionAt(run.Index, timeMs - run.FirstMs + runs[run.Index].FirstMs)));
+                    found.Add(
+                        PositionRange.Single(positionAt(run.Index, timeMs - run.FirstMs + runs[run.Index].FirstMs))
+                    );
             }
             else if (i == 0 || corrected[i - 1].LastMs <= timeMs)
                 found.Add(Gap(i));
         }
         return found;
 
-        // Runs around the gap whose times are in doubt may have been written on either side of the time.
+        // Include adjacent runs with unreliable timestamps in the range, because they may have been written either
+        // before or after the requested time.
         PositionRange Gap(int next)
         {
             var previous = next - 1;
@@ -163,7 +190,10 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         }
     }
 
-    /// <summary>Which runs start after a later one, and which end before an earlier one.</summary>
+    /// <summary>
+    /// Finds the runs whose timestamps are out of order. A run is ahead if its start time is after that of a later run.
+    /// A run is behind if its end time is before that of an earlier run.
+    /// </summary>
     static (bool[] Ahead, bool[] Behind) OutOfOrder(List<CorrectedRun> corrected)
     {
         var (ahead, behind) = (new bool[corrected.Count], new bool[corrected.Count]);
@@ -178,9 +208,11 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
         return (ahead, behind);
     }
 
-    /// <summary>A measured step does not show on which side the clock was right, so the recorded times count
-    /// too.</summary>
-    void AddByFormerClocks(List<PositionRange> found, long[] shifts, long timeMs, Func<int, long, long> positionAt)
+    /// <summary>
+    /// Adds the positions whose uncorrected timestamps match the requested time. A clock jump does not reveal whether
+    /// the old or the new clock was correct, so both interpretations are valid.
+    /// </summary>
+    void AddByRecordedTime(List<PositionRange> found, long[] shifts, long timeMs, Func<int, long, long> positionAt)
     {
         for (var i = 0; i < runs.Count; i++)
         {
@@ -188,22 +220,23 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             if (shifts[i] == 0 || timeMs < run.FirstMs || timeMs >= EndOf(i))
                 continue;
             if (shifts[i] > ImplausibleMs)
-                found.Remove(PositionRange.Of(0));
-            found.Add(PositionRange.Of(timeMs < run.LastMs ? positionAt(i, timeMs) : run.LastPosition));
+                found.Remove(PositionRange.Single(0));
+            found.Add(PositionRange.Single(timeMs < run.LastMs ? positionAt(i, timeMs) : run.LastPosition));
         }
-        foreach (var (from, until, positions) in DoubtfulOutages(shifts))
+        foreach (var (from, until, positions) in AmbiguousOutages(shifts))
             if (from <= timeMs && timeMs < until)
                 found.Add(positions);
-        // The clock has skipped this time, and has not come back.
+        // A forward clock jump skipped the requested time, so the time may refer to any position.
         if (found is [{ Last: 0 }] && runs is [var first, ..] && shifts[0] > 0 && timeMs >= first.FirstMs)
             found[0] = new(0, runs[^1].LastPosition);
     }
 
     /// <summary>
-    /// If the clock was set back and an epoch ended before it returned, the apparent outage after that epoch may be the
-    /// time in which its last positions were written.
+    /// Returns the periods that look like outages but may contain writes. This can happen if the clock was set back and
+    /// an epoch ended before the clock was corrected. The last positions of that epoch may then have been written
+    /// during the apparent outage that follows it.
     /// </summary>
-    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> DoubtfulOutages(long[] shifts)
+    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> AmbiguousOutages(long[] shifts)
     {
         var end = runs.Count - 1;
         for (var i = end - 1; i >= 0; i--)
@@ -212,14 +245,17 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
                 end = i;
             else if (step != 0 && shifts[i] < 0)
             {
-                foreach (var outage in OutagesAfterSetback(shifts, i, end))
+                foreach (var outage in OutagesAfterBackwardJump(shifts, i, end))
                     yield return outage;
             }
         }
     }
 
-    /// <summary>The clock may have stayed behind over several epochs, so the end of each is considered.</summary>
-    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> OutagesAfterSetback(
+    /// <summary>
+    /// Returns the ambiguous outages after one backward clock jump. The clock may have remained behind for several
+    /// epochs, so the end of each epoch is considered.
+    /// </summary>
+    IEnumerable<(long FromMs, long UntilMs, PositionRange Positions)> OutagesAfterBackwardJump(
         long[] shifts,
         int before,
         int epochEnd
@@ -235,9 +271,9 @@ public sealed class Timeline(IReadOnlyList<ClockRun> runs, long nowMs)
             var (from, until) = (Math.Max(last, EndOf(before)), last - shifts[before]);
             if (from < until)
                 yield return (from, until, new(runs[before].LastPosition, runs[end].LastPosition));
-            // By the former clock, the outage only begins here.
+            // If the clock was correct before the jump, the outage starts only at this time.
             if (until < runs[end + 1].FirstMs && until <= nowMs)
-                yield return (until, runs[end + 1].FirstMs, PositionRange.Of(runs[end].LastPosition));
+                yield return (until, runs[end + 1].FirstMs, PositionRange.Single(runs[end].LastPosition));
         }
     }
 

@@ -1,10 +1,17 @@
 namespace Store.State;
 
-/// <summary>One change as it stands in the log and goes to watchers: encoded once, shared by all of them.</summary>
-/// <param name="KeyValue">Encoded mvccpb.KeyValue; of a deletion just key and mod_revision.</param>
-/// <param name="Superseded">The row that this one replaced, perhaps of the same revision; none for the first of a key's
-/// life.</param>
-/// <param name="IsCreate">create_revision equals mod_revision.</param>
+/// <summary>
+/// A key change as it is stored in the event log and delivered to watchers. It is encoded once and shared by all
+/// watchers.
+/// </summary>
+/// <param name="KeyValue">
+/// The encoded mvccpb.KeyValue. For a deletion, it contains only the key and mod_revision.
+/// </param>
+/// <param name="Superseded">
+/// The row that this change replaced, or none if the change created the key. The replaced row may belong to the same
+/// revision.
+/// </param>
+/// <param name="IsCreate">Whether create_revision equals mod_revision.</param>
 public sealed record StoredEvent(
     RowId Id,
     bool IsDelete,
@@ -14,11 +21,13 @@ public sealed record StoredEvent(
     RowId Superseded
 )
 {
-    /// <summary>The encoded KeyValue before this revision when it was at hand at apply; null: look it up by
-    /// <see cref="Superseded"/>.</summary>
+    /// <summary>
+    /// The encoded KeyValue before this revision, if it was available when the change was applied. If <c>null</c>, it
+    /// must be looked up through <see cref="Superseded"/>.
+    /// </summary>
     public ReadOnlyMemory<byte>? Previous { get; init; }
 
-    internal static StoredEvent Of(TailChange change)
+    internal static StoredEvent From(TailChange change)
     {
         var (id, row, previous) = change;
         var fields = Row.Fields(row.Span);
@@ -37,13 +46,14 @@ public sealed record StoredEvent(
     }
 }
 
-/// <summary>All changes of one revision, in the order of their subs.</summary>
+/// <summary>All changes of one revision, in sub-revision order.</summary>
 public sealed record RevisionEvents(Revision Revision, IReadOnlyList<StoredEvent> Events);
 
 /// <summary>
-/// The changes from the compacted revision on, up to the newest published one: the newest from memory, older ones from
-/// the engine. One for the life of a state; safe for any number of readers beside the writer. When a snapshot has
-/// replaced the state and the engine is closed, the changes come from the state in use.
+/// Provides the changes from the compaction revision up to the latest published revision. Recent changes are read from
+/// memory, and older changes are read from the storage engine. Each state has one event log, and any number of readers
+/// can use it concurrently with the writer. If a snapshot replaces the state and the old storage engine is closed,
+/// reads are redirected to the new state.
 /// </summary>
 public sealed partial class EventLog : IEventHistory
 {
@@ -52,11 +62,12 @@ public sealed partial class EventLog : IEventHistory
     internal EventLog(ViewSources published) => this.published = published;
 
     /// <summary>
-    /// Revisions in [from, to] that changed something, in order, complete however compaction goes on meanwhile. Null
-    /// when <paramref name="from"/> lies below what compaction has left and is not in memory (the caller cancels the
-    /// watcher with compact_revision). Compaction does not cut what is in memory: a watcher that keeps up is not
-    /// cancelled because a compaction followed right behind the writes. What comes from the engine is read as it is
-    /// walked: walk it once, and dispose of the enumerator (foreach does) when stopping early.
+    /// Returns the revisions in [from, to] that contain changes, in order. The result is complete even if a compaction
+    /// runs concurrently. Returns <c>null</c> if <paramref name="from"/> has been compacted and is no longer in memory;
+    /// the caller then cancels the watcher with compact_revision. Compaction does not remove events from memory, so a
+    /// synced watcher is not canceled by a compaction that immediately follows the writes.
+    /// Events from the storage engine are read lazily. Enumerate the result only once, and dispose of the enumerator
+    /// when stopping early.
     /// </summary>
     public IEnumerable<RevisionEvents>? Read(Revision from, Revision to)
     {
@@ -79,8 +90,8 @@ public sealed partial class EventLog : IEventHistory
 
     IEnumerable<RevisionEvents>? Scan(long low, long high)
     {
-        // The first row is read before compaction is looked at again: from then on the scan stands on one moment, and
-        // what that moment lacks can only have been deleted by a compaction that was published before.
+        // Read the first row before checking the compaction revision again. Reading the row pins a consistent snapshot,
+        // so the check detects any compaction that has deleted rows from that snapshot.
         var rows = published
             .Engine.Scan(Table.Revisions, Row.EngineKey(new(new(low), 0)), Row.EngineKey(new(new(high + 1), 0)))
             .GetEnumerator();
@@ -93,16 +104,18 @@ public sealed partial class EventLog : IEventHistory
         return any ? ByRevision(rows) : [];
     }
 
-    /// <summary>The newest compacted revision: what <see cref="Read"/> goes by.</summary>
+    /// <summary>The latest compaction revision, which determines what <see cref="Read"/> can return.</summary>
     public Revision Compacted => published.InUse.Latest.Compacted;
 
-    /// <summary>True when <see cref="Read"/> from here needs no disk.</summary>
+    /// <summary>
+    /// Returns whether <see cref="Read"/> can start at the given revision without accessing the disk.
+    /// </summary>
     public bool InMemory(Revision from) => from > published.Latest.Revision || published.Tail.Has(from.Value);
 
     /// <summary>
-    /// The encoded KeyValue before the event's revision, null when there was none or compaction has removed it. A
-    /// transaction that puts a key and deletes it again makes two events of one revision: for both of them it is what
-    /// was there before the transaction, as in etcd.
+    /// Returns the encoded KeyValue before the event's revision, or <c>null</c> if the key did not exist or that
+    /// version has been compacted. A transaction that puts and then deletes a key produces two events in one revision.
+    /// As in etcd, the previous value of both events is the value before the transaction.
     /// </summary>
     public ReadOnlyMemory<byte>? Previous(StoredEvent storedEvent)
     {
@@ -116,8 +129,9 @@ public sealed partial class EventLog : IEventHistory
         }
         catch (ObjectDisposedException) when (published.IsReplaced)
         {
-            // Looked up by key: if the replaced state had diverged, the same row id may belong to another key now.
-            return published.InUse.Latest.Before(storedEvent.Key, storedEvent.Id.Main);
+            // Look up the value by key instead of by row ID. If the old state had diverged, the same row ID may belong
+            // to a different key in the new state.
+            return published.InUse.Latest.PreviousKeyValue(storedEvent.Key, storedEvent.Id.Main);
         }
     }
 
@@ -132,11 +146,12 @@ public sealed partial class EventLog : IEventHistory
                 return Row.KeyValue(row);
             superseded = Row.Superseded(row.Span);
         }
-        // The revision has put the key anew, perhaps after it had deleted it.
-        return published.Latest.Before(storedEvent.Key, storedEvent.Id.Main);
+        // This revision created the key, possibly after deleting an earlier version of it.
+        return published.Latest.PreviousKeyValue(storedEvent.Key, storedEvent.Id.Main);
     }
 
-    /// <param name="rows">Stands on its first row.</param>
+    /// <summary>Groups rows into revisions.</summary>
+    /// <param name="rows">An enumerator that is already positioned on its first row.</param>
     static IEnumerable<RevisionEvents> ByRevision(IEnumerator<EngineRow> rows)
     {
         using (rows)
@@ -150,7 +165,7 @@ public sealed partial class EventLog : IEventHistory
                     yield return new(changes[0].Id.Main, changes);
                     changes = [];
                 }
-                changes.Add(StoredEvent.Of(new(id, Row.Checked(rows.Current.Value), Previous: default)));
+                changes.Add(StoredEvent.From(new(id, Row.Checked(rows.Current.Value), Previous: default)));
             } while (rows.MoveNext());
             yield return new(changes[0].Id.Main, changes);
         }

@@ -1,21 +1,32 @@
 namespace Store.State;
 
-/// <summary>What watchers read: the changes that compaction has left, oldest first. Implemented by
-/// <see cref="EventLog"/>, and by the model that the tests compare with.</summary>
+/// <summary>
+/// Provides watchers with the changes that have not been compacted, oldest first. Implemented by <see cref="EventLog"/>
+/// and by the reference model in the tests.
+/// </summary>
 public interface IEventHistory
 {
-    /// <summary>The revision below which no new watcher may start; grows beside the readers.</summary>
+    /// <summary>
+    /// The lowest revision at which a new watcher can start. It can increase concurrently with reads.
+    /// </summary>
     Revision Compacted { get; }
 
-    /// <summary>Revisions in [from, to] that changed something, in order; null when <paramref name="from"/> is
-    /// below <see cref="Compacted"/> and not in memory. Only streams that stayed open ask for what is below: a new
-    /// watcher is cancelled first.</summary>
+    /// <summary>
+    /// Returns the revisions in [from, to] that contain changes, in order. Returns <c>null</c> if
+    /// <paramref name="from"/> is below <see cref="Compacted"/> and is no longer in memory. Only existing watchers can
+    /// read below the compaction revision. A new watcher with a compacted start revision is canceled before it reads
+    /// any events.
+    /// </summary>
     IEnumerable<RevisionEvents>? Read(Revision from, Revision to);
 
-    /// <summary>True when <see cref="Read"/> from here needs no disk.</summary>
+    /// <summary>
+    /// Returns whether <see cref="Read"/> can start at the given revision without accessing the disk.
+    /// </summary>
     bool InMemory(Revision from);
 
-    /// <summary>The encoded KeyValue that the event replaced, null when there was none or compaction has removed
-    /// it.</summary>
+    /// <summary>
+    /// Returns the encoded KeyValue that the event replaced, or <c>null</c> if the key did not exist or that version
+    /// has been compacted.
+    /// </summary>
     ReadOnlyMemory<byte>? Previous(StoredEvent storedEvent);
 }

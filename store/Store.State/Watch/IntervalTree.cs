@@ -1,9 +1,10 @@
 namespace Store.State;
 
 /// <summary>
-/// Ranges ordered by their start in an AVL tree whose nodes know how far their subtree reaches, so that the ranges
-/// around a key are found in O(log n + found). For [a,f) [b,c) [d,z), asked for "e": the left subtree of [b,c) is
-/// entered because [a,f) reaches behind e, [b,c) itself is not taken.
+/// An interval tree that finds the k ranges that contain a key in O(log n + k) time. It is an AVL tree ordered by range
+/// start, and each node stores the greatest range end in its subtree. For example, consider a search for "e" in a tree
+/// with the root [b,c) and the children [a,f) and [d,z). The search skips the root but visits the left subtree, because
+/// [a,f) ends after "e".
 /// </summary>
 sealed class IntervalTree<T>
     where T : class
@@ -27,17 +28,19 @@ sealed class IntervalTree<T>
 
     public void Remove(WatchRange range) => root = Delete(root, range);
 
-    /// <summary>Adds the values of all ranges that hold the key, in the order of the ranges.</summary>
+    /// <summary>
+    /// Adds the values of all ranges that contain the key to <paramref name="found"/>, in range order.
+    /// </summary>
     public void Match(ReadOnlySpan<byte> key, List<T> found) => Stab(root, key, found);
 
     static void Stab(Node? node, ReadOnlySpan<byte> key, List<T> found)
     {
-        while (node is not null && node.Furthest.EndsBehind(key))
+        while (node is not null && node.Furthest.EndsAfter(key))
         {
             Stab(node.Left, key, found);
             if (node.Range.Key.SequenceCompareTo(key) > 0)
                 return;
-            if (node.Range.EndsBehind(key))
+            if (node.Range.EndsAfter(key))
                 found.Add(node.Value);
             node = node.Right;
         }
@@ -85,14 +88,14 @@ sealed class IntervalTree<T>
     static Node Balance(Node node)
     {
         node.Update();
-        var tilt = Height(node.Left) - Height(node.Right);
-        if (tilt > 1)
+        var balanceFactor = Height(node.Left) - Height(node.Right);
+        if (balanceFactor > 1)
         {
             if (Height(node.Left!.Left) < Height(node.Left.Right))
                 node.Left = RotateLeft(node.Left);
             return RotateRight(node);
         }
-        if (tilt < -1)
+        if (balanceFactor < -1)
         {
             if (Height(node.Right!.Right) < Height(node.Right.Left))
                 node.Right = RotateRight(node.Right);
@@ -131,7 +134,7 @@ sealed class IntervalTree<T>
             Right;
         public int Height = 1;
 
-        /// <summary>The range of this subtree that ends last.</summary>
+        /// <summary>The range with the greatest end in this subtree.</summary>
         public WatchRange Furthest = range;
 
         public void Update()

@@ -3,8 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Store.State;
 
 /// <summary>
-/// Finds what is interested in a key: single keys by hash, ranges by an interval tree. Never enumerated, so the hash's
-/// order shows nowhere. Both parts are made when first used, because most streams have one watcher.
+/// Finds the values registered for a key, using a hash table for single keys and an interval tree for ranges. The hash
+/// table is never enumerated, so its order cannot affect behavior. Both structures are created lazily, because most
+/// streams have only one watcher.
 /// </summary>
 sealed class RangeIndex<T>
     where T : class

@@ -3,10 +3,10 @@ using Store.Raft;
 namespace Store.State;
 
 /// <summary>
-/// Knows which stream is interested in which keys, and wakes it when one of them changes. A write costs the streams
-/// that have a watcher for it and nothing else; streams fetch the events themselves (<see cref="WatchStream"/>). No
-/// threads: <c>WatchFeed</c> holds one lock around every member of this class and around those of <see
-/// cref="WatchStream"/> that say so; all of them are short and in memory.
+/// Tracks which streams watch which keys, and wakes a stream when one of its keys changes. A write affects only the
+/// streams with a matching watcher, and each <see cref="WatchStream"/> fetches its own events. This class is not
+/// thread-safe. <c>WatchFeed</c> uses a single lock to protect all calls to this class and to the
+/// <see cref="WatchStream"/> methods that require the hub's lock. All of these operations are short and perform no I/O.
 /// </summary>
 public sealed class WatchHub(Revision published)
 {
@@ -15,63 +15,65 @@ public sealed class WatchHub(Revision published)
     readonly List<WatchStream> waiting = [];
     readonly List<List<WatchStream>> matched = [];
 
-    /// <summary>Everything up to here has been offered to the streams.</summary>
+    /// <summary>The latest revision of which the streams have been notified.</summary>
     public Revision Published { get; private set; } = published;
 
-    /// <summary>How often the state was replaced by one that stands at a lower revision.</summary>
-    internal int Setbacks { get; private set; }
+    /// <summary>The number of times that the state was replaced by a state with a lower revision.</summary>
+    internal int Rollbacks { get; private set; }
 
     public int StreamCount => streams.Count;
 
-    /// <summary>As of each stream's last turn.</summary>
+    /// <summary>The total number of watchers, as of the last time each stream was processed.</summary>
     public int WatcherCount { get; internal set; }
 
     /// <summary>
-    /// The state now stands at <paramref name="to"/>. Streams with a watcher for one of the changes since are woken.
-    /// After a jump (a snapshot was installed) the changes between are not in memory: then every stream has to look for
-    /// itself. Lower than before: a wrong state was replaced by the leader's, and every stream starts anew.
+    /// Publishes revision <paramref name="to"/> and wakes the streams that watch any key that has changed since the
+    /// previous call. If those changes are not in memory, for example after a snapshot restore, all streams are woken
+    /// and look for their own events. If the revision has decreased, the leader's state has replaced an incorrect local
+    /// state, and all streams are reset.
     /// </summary>
     public void Publish(Revision to, IEventHistory history)
     {
         if (to < Published)
-            StartAnew(to);
+            RollBack(to);
         if (to == Published)
             return;
         var from = Published.Next;
         Published = to;
         if (streams.Count > 0)
-            Offer(from, to, history);
+            NotifyStreams(from, to, history);
         if (waiting.Count > 0)
             WakeWaiting();
     }
 
-    void StartAnew(Revision at)
+    void RollBack(Revision at)
     {
         Published = at;
-        Setbacks++;
+        Rollbacks++;
         foreach (var stream in streams)
             stream.Wake();
     }
 
-    void Offer(Revision from, Revision to, IEventHistory history)
+    void NotifyStreams(Revision from, Revision to, IEventHistory history)
     {
         try
         {
             if (history.InMemory(from) && history.Read(from, to) is { } changes)
             {
-                Offer(changes);
+                NotifyStreams(changes);
                 return;
             }
         }
         catch (EngineException e) when (e.IsCorruption)
         {
-            // The events left memory just now. Each stream reads them itself, and reports the error to its client.
+            // The events were just evicted from memory, and the copy on disk is corrupt. Wake all streams so that each
+            // of them attempts the read and reports the error to its client.
         }
         foreach (var stream in streams)
             stream.Mark(from);
     }
 
-    void Offer(IEnumerable<RevisionEvents> changes)
+    void NotifyStreams(IEnumerable<RevisionEvents> changes)
     {
         foreach (var change in changes)
         {
@@ -133,7 +135,7 @@ public sealed class WatchHub(Revision published)
             subscribers.Remove(range);
     }
 
-    /// <summary>Wakes the stream once the state has come to the revision, whatever changes.</summary>
+    /// <summary>Wakes the stream when the state reaches the revision, even if none of its keys changed.</summary>
     internal void WakeAt(WatchStream stream, Revision revision)
     {
         if (stream.WakeAt == Revision.None)

@@ -1,8 +1,9 @@
 namespace Store.State;
 
 /// <summary>
-/// The keys that a watcher looks at: one key, [key, end), or everything from a key on. As on the wire:
-/// an empty key means the lowest one, a range_end of one zero byte means "no end".
+/// The keys that a watcher observes. This can be a single key, the range [key, end), or all keys greater than or equal
+/// to a given key. As in etcd's API, an empty key denotes the lowest key, and a range_end of a single zero byte denotes
+/// an unbounded range.
 /// </summary>
 public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
 {
@@ -10,7 +11,9 @@ public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
 
     readonly byte[] key;
 
-    /// <summary>Null for a single key, empty for a range without end.</summary>
+    /// <summary>
+    /// The exclusive end of the range. It is <c>null</c> for a single key and empty for an unbounded range.
+    /// </summary>
     readonly byte[]? end;
 
     WatchRange(byte[] key, byte[]? end)
@@ -19,7 +22,7 @@ public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
         this.end = end;
     }
 
-    public static WatchRange Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+    public static WatchRange Create(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         new(
             key.IsEmpty ? LowestKey : key.ToArray(),
             rangeEnd switch
@@ -38,21 +41,21 @@ public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
 
     public bool IsSingle => end is null;
 
-    /// <summary>Holds for [b, a) and [a, a): such a watcher could never see anything.</summary>
+    /// <summary>Whether the range can never match a key, as with [b, a) and [a, a).</summary>
     public bool IsEmpty => end is { Length: > 0 } && key.AsSpan().SequenceCompareTo(end) >= 0;
 
     public bool Contains(ReadOnlySpan<byte> candidate)
     {
         if (end is null)
             return candidate.SequenceEqual(key);
-        return candidate.SequenceCompareTo(key) >= 0 && EndsBehind(candidate);
+        return candidate.SequenceCompareTo(key) >= 0 && EndsAfter(candidate);
     }
 
-    /// <summary>Whether the range's end lies after the key; only for ranges.</summary>
-    internal bool EndsBehind(ReadOnlySpan<byte> candidate) =>
+    /// <summary>Returns whether the range ends after the given key. Not valid for single keys.</summary>
+    internal bool EndsAfter(ReadOnlySpan<byte> candidate) =>
         end is { Length: 0 } || candidate.SequenceCompareTo(end) < 0;
 
-    /// <summary>The one of two ranges that reaches further.</summary>
+    /// <summary>Returns the range with the greater end.</summary>
     internal static WatchRange Furthest(WatchRange a, WatchRange b) => CompareEnds(a.end, b.end) >= 0 ? a : b;
 
     public int CompareTo(WatchRange? other)

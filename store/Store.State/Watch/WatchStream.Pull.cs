@@ -4,32 +4,44 @@ namespace Store.State;
 
 public sealed partial class WatchStream
 {
-    /// <summary>Previous values that are held until their events are written; those of a larger revision are read again
-    /// then.</summary>
-    const int PreviousBytesMax = 1 << 20;
+    /// <summary>
+    /// The maximum total size, in bytes, of the previous values that are kept in memory until their events are
+    /// serialized. Values beyond this limit are reloaded during serialization.
+    /// </summary>
+    const int MaxPreviousBytes = 1 << 20;
 
-    /// <summary>An event in the list of one group of watchers.</summary>
+    /// <summary>The memory used by one event in a watcher group's list, in bytes.</summary>
     const int MatchBytes = 48;
 
     readonly List<WatcherGroup> matched = [];
     readonly List<WatcherGroup> touched = [];
-    long pullBytesMax;
+    long maxPullBytes;
     long matchBytes;
 
-    /// <summary>Previous values that this pull has read from the engine.</summary>
+    /// <summary>
+    /// The total size, in bytes, of the previous values that the current <see cref="Pull"/> call has read from the
+    /// storage engine.
+    /// </summary>
     long loadedBytes;
 
-    /// <summary>Memory that the events of the last <see cref="Pull"/> keep alive.</summary>
+    /// <summary>The memory used by the events that the last <see cref="Pull"/> call returned, in bytes.</summary>
     public long PulledBytes { get; private set; }
 
-    /// <summary>The size of a piece that the last <see cref="Pull"/> left because of its limit; else zero.</summary>
+    /// <summary>
+    /// The size in bytes of the batch that the last <see cref="Pull"/> call postponed for exceeding the size limit, or
+    /// zero if no batch was postponed.
+    /// </summary>
     public long PostponedBytes { get; private set; }
 
-    /// <summary>One revision matches so many overlapping watchers that it cannot be delivered. The stream has to
-    /// end.</summary>
-    public bool IsOverloaded => matchBytes > limits.MatchBytesMax;
+    /// <summary>
+    /// Whether a single revision matches too many overlapping watchers to be delivered. The stream must then be closed.
+    /// </summary>
+    public bool IsOverloaded => matchBytes > limits.MaxMatchBytes;
 
-    /// <summary>What the next <see cref="Pull"/> finds will be in memory for this stream alone.</summary>
+    /// <summary>
+    /// Returns whether the next <see cref="Pull"/> reads from disk, in which case its events are not shared with other
+    /// streams.
+    /// </summary>
     public bool ReadsDisk(IEventHistory history)
     {
         if (IsOnDisk(next, history))
@@ -43,62 +55,68 @@ public sealed partial class WatchStream
     bool IsOnDisk(Revision from, IEventHistory history) => from <= position && !history.InMemory(from);
 
     /// <summary>
-    /// Says what is to be sent next, in order. True: there is more, take another turn; false: nothing until
-    /// <see cref="Wake"/>.
+    /// Appends the next responses to send, in order. Returns <c>true</c> if more responses are available and the caller
+    /// should call again. Returns <c>false</c> if the stream is idle until the next <see cref="Wake"/>.
     /// </summary>
-    /// <param name="history">Of the view as of the last <see cref="Take"/> or newer.</param>
-    /// <param name="bytesMax">A larger piece, or one with an event above half of this size, is left for a later call.
-    /// A stream therefore keeps no events alive while it waits for memory.</param>
-    public bool Pull(IEventHistory history, List<WatchAnswer> answers, long bytesMax = long.MaxValue)
+    /// <param name="history">
+    /// The event history, which must be at least as recent as the last call to <see cref="Advance"/>.
+    /// </param>
+    /// <param name="maxBytes">
+    /// The size limit for one batch. A batch is postponed to a later call if it exceeds the limit or if one of its
+    /// events exceeds half of the limit. This way, a stream retains no events while it waits for memory.
+    /// </param>
+    public bool Pull(IEventHistory history, List<WatchReply> replies, long maxBytes = long.MaxValue)
     {
-        (pullBytesMax, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (bytesMax, 0, 0, 0, 0);
-        answers.AddRange(notices);
-        notices.Clear();
+        (maxPullBytes, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (maxBytes, 0, 0, 0, 0);
+        replies.AddRange(controlReplies);
+        controlReplies.Clear();
         if (next <= position)
-            PullLive(history, answers);
+            PullLive(history, replies);
         if (catchingUp.Count > 0)
-            PullFromPast(history, answers);
-        AnswerMarkers(answers);
+            PullHistorical(history, replies);
+        RespondToProgressRequests(replies);
         if (progressDue)
-            NotifyProgress(answers);
+            NotifyProgress(replies);
         return next <= position || catchingUp.Count > 0;
     }
 
-    void PullLive(IEventHistory history, List<WatchAnswer> answers)
+    void PullLive(IEventHistory history, List<WatchReply> replies)
     {
-        // Who keeps up is not cancelled because a compaction came right behind the writes: the history still has what
-        // is in memory.
-        if (ReadPiece(history, next, false, answers) is { } last)
+        // A compaction immediately after a write does not cancel synced watchers, because recent events are still
+        // served from memory.
+        if (ReadBatch(history, next, false, replies) is { } last)
         {
             next = last.Next;
             return;
         }
         var compacted = history.Compacted;
         Invariant.Require(next < compacted);
-        // The client did not read for so long that compaction has overtaken it, or this member has installed a snapshot
-        // that was compacted further. Which of its watchers have missed something nobody can tell any more.
+        // Either the client fell behind the compaction revision, or this member installed a snapshot with a later
+        // compaction revision. It is no longer possible to determine which watchers missed events.
         foreach (
             var watcher in watchers.Values.Where(watcher => !watcher.CatchingUp && watcher.Next < compacted).ToArray()
         )
-            CancelCompacted(watcher, compacted, answers);
+            CancelCompacted(watcher, compacted, replies);
         next = compacted;
     }
 
-    /// <summary>For watchers that began in the past. Whoever wants what is compacted is cancelled, also if it is still
-    /// in memory: else the answer would depend on which member is asked.</summary>
-    void PullFromPast(IEventHistory history, List<WatchAnswer> answers)
+    /// <summary>
+    /// Reads historical events for watchers that are catching up. A watcher that needs a compacted revision is canceled
+    /// even if the revision is still in memory. Otherwise the result would depend on which member serves the watch.
+    /// </summary>
+    void PullHistorical(IEventHistory history, List<WatchReply> replies)
     {
         var compacted = history.Compacted;
         foreach (var watcher in catchingUp.Where(watcher => watcher.Next < compacted).ToArray())
-            CancelCompacted(watcher, compacted, answers);
+            CancelCompacted(watcher, compacted, replies);
         if (catchingUp.Count == 0)
             return;
-        told = Max(told, position);
+        reportedRevision = Max(reportedRevision, position);
         var from = catchingUp.Min(watcher => watcher.Next);
         if (from <= position)
         {
-            // Null when a compaction came just now: the next turn cancels whom it concerns.
-            if (ReadPiece(history, from, true, answers) is not { } last)
+            // The result is null if a compaction has just occurred. The next pull cancels the affected watchers.
+            if (ReadBatch(history, from, true, replies) is not { } last)
                 return;
             foreach (var watcher in catchingUp)
                 watcher.Next = Max(watcher.Next, last.Next);
@@ -114,14 +132,17 @@ public sealed partial class WatchStream
         watcher.Group.CatchingUp--;
     }
 
-    /// <summary>Reads on from a revision for the watchers that keep up or for those that catch up. The last revision
-    /// that is done; null: compacted.</summary>
-    Revision? ReadPiece(IEventHistory history, Revision from, bool forCatchingUp, List<WatchAnswer> answers)
+    /// <summary>
+    /// Reads one batch of events, starting at <paramref name="from"/>. A batch serves either the synced watchers or the
+    /// watchers that are catching up. Returns the last revision processed, or <c>null</c> if the start revision has
+    /// been compacted.
+    /// </summary>
+    Revision? ReadBatch(IEventHistory history, Revision from, bool forCatchingUp, List<WatchReply> replies)
     {
-        var last = new Revision(Math.Min(position.Value, from.Value + limits.PieceRevisionsMax - 1));
+        var last = new Revision(Math.Min(position.Value, from.Value + limits.MaxBatchRevisions - 1));
         if (history.Read(from, last) is not { } changes)
             return null;
-        var (bytes, largest, looks, matchBytesBefore) = (0L, 0L, 0, matchBytes);
+        var (bytes, largest, scanned, matchBytesBefore) = (0L, 0L, 0, matchBytes);
         foreach (var change in changes)
         {
             for (var i = 0; i < change.Events.Count && !IsOverloaded; i++)
@@ -129,23 +150,29 @@ public sealed partial class WatchStream
                 var size = Collect(change.Events[i], history, forCatchingUp);
                 (bytes, largest) = (bytes + size, Math.Max(largest, size));
             }
-            looks += change.Events.Count;
-            if (bytes < limits.PieceBytesMax && looks < limits.PieceChangesMax && matchBytes < limits.MatchBytesMax / 8)
+            scanned += change.Events.Count;
+            if (
+                bytes < limits.MaxBatchBytes
+                && scanned < limits.MaxBatchChanges
+                && matchBytes < limits.MaxMatchBytes / 8
+            )
                 continue;
             last = change.Revision;
             break;
         }
         bytes += matchBytes - matchBytesBefore;
-        if (bytes > pullBytesMax || largest > pullBytesMax / 2 || IsOverloaded)
+        if (bytes > maxPullBytes || largest > maxPullBytes / 2 || IsOverloaded)
             return Postpone(from, bytes);
         PulledBytes += bytes;
         foreach (var group in touched)
-            Emit(group, forCatchingUp, answers);
+            Emit(group, forCatchingUp, replies);
         touched.Clear();
         return last;
     }
 
-    /// <returns>The revision before the piece.</returns>
+    /// <summary>
+    /// Discards the current batch so that it is read again later. Returns the revision before the batch.
+    /// </summary>
     Revision Postpone(Revision from, long bytes)
     {
         foreach (var group in touched)
@@ -155,8 +182,9 @@ public sealed partial class WatchStream
         return new(from.Value - 1);
     }
 
-    /// <summary>Adds the change to the groups that watch its key.</summary>
-    /// <returns>The bytes that the change adds to the piece.</returns>
+    /// <summary>
+    /// Adds the change to the watcher groups that watch its key. Returns the number of bytes added to the batch.
+    /// </summary>
     long Collect(StoredEvent stored, IEventHistory history, bool forCatchingUp)
     {
         matched.Clear();
@@ -178,8 +206,10 @@ public sealed partial class WatchStream
         return change is { } added ? stored.KeyValue.Length + (stored.Previous?.Length ?? added.PreviousBytes) : 0;
     }
 
-    /// <summary>A watcher that catches up gets no previous value of a compacted revision, even if it is still in
-    /// memory.</summary>
+    /// <summary>
+    /// Attaches the previous value to an event. A watcher that is catching up receives no previous value for a
+    /// compacted revision, even if the value is still in memory.
+    /// </summary>
     WatchEvent WithPrevious(StoredEvent stored, IEventHistory history, bool forCatchingUp)
     {
         if (stored.IsCreate || forCatchingUp && stored.Id.Main <= history.Compacted)
@@ -187,12 +217,12 @@ public sealed partial class WatchStream
         if (stored.Previous is not null || !matched.Exists(static group => group.Watchers.Exists(w => w.PrevKv)))
             return new(stored, stored.Previous);
         var change = new WatchEvent(stored, history.Previous(stored));
-        // One revision may delete every key, so its previous values can be as large as the store.
+        // A single revision can delete every key, so its previous values can be as large as the entire store.
         loadedBytes += change.PreviousBytes;
-        return loadedBytes > Math.Min(PreviousBytesMax, pullBytesMax / 2) ? change.WithoutPrevious(history) : change;
+        return loadedBytes > Math.Min(MaxPreviousBytes, maxPullBytes / 2) ? change.WithoutPrevious(history) : change;
     }
 
-    void Emit(WatcherGroup group, bool forCatchingUp, List<WatchAnswer> answers)
+    void Emit(WatcherGroup group, bool forCatchingUp, List<WatchReply> replies)
     {
         var found = group.Found!;
         group.Found = null;
@@ -200,20 +230,20 @@ public sealed partial class WatchStream
         {
             if (watcher.CatchingUp != forCatchingUp)
                 continue;
-            var wanted =
+            var accepted =
                 watcher.Filter == WatchFilter.None && watcher.Next <= found[0].Stored.Id.Main
                     ? found
-                    : found.FindAll(change => watcher.Wants(change.Stored));
-            if (wanted.Count == 0)
+                    : found.FindAll(change => watcher.Accepts(change.Stored));
+            if (accepted.Count == 0)
                 continue;
             watcher.Quiet = false;
-            // As etcd has it: the event's own revision when the watcher keeps up, the present one while it catches up.
-            // Both only grow.
-            var revision = forCatchingUp ? position : wanted[^1].Stored.Id.Main;
-            answers.Add(
-                new(WatchAnswerKind.Events, watcher.Id, revision)
+            // As in etcd, the header revision is the event's revision for a synced watcher and the current revision for
+            // a watcher that is catching up. In both cases, the header revision never decreases.
+            var revision = forCatchingUp ? position : accepted[^1].Stored.Id.Main;
+            replies.Add(
+                new(WatchReplyKind.Events, watcher.Id, revision)
                 {
-                    Events = wanted,
+                    Events = accepted,
                     WithPrevious = watcher.PrevKv,
                     MayFragment = watcher.Fragment,
                 }
@@ -221,17 +251,18 @@ public sealed partial class WatchStream
         }
     }
 
-    void CancelCompacted(Watcher watcher, Revision compacted, List<WatchAnswer> answers)
+    void CancelCompacted(Watcher watcher, Revision compacted, List<WatchReply> replies)
     {
         Drop(watcher);
-        // The client may read at the header's revision, so it is none that has just been compacted.
-        answers.Add(
-            new(WatchAnswerKind.Compacted, watcher.Id, Max(position, compacted)) { CompactRevision = compacted }
+        // The header revision must not be below the compaction revision, because the client may use it for its next
+        // read.
+        replies.Add(
+            new(WatchReplyKind.Compacted, watcher.Id, Max(position, compacted)) { CompactRevision = compacted }
         );
     }
 
-    /// <summary>Everything up to here has been said to all watchers.</summary>
-    Revision Passed()
+    /// <summary>Returns the revision up to which all watchers have received their events.</summary>
+    Revision DeliveredRevision()
     {
         var first = next;
         foreach (var watcher in catchingUp)
@@ -239,22 +270,24 @@ public sealed partial class WatchStream
         return Max(Revision.None, new(Math.Min(first.Value - 1, position.Value)));
     }
 
-    void AnswerMarkers(List<WatchAnswer> answers)
+    void RespondToProgressRequests(List<WatchReply> replies)
     {
-        if (markers.Count == 0)
+        if (progressRequests.Count == 0)
             return;
-        var passed = Passed();
-        if (passed < told || startInFuture.Max is { } last && last.Next > passed)
+        var delivered = DeliveredRevision();
+        if (delivered < reportedRevision || startInFuture.Max is { } last && last.Next > delivered)
             return;
-        var answered = markers.TakeWhile(revision => revision <= passed).Count();
-        for (var i = 0; i < answered; i++)
-            answers.Add(new(WatchAnswerKind.Progress, WatchAnswer.NoWatcher, passed));
-        markers.RemoveRange(0, answered);
+        var completed = progressRequests.TakeWhile(revision => revision <= delivered).Count();
+        for (var i = 0; i < completed; i++)
+            replies.Add(new(WatchReplyKind.Progress, WatchReply.NoWatcher, delivered));
+        progressRequests.RemoveRange(0, completed);
     }
 
-    /// <summary>A watcher that is behind, or starts in the future, has no progress to tell; it is asked again at the
-    /// next tick.</summary>
-    void NotifyProgress(List<WatchAnswer> answers)
+    /// <summary>
+    /// Sends periodic progress notifications. Watchers that are lagging or that start at a future revision are skipped
+    /// until the next notification interval.
+    /// </summary>
+    void NotifyProgress(List<WatchReply> replies)
     {
         progressDue = false;
         foreach (var watcher in watchers.Values)
@@ -262,7 +295,7 @@ public sealed partial class WatchStream
             if (!watcher.ProgressNotify)
                 continue;
             if (watcher.Quiet && !watcher.CatchingUp && next > position && !StartsLater(watcher))
-                answers.Add(new(WatchAnswerKind.Progress, watcher.Id, position));
+                replies.Add(new(WatchReplyKind.Progress, watcher.Id, position));
             watcher.Quiet = true;
         }
     }

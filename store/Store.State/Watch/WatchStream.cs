@@ -2,42 +2,56 @@ using Store.Raft;
 
 namespace Store.State;
 
-/// <summary>How much a stream reads at a time. A piece is what a slow client can hold in memory, besides the
-/// transport's own buffer.</summary>
+/// <summary>
+/// Limits how much a watch stream reads in one batch. Apart from the transport's buffer, a slow client can keep at most
+/// one batch in memory.
+/// </summary>
 public sealed record WatchLimits
 {
     public static readonly WatchLimits Default = new();
 
-    public int PieceBytesMax { get; init; } = 64 << 10;
+    public int MaxBatchBytes { get; init; } = 64 << 10;
 
-    /// <summary>Bytes for the lists of events of all watchers in one piece: see
-    /// <see cref="WatchStream.IsOverloaded"/>.</summary>
-    public long MatchBytesMax { get; init; } = long.MaxValue;
-    public int PieceRevisionsMax { get; init; } = 1000;
+    /// <summary>
+    /// The maximum total size, in bytes, of the event lists of all watchers in one batch. See
+    /// <see cref="WatchStream.IsOverloaded"/>.
+    /// </summary>
+    public long MaxMatchBytes { get; init; } = long.MaxValue;
+    public int MaxBatchRevisions { get; init; } = 1000;
 
-    /// <summary>Changes that are looked at, also for watchers that want none of them. One revision may have a hundred
-    /// thousand.</summary>
-    public int PieceChangesMax { get; init; } = 2000;
+    /// <summary>
+    /// The maximum number of changes scanned per batch, including changes that match no watcher. A single revision can
+    /// contain a hundred thousand changes.
+    /// </summary>
+    public int MaxBatchChanges { get; init; } = 2000;
 }
 
 /// <summary>
-/// The watchers of one client stream. They hold no events: the stream has one cursor for all that keep up, and each
-/// watcher that starts in the past has its own until it has caught up. One owner calls everything here; members marked
-/// "under the hub's lock" also touch the hub.
-///
-/// A turn of the owner, as long as there is something to do:
-///   under the hub's lock: Create, Cancel, RequestProgress for what the client has sent, then Take
-///   then Pull once, and write what it says while the client's window allows; writing is what slows the next turn down.
-///
-/// Why a watcher that starts in the past misses nothing when it joins the others: (1) it is subscribed at revision 50
-/// with start 10, so every change from 51 on that concerns it marks the stream; (2) Take says that the stream stands at
-/// 60, and Pull reads it pieces until its cursor is 61; (3) events above 60 are not yet taken, and the mark brings them
-/// to all of the stream's watchers, it being one of them now.
+/// Manages the watchers of one client stream. Watchers do not buffer events. All synced watchers share one cursor. A
+/// watcher that starts at a past revision has its own cursor until it has caught up. An instance must be used by a
+/// single owner, and methods that access the hub require the hub's lock.
 /// </summary>
+/// <remarks>
+/// The owner repeats the following steps while there is work to do:
+/// <list type="number">
+/// <item>While holding the hub's lock, call Create, Cancel and RequestProgress for the client's requests, and then call
+/// Advance.</item>
+/// <item>Call Pull once, and write its responses as the client's flow control window allows. Waiting for these writes
+/// applies backpressure to the loop.</item>
+/// </list>
+/// A watcher misses no events when it switches to the shared cursor. For example, suppose that a watcher with start
+/// revision 10 is created at revision 50. From revision 51 onward, the hub marks the stream whenever a matching change
+/// occurs. Advance then moves the stream to revision 60, and Pull reads batches until the watcher's cursor reaches 61.
+/// Any matching change after revision 60 marks the stream again. That change is therefore delivered to all synced
+/// watchers, which now include the new watcher.
+/// </remarks>
 public sealed partial class WatchStream
 {
-    /// <summary>Progress requests that wait for their answer; further ones share the answer of the last.</summary>
-    const int MarkersMax = 128;
+    /// <summary>
+    /// The maximum number of pending progress requests. Further requests are merged into the most recent pending
+    /// request.
+    /// </summary>
+    const int MaxProgressRequests = 128;
 
     static readonly Comparer<Watcher> StartOrder = Comparer<Watcher>.Create(
         static (a, b) => (a.Next.Value, a.Id).CompareTo((b.Next.Value, b.Id))
@@ -49,51 +63,62 @@ public sealed partial class WatchStream
     readonly Dictionary<long, Watcher> watchers = new(1);
     readonly List<Watcher> catchingUp = [];
 
-    /// <summary>Those that start first come first.</summary>
+    /// <summary>The watchers that start at a future revision, ordered by start revision.</summary>
     readonly SortedSet<Watcher> startInFuture = new(StartOrder);
-    readonly List<WatcherGroup> abandoned = [];
-    readonly List<Revision> markers = new(0);
-    readonly List<WatchAnswer> notices = [];
+    readonly List<WatcherGroup> emptyGroups = [];
+    readonly List<Revision> progressRequests = new(0);
+    readonly List<WatchReply> controlReplies = [];
     long nextId;
     int countedWatchers;
-    int setbacks;
+    int rollbacks;
     bool progressDue;
 
-    /// <summary>What has been told of the stream as a whole: no later answer about progress may tell less.</summary>
-    Revision told;
+    /// <summary>
+    /// The highest revision reported for the stream as a whole. Later progress responses must not report a lower
+    /// revision.
+    /// </summary>
+    Revision reportedRevision;
 
-    /// <summary>Where the hub stood at the last <see cref="Take"/>.</summary>
+    /// <summary>The hub's published revision at the last <see cref="Advance"/>.</summary>
     Revision position;
 
-    /// <summary>The next revision for the watchers that keep up; above <see cref="position"/> when there is nothing for
-    /// them.</summary>
+    /// <summary>
+    /// The next revision to read for synced watchers. It is greater than <see cref="position"/> if they have no pending
+    /// events.
+    /// </summary>
     Revision next;
 
-    /// <param name="wake">Called when there may be something to pull; under the hub's lock, so it must return at once.
-    /// May come too often, never too seldom.</param>
+    /// <summary>Creates a stream and registers it with the hub.</summary>
+    /// <param name="wake">
+    /// Called when events may be available to pull. It runs while the hub's lock is held, so it must return
+    /// immediately. Spurious calls are possible, but a wakeup is never missed.
+    /// </param>
     public WatchStream(WatchHub hub, WatchLimits limits, Action wake)
     {
         this.hub = hub;
         this.limits = limits;
         Wake = wake;
-        StartAnew();
+        Reset();
         hub.Open(this);
     }
 
     internal Action Wake { get; }
 
-    /// <summary>The hub's: its place in the list of streams.</summary>
+    /// <summary>The index of this stream in the hub's list. Maintained by the hub.</summary>
     internal int Slot;
 
-    /// <summary>The hub's: the first revision since the last Take that concerns one of the watchers.</summary>
+    /// <summary>
+    /// The first revision since the last <see cref="Advance"/> call that has a change for one of the watchers. The hub
+    /// sets this field.
+    /// </summary>
     internal Revision Marked;
 
-    /// <summary>The hub's: see <see cref="WatchHub.WakeAt"/>.</summary>
+    /// <summary>The revision at which the hub wakes this stream. See <see cref="WatchHub.WakeAt"/>.</summary>
     internal Revision WakeAt;
 
     public int WatcherCount => watchers.Count;
 
-    /// <summary>Memory that the watchers take, about.</summary>
+    /// <summary>The approximate memory used by the watchers, in bytes.</summary>
     public long WatcherBytes { get; private set; }
 
     internal void Mark(Revision revision)
@@ -104,28 +129,31 @@ public sealed partial class WatchStream
         Wake();
     }
 
-    /// <summary>Under the hub's lock. The answer, created or refused, comes before all events of the watcher.</summary>
+    /// <summary>
+    /// Creates a watcher. The response that confirms or rejects the request is sent before any of the watcher's events.
+    /// Requires the hub's lock.
+    /// </summary>
     public void Create(WatchSpec spec)
     {
-        var refusal =
-            spec.Start < 0 ? WatchRefusal.NegativeStart
-            : spec.Denied != StoreError.None ? WatchRefusal.Denied
-            : spec.Range.IsEmpty ? WatchRefusal.EmptyRange
-            : spec.RequestedId != 0 && watchers.ContainsKey(spec.RequestedId) ? WatchRefusal.DuplicateId
-            : WatchRefusal.None;
-        if (refusal != WatchRefusal.None)
+        var rejection =
+            spec.Start < 0 ? WatchRejection.NegativeStart
+            : spec.Denied != StoreError.None ? WatchRejection.Denied
+            : spec.Range.IsEmpty ? WatchRejection.EmptyRange
+            : spec.RequestedId != 0 && watchers.ContainsKey(spec.RequestedId) ? WatchRejection.DuplicateId
+            : WatchRejection.None;
+        if (rejection != WatchRejection.None)
         {
-            Notice(
-                new(WatchAnswerKind.Refused, WatchAnswer.NoWatcher, hub.Published)
+            QueueControlReply(
+                new(WatchReplyKind.Rejected, WatchReply.NoWatcher, hub.Published)
                 {
-                    Refusal = refusal,
+                    Rejection = rejection,
                     Denied = spec.Denied,
                 }
             );
             return;
         }
 
-        var id = spec.RequestedId != 0 ? spec.RequestedId : FreeId();
+        var id = spec.RequestedId != 0 ? spec.RequestedId : NextFreeId();
         var start = spec.Start == 0 ? hub.Published.Next : new Revision(spec.Start);
         var watcher = new Watcher(id, spec, JoinGroup(spec.Range), start) { CatchingUp = start <= hub.Published };
         watcher.Group.Watchers.Add(watcher);
@@ -138,103 +166,111 @@ public sealed partial class WatchStream
         }
         if (spec.Start > hub.Published.Value)
             startInFuture.Add(watcher);
-        Notice(new(WatchAnswerKind.Created, id, hub.Published));
+        QueueControlReply(new(WatchReplyKind.Created, id, hub.Published));
     }
 
-    /// <summary>Under the hub's lock. Unknown ids are ignored; after the acknowledgement nothing more comes of the
-    /// watcher.</summary>
+    /// <summary>
+    /// Cancels a watcher. Unknown IDs are ignored, and no events are sent after the acknowledgment. Requires the hub's
+    /// lock.
+    /// </summary>
     public void Cancel(long id)
     {
         if (!watchers.TryGetValue(id, out var watcher))
             return;
         Drop(watcher);
-        Notice(new(WatchAnswerKind.Canceled, id, hub.Published));
+        QueueControlReply(new(WatchReplyKind.Canceled, id, hub.Published));
     }
 
     /// <summary>
-    /// Under the hub's lock. Answered once all watchers have passed the present revision, and no start lies in the
-    /// future; never ahead of events, and never dropped. Without watchers there is nobody to answer for.
+    /// Requests a progress response. The response is sent once all watchers have received their events up to the
+    /// current revision and no watcher starts at a future revision. It never overtakes events and is never dropped. A
+    /// stream without watchers ignores the request. Requires the hub's lock.
     /// </summary>
     public void RequestProgress()
     {
         if (watchers.Count == 0)
             return;
-        if (markers.Count == MarkersMax)
-            markers[^1] = hub.Published;
+        if (progressRequests.Count == MaxProgressRequests)
+            progressRequests[^1] = hub.Published;
         else
-            markers.Add(hub.Published);
+            progressRequests.Add(hub.Published);
     }
 
-    /// <summary>The interval of progress notifications has passed: the watchers that asked for them and had no event
-    /// since get one with the next Pull.</summary>
+    /// <summary>
+    /// Signals that the progress notification interval has elapsed. The next <see cref="Pull"/> call notifies each
+    /// watcher that has enabled progress notifications and has received no event during the interval.
+    /// </summary>
     public void TickProgress() => progressDue = true;
 
-    /// <summary>Under the hub's lock: takes what was published since the last turn.</summary>
-    public void Take()
+    /// <summary>Advances the stream to the hub's latest published revision. Requires the hub's lock.</summary>
+    public void Advance()
     {
-        if (setbacks != hub.Setbacks)
-            LoseWatchers();
-        foreach (var group in abandoned)
+        if (rollbacks != hub.Rollbacks)
+            CancelAllAfterRollback();
+        foreach (var group in emptyGroups)
         {
             if (group.Watchers.Count > 0 || groups.Find(group.Range) != group)
                 continue;
             groups.Remove(group.Range);
             hub.Unsubscribe(this, group.Range);
         }
-        abandoned.Clear();
+        emptyGroups.Clear();
         hub.WatcherCount += watchers.Count - countedWatchers;
         countedWatchers = watchers.Count;
 
-        var keptUp = next > position;
+        var wasSynced = next > position;
         position = hub.Published;
-        if (keptUp)
+        if (wasSynced)
             next = Marked == Revision.None ? position.Next : Marked;
         Marked = Revision.None;
 
-        var passed = Passed();
-        while (startInFuture.Min is { } first && first.Next <= passed)
+        var delivered = DeliveredRevision();
+        while (startInFuture.Min is { } first && first.Next <= delivered)
             startInFuture.Remove(first);
-        if (markers.Count > 0 && startInFuture.Max is { } last)
+        if (progressRequests.Count > 0 && startInFuture.Max is { } last)
             hub.WakeAt(this, last.Next);
     }
 
-    /// <summary>Under the hub's lock: the client is gone.</summary>
+    /// <summary>
+    /// Removes the stream and its watchers after the client has disconnected. Requires the hub's lock.
+    /// </summary>
     public void Close()
     {
         DropAll();
-        Take();
+        Advance();
         hub.Close(this);
     }
 
     /// <summary>
-    /// A rebuild has installed a state with a lower revision. The watchers may have received wrong events, so they are
-    /// canceled as if compacted, which makes their clients list again. As in etcd, the compact revision is never below
-    /// a watcher's position: a client that resumes there must not receive an event twice.
+    /// Cancels all watchers after a rebuild has installed a state with a lower revision. The watchers may have received
+    /// incorrect events, so they are canceled with a compaction error, which makes their clients relist. As in etcd,
+    /// the reported compact_revision is never below the watcher's position, so a client that resumes from that revision
+    /// does not receive an event twice.
     /// </summary>
-    void LoseWatchers()
+    void CancelAllAfterRollback()
     {
         foreach (var watcher in watchers.Values)
         {
             var resume = Max(watcher.Next, position.Next);
-            notices.Add(new(WatchAnswerKind.Compacted, watcher.Id, hub.Published) { CompactRevision = resume });
+            controlReplies.Add(new(WatchReplyKind.Compacted, watcher.Id, hub.Published) { CompactRevision = resume });
         }
         DropAll();
-        markers.Clear();
-        StartAnew();
+        progressRequests.Clear();
+        Reset();
     }
 
-    void StartAnew()
+    void Reset()
     {
-        setbacks = hub.Setbacks;
-        position = told = hub.Published;
+        rollbacks = hub.Rollbacks;
+        position = reportedRevision = hub.Published;
         next = position.Next;
         Marked = Revision.None;
     }
 
-    void Notice(WatchAnswer answer)
+    void QueueControlReply(WatchReply response)
     {
-        notices.Add(answer);
-        told = Max(told, answer.Revision);
+        controlReplies.Add(response);
+        reportedRevision = Max(reportedRevision, response.Revision);
     }
 
     WatcherGroup JoinGroup(WatchRange range)
@@ -247,20 +283,23 @@ public sealed partial class WatchStream
         return group;
     }
 
-    long FreeId()
+    long NextFreeId()
     {
         while (watchers.ContainsKey(nextId))
             nextId++;
         return nextId++;
     }
 
-    /// <summary>Not one by one: a million watchers of one range would take an hour.</summary>
+    /// <summary>
+    /// Removes all watchers in bulk. Removing them one at a time would take an hour for a million watchers on the same
+    /// range.
+    /// </summary>
     void DropAll()
     {
         foreach (var group in watchers.Values.Select(watcher => watcher.Group).Distinct())
         {
             group.Watchers.Clear();
-            abandoned.Add(group);
+            emptyGroups.Add(group);
         }
         watchers.Clear();
         catchingUp.Clear();
@@ -268,8 +307,9 @@ public sealed partial class WatchStream
         WatcherBytes = 0;
     }
 
-    /// <summary>Takes the watcher out of everything that this stream owns; the hub hears of it with the next
-    /// Take.</summary>
+    /// <summary>
+    /// Removes the watcher from this stream. The hub is updated by the next call to <see cref="Advance"/>.
+    /// </summary>
     void Drop(Watcher watcher)
     {
         Invariant.Require(watchers.Remove(watcher.Id) && watcher.Group.Watchers.Remove(watcher));
@@ -281,6 +321,6 @@ public sealed partial class WatchStream
             watcher.Group.CatchingUp--;
         }
         if (watcher.Group.Watchers.Count == 0)
-            abandoned.Add(watcher.Group);
+            emptyGroups.Add(watcher.Group);
     }
 }

@@ -8,9 +8,9 @@ public enum WatchFilter : byte
     NoDelete = 2,
 }
 
-/// <summary>What a client asks for when it creates a watcher.</summary>
-/// <param name="Start">The first revision wanted; zero means from now on.</param>
-/// <param name="RequestedId">Zero lets the stream choose.</param>
+/// <summary>The parameters of a request to create a watcher.</summary>
+/// <param name="Start">The first revision to deliver, or zero to start after the current revision.</param>
+/// <param name="RequestedId">The watch ID chosen by the client, or zero to assign one automatically.</param>
 public sealed record WatchSpec(WatchRange Range, long Start, long RequestedId)
 {
     public WatchFilter Filter { get; init; }
@@ -18,11 +18,13 @@ public sealed record WatchSpec(WatchRange Range, long Start, long RequestedId)
     public bool Fragment { get; init; }
     public bool ProgressNotify { get; init; }
 
-    /// <summary>Why the client may not have the watcher; None when it may.</summary>
+    /// <summary>The authorization error for this watcher, or None if the client is permitted to create it.</summary>
     public StoreError Denied { get; init; }
 }
 
-/// <summary>A cursor on the event log. It has no queue: what it has not sent yet is read from there.</summary>
+/// <summary>
+/// A cursor into the event log. A watcher has no queue; undelivered events are read from the event log.
+/// </summary>
 sealed class Watcher(long id, WatchSpec spec, WatcherGroup group, Revision next)
 {
     public readonly long Id = id;
@@ -33,36 +35,41 @@ sealed class Watcher(long id, WatchSpec spec, WatcherGroup group, Revision next)
     public readonly bool ProgressNotify = spec.ProgressNotify;
 
     /// <summary>
-    /// Nothing below this is sent. While it catches up it is the cursor; afterwards the stream's own cursor counts, and
-    /// this only holds back events from before the start.
+    /// The lowest revision to deliver. While the watcher is catching up, this field is the watcher's cursor. Once the
+    /// watcher is synced, it uses the stream's cursor, and this field only filters out events before the start
+    /// revision.
     /// </summary>
     public Revision Next = next;
 
-    /// <summary>Still catching up with the stream, in pieces of its own.</summary>
+    /// <summary>Whether the watcher is still reading historical events in separate batches.</summary>
     public bool CatchingUp;
 
-    /// <summary>With its part of the group, and its places in the indexes of keys.</summary>
+    /// <summary>
+    /// The approximate memory used by the watcher in bytes, including its share of the group and its key index entries.
+    /// </summary>
     public int Bytes => 512 + Group.Range.Bytes;
 
-    /// <summary>No event was sent since the last progress tick.</summary>
+    /// <summary>Whether no event has been sent to the watcher in the current progress notification interval.</summary>
     public bool Quiet = true;
 
-    public bool Wants(StoredEvent change) =>
+    public bool Accepts(StoredEvent change) =>
         change.Id.Main >= Next
         && (Filter & (change.IsDelete ? WatchFilter.NoDelete : WatchFilter.NoPut)) == WatchFilter.None;
 }
 
-/// <summary>The watchers of one stream that look at the same range: matched once, and fed from one list of
-/// events.</summary>
+/// <summary>
+/// The watchers of one stream that watch the same range. Each change is matched once for the whole group, and the
+/// watchers share one event list.
+/// </summary>
 sealed class WatcherGroup(WatchRange range)
 {
     public readonly WatchRange Range = range;
     public readonly List<Watcher> Watchers = new(1);
 
-    /// <summary>How many of them catch up.</summary>
+    /// <summary>The number of watchers in the group that are catching up.</summary>
     public int CatchingUp;
 
-    /// <summary>What the piece being read has for this range; null between pieces.</summary>
+    /// <summary>The events in the current batch that match this range, or <c>null</c> between batches.</summary>
     public List<WatchEvent>? Found;
 
     public bool Has(bool catchingUp) => catchingUp ? CatchingUp > 0 : Watchers.Count > CatchingUp;

@@ -6,16 +6,23 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Reads a bbolt file, a page at a time. Nothing is believed: what lies outside of the file or of its page, or out of
-/// order, is an error that names the page. Throws <see cref="StorageException"/> with one clear line.
+/// Reads a bbolt file one page at a time. The file is treated as untrusted, so out-of-bounds references and unsorted
+/// keys are reported with their page number. Errors are thrown as a <see cref="StorageException"/> with a one-line
+/// message.
 /// </summary>
 public sealed class BoltFile : IDisposable
 {
-    /// <summary>A tree of more levels than this does not fit on any disk: it is a circle.</summary>
-    const int LevelsMax = 32;
+    /// <summary>
+    /// The maximum tree depth. A valid tree with more levels would not fit on any disk, so exceeding this depth
+    /// indicates a cycle.
+    /// </summary>
+    const int MaxLevels = 32;
 
-    /// <summary>etcd has a dozen. Each can take as long to read as the whole file.</summary>
-    const int BucketsMost = 64;
+    /// <summary>
+    /// The maximum number of buckets. etcd uses about a dozen. The number is limited because reading one bucket can
+    /// take as long as reading the whole file.
+    /// </summary>
+    const int MaxBuckets = 64;
 
     readonly string path;
     readonly SafeFileHandle file;
@@ -29,10 +36,10 @@ public sealed class BoltFile : IDisposable
         this.meta = meta;
     }
 
-    /// <summary>Of the database, without what may follow it in the file.</summary>
+    /// <summary>The size of the database in bytes, excluding any trailing data in the file.</summary>
     public long SizeBytes => (long)meta.Pages * meta.PageBytes;
 
-    /// <summary>In order.</summary>
+    /// <summary>The bucket names in sorted order.</summary>
     public IEnumerable<string> Buckets => buckets.Keys;
 
     public static BoltFile Open(string path)
@@ -51,7 +58,9 @@ public sealed class BoltFile : IDisposable
         }
     }
 
-    /// <summary>The pairs of a bucket in order; none when there is no such bucket.</summary>
+    /// <summary>
+    /// Returns the key-value pairs of a bucket in order, or an empty sequence if the bucket does not exist.
+    /// </summary>
     public IEnumerable<BackendPair> Read(string bucket)
     {
         if (!buckets.TryGetValue(bucket, out var element))
@@ -62,9 +71,9 @@ public sealed class BoltFile : IDisposable
         foreach (var (key, value, flags, child) in elements)
         {
             if (flags != 0 || child != 0)
-                throw Damaged(root, $"bucket '{bucket}' holds something that is no pair");
+                throw Corrupt(root, $"bucket '{bucket}' contains an element that is not a key-value pair");
             if (root == 0 && last is { } before && before.Span.SequenceCompareTo(key.Span) >= 0)
-                throw Damaged(meta.Root, $"the keys of bucket '{bucket}' are not in order");
+                throw Corrupt(meta.Root, $"the keys of bucket '{bucket}' are not sorted");
             last = key;
             yield return new(key, value);
         }
@@ -72,8 +81,10 @@ public sealed class BoltFile : IDisposable
 
     public void Dispose() => file.Dispose();
 
-    /// <summary>The newer of the two metas: a writer that was interrupted has damaged one at most. Where the second one
-    /// is depends on the size of a page.</summary>
+    /// <summary>
+    /// Returns the newer of the two meta pages. An interrupted write can corrupt at most one of them. The offset of the
+    /// second meta page depends on the page size, so several offsets are tried.
+    /// </summary>
     static BoltMeta FindMeta(string path, SafeFileHandle file)
     {
         BoltMeta? newest = null;
@@ -90,14 +101,14 @@ public sealed class BoltFile : IDisposable
         }
         if (newest is not { } meta)
             throw new StorageException(
-                $"{path}: this is no snapshot of etcd (no bbolt meta page is intact); give a file that"
-                    + " `etcdctl snapshot save` wrote"
+                $"{path}: not an etcd snapshot (no valid bbolt meta page); specify a file created by `etcdctl snapshot"
+                    + $" save`"
             );
-        var (length, whole) = (RandomAccess.GetLength(file), (Int128)meta.Pages * meta.PageBytes);
-        if (whole > length)
+        var (length, expectedLength) = (RandomAccess.GetLength(file), (Int128)meta.Pages * meta.PageBytes);
+        if (expectedLength > length)
             throw new StorageException(
-                $"{path}: the file ends after {length} of {whole} bytes: it was cut off; copy it again, or"
-                    + " take another snapshot"
+                $"{path}: the file is truncated ({length} of {expectedLength} bytes); copy it again or take a new"
+                    + $" snapshot"
             );
         return meta;
     }
@@ -107,24 +118,25 @@ public sealed class BoltFile : IDisposable
         foreach (var element in Walk(meta.Root))
         {
             if (element.Flags != BoltFormat.BucketElement || element.Value.Length < BoltFormat.BucketHeaderBytes)
-                throw Damaged(meta.Root, "the root holds something that is no bucket");
-            if (buckets.Count == BucketsMost)
-                throw new StorageException(
-                    $"{path}: this is no snapshot of etcd: it has more than {BucketsMost} buckets"
-                );
+                throw Corrupt(meta.Root, "the root page contains an element that is not a bucket");
+            if (buckets.Count == MaxBuckets)
+                throw new StorageException($"{path}: not an etcd snapshot (more than {MaxBuckets} buckets)");
             var name = Encoding.UTF8.GetString(element.Key.Span);
             if (name.Any(char.IsControl) || !buckets.TryAdd(name, element))
-                throw Damaged(meta.Root, "a bucket has no name of one, or that of another");
+                throw Corrupt(meta.Root, "a bucket name is invalid or duplicated");
         }
     }
 
-    /// <summary>All elements below a page, in order of their keys, which must rise: so a page with elements is not met
-    /// twice. Pages are counted, since one without elements can stand below any number of branches.</summary>
+    /// <summary>
+    /// Enumerates the leaf elements under a page in key order. Keys must be strictly increasing, which prevents a
+    /// non-empty page from being visited twice. That check does not cover empty pages, which any number of branches
+    /// could reference, so the number of visited pages is also limited.
+    /// </summary>
     IEnumerable<BoltElement> Walk(ulong root)
     {
         var path = new Stack<IEnumerator<BoltElement>>();
         ReadOnlyMemory<byte>? last = null;
-        var left = (long)meta.Pages;
+        var remainingPages = (long)meta.Pages;
         Enter(root);
         while (path.TryPeek(out var page))
         {
@@ -136,58 +148,59 @@ public sealed class BoltFile : IDisposable
             var element = page.Current;
             if (element.Child != 0)
             {
-                if (path.Count == LevelsMax)
-                    throw Damaged(element.Child, "the tree of pages goes in circles");
+                if (path.Count == MaxLevels)
+                    throw Corrupt(element.Child, "the page tree contains a cycle");
                 Enter(element.Child);
                 continue;
             }
             if (last is { } before && before.Span.SequenceCompareTo(element.Key.Span) >= 0)
-                throw Damaged(root, "its keys are not in order");
+                throw Corrupt(root, "the keys are not sorted");
             last = element.Key;
             yield return element;
         }
 
         void Enter(ulong id)
         {
-            var (elements, pages) = ReadPage(id, left);
-            left -= pages;
+            var (elements, pages) = ReadPage(id, remainingPages);
+            remainingPages -= pages;
             path.Push(elements.GetEnumerator());
         }
     }
 
-    /// <param name="pagesMost">As many as the file has that were not read yet.</param>
-    (List<BoltElement> Elements, long Pages) ReadPage(ulong id, long pagesMost)
+    /// <summary>Reads and parses a page, including its overflow pages.</summary>
+    /// <param name="maxPages">The number of pages in the file that have not been read yet.</param>
+    (List<BoltElement> Elements, long Pages) ReadPage(ulong id, long maxPages)
     {
         var header = ReadBytes(id, BoltFormat.PageHeaderBytes);
         if (BinaryPrimitives.ReadUInt64LittleEndian(header) != id)
-            throw Damaged(id, "it says that it is another one");
+            throw Corrupt(id, "the page header contains a different page ID");
         var pages = 1L + BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(12));
         if (pages * meta.PageBytes > Array.MaxLength)
-            throw Damaged(id, $"it claims {pages} pages");
-        if (pages > pagesMost)
-            throw Damaged(id, "the tree leads to more pages than the file has");
+            throw Corrupt(id, $"the page is too large ({pages} pages including overflow)");
+        if (pages > maxPages)
+            throw Corrupt(id, "the tree references more pages than the file contains");
         return (Parse(id, ReadBytes(id, (int)(pages * meta.PageBytes))), pages);
     }
 
     List<BoltElement> Parse(ulong id, ReadOnlyMemory<byte> page)
     {
         if (page.Length < BoltFormat.PageHeaderBytes)
-            throw Damaged(id, "it is shorter than its header");
+            throw Corrupt(id, "the page is shorter than its header");
         var flags = BinaryPrimitives.ReadUInt16LittleEndian(page.Span[8..]);
         if (flags is not (BoltFormat.LeafPage or BoltFormat.BranchPage))
-            throw Damaged(id, $"it is of the unknown kind {flags}");
+            throw Corrupt(id, $"unknown page type {flags}");
         var count = BinaryPrimitives.ReadUInt16LittleEndian(page.Span[10..]);
         if (BoltFormat.PageHeaderBytes + count * BoltFormat.ElementBytes > page.Length)
-            throw Damaged(id, $"it claims {count} elements");
+            throw Corrupt(id, $"the element count {count} exceeds the page size");
         var elements = new List<BoltElement>(count);
         for (var i = 0; i < count; i++)
         {
             var element = page[(BoltFormat.PageHeaderBytes + i * BoltFormat.ElementBytes)..];
             elements.Add(flags == BoltFormat.LeafPage ? Leaf(id, element) : Branch(id, element));
         }
-        // Otherwise a page of 2 MiB could hold 65,535 values of 1 MiB each.
+        // Without this check, a 2 MiB page could yield 65,535 values of 1 MiB each.
         if (elements.Sum(element => (long)element.Key.Length + element.Value.Length) > page.Length)
-            throw Damaged(id, "its elements overlap");
+            throw Corrupt(id, "the elements overlap");
         return elements;
     }
 
@@ -201,14 +214,14 @@ public sealed class BoltFile : IDisposable
     {
         var child = BinaryPrimitives.ReadUInt64LittleEndian(at.Span[8..]);
         if (child < BoltFormat.FirstPage)
-            throw Damaged(id, $"it leads to page {child}");
+            throw Corrupt(id, $"a branch element references invalid page {child}");
         return new(Slice(id, at, Number(at, 0), Number(at, 4)), default, 0, child);
     }
 
     ReadOnlyMemory<byte> Slice(ulong id, ReadOnlyMemory<byte> at, long position, uint length) =>
         position + length <= at.Length
             ? at.Slice((int)position, (int)length)
-            : throw Damaged(id, "an element lies outside of it");
+            : throw Corrupt(id, "an element extends beyond the end of the page");
 
     static uint Number(ReadOnlyMemory<byte> at, int offset) =>
         BinaryPrimitives.ReadUInt32LittleEndian(at.Span[offset..]);
@@ -216,13 +229,13 @@ public sealed class BoltFile : IDisposable
     byte[] ReadBytes(ulong id, int count)
     {
         if (id < BoltFormat.FirstPage || id >= meta.Pages || (long)id * meta.PageBytes + count > SizeBytes)
-            throw Damaged(id, "it lies outside of the file");
+            throw Corrupt(id, "the page is outside the file");
         var bytes = new byte[count];
         if (Disk.Try(path, "cannot be read", () => RandomAccess.Read(file, bytes, (long)id * meta.PageBytes)) != count)
-            throw Damaged(id, "it could not be read whole");
+            throw Corrupt(id, "the page could not be read completely");
         return bytes;
     }
 
-    StorageException Damaged(ulong page, string what) =>
-        new($"{path}: page {page} is damaged: {what}; copy the snapshot again, or take another one");
+    StorageException Corrupt(ulong page, string reason) =>
+        new($"{path}: page {page} is corrupt: {reason}; copy the snapshot again or take a new one");
 }

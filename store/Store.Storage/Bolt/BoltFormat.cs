@@ -3,19 +3,20 @@ using System.Buffers.Binary;
 namespace Store.Storage;
 
 /// <summary>
-/// The file format of bbolt, version 2, in which etcd keeps its backend and hands out snapshots. All numbers are
+/// Defines version 2 of the bbolt file format, which etcd uses for its backend and its snapshots. All numbers are
 /// little-endian.
 /// <code>
-/// page      0 id u64   8 flags u16   10 count u16   12 overflow u32   16 content
-///           (overflow: further pages that belong to this one)
-/// meta      pages 0 and 1, written in turn: magic, version, page size, flags u32;
-///           root page, sequence, free list page, page count, transaction u64; FNV-1a of all that
-/// leaf      count elements of flags (1: bucket), position, key size, value size u32; then keys and values
-///           (positions count from their element)
-/// branch    count elements of position, key size u32, page u64; then the first key below each of the pages
-/// bucket    the value of a bucket's element: root page u64 (0: the page follows right here), sequence u64
+///   page     offset 0: id u64, 8: flags u16, 10: count u16, 12: overflow u32, 16: content
+///            (overflow is the number of additional pages that belong to this page)
+///   meta     pages 0 and 1, written alternately: magic, version, page size, flags (u32 each);
+///            root page, sequence, freelist page, page count, transaction (u64 each); FNV-1a checksum
+///   leaf     count elements of flags (1 = bucket), position, key size, value size (u32 each),
+///            followed by the keys and values (positions are relative to their element)
+///   branch   count elements of position u32, key size u32, page u64,
+///            followed by the first key of each child page
+///   bucket   value of a bucket element: root page u64 (0 = the page is stored inline), sequence u64
 /// </code>
-/// The root is a page of buckets, sorted by name; buckets of etcd hold no further buckets.
+/// The root page lists the buckets, sorted by name. etcd does not use nested buckets.
 /// </summary>
 static class BoltFormat
 {
@@ -30,11 +31,13 @@ static class BoltFormat
         MetaPage = 4;
     internal const uint BucketElement = 1;
 
-    /// <summary>Page 0 and 1 are the metas.</summary>
+    /// <summary>The first data page. Pages 0 and 1 are meta pages.</summary>
     internal const ulong FirstPage = 2;
 
-    /// <summary>In the place of a free list's page: whoever writes finds the free pages by walking the tree. As etcd
-    /// has it.</summary>
+    /// <summary>
+    /// The page ID that indicates that the file has no freelist. A writer then finds free pages by scanning the tree.
+    /// etcd also writes its files without a freelist.
+    /// </summary>
     internal const ulong NoFreeList = ulong.MaxValue;
 
     internal static void WritePageHeader(Span<byte> page, ulong id, ushort flags, int count, int overflow)
@@ -45,7 +48,7 @@ static class BoltFormat
         BinaryPrimitives.WriteUInt32LittleEndian(page[12..], (uint)overflow);
     }
 
-    /// <summary>FNV-1a with 64 bits.</summary>
+    /// <summary>Computes the 64-bit FNV-1a hash.</summary>
     internal static ulong Checksum(ReadOnlySpan<byte> bytes)
     {
         var hash = 0xcbf2_9ce4_8422_2325;
@@ -55,8 +58,9 @@ static class BoltFormat
     }
 }
 
-/// <param name="Root">The page of buckets.</param>
-/// <param name="Pages">All pages of the file, with the metas.</param>
+/// <summary>The content of a meta page.</summary>
+/// <param name="Root">The ID of the page that lists the buckets.</param>
+/// <param name="Pages">The total number of pages in the file, including the meta pages.</param>
 readonly record struct BoltMeta(int PageBytes, ulong Root, ulong Pages, ulong Transaction)
 {
     internal void Write(Span<byte> page)
@@ -73,7 +77,7 @@ readonly record struct BoltMeta(int PageBytes, ulong Root, ulong Pages, ulong Tr
         BinaryPrimitives.WriteUInt64LittleEndian(meta[56..], BoltFormat.Checksum(meta[..56]));
     }
 
-    /// <summary>Null when this is no intact meta page.</summary>
+    /// <summary>Parses a meta page, or returns <c>null</c> if it is not valid.</summary>
     internal static BoltMeta? Read(ReadOnlySpan<byte> page)
     {
         var meta = page[BoltFormat.PageHeaderBytes..];

@@ -5,78 +5,87 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Where the tree of a file is and how long it is; known once its pages were laid out. It may hold the pages
-/// themselves, until it is disposed.</summary>
+/// <summary>
+/// The root page and size of a bbolt file, which are known once its pages have been laid out. For a small file, this
+/// object also buffers the pages until it is disposed.
+/// </summary>
 public sealed class BoltLayout : IDisposable
 {
-    internal BoltLayout(ulong root, ulong pages, PageBuffer? kept) => (Root, Pages, Kept) = (root, pages, kept);
+    internal BoltLayout(ulong root, ulong pages, PageBuffer? buffer) => (Root, Pages, Buffer) = (root, pages, buffer);
 
     internal ulong Root { get; }
 
     internal ulong Pages { get; }
 
-    internal PageBuffer? Kept { get; }
+    internal PageBuffer? Buffer { get; }
 
     public long SizeBytes => (long)Pages * BoltPage.Bytes;
 
-    public void Dispose() => Kept?.Dispose();
+    public void Dispose() => Buffer?.Dispose();
 }
 
 /// <summary>
-/// Makes a bbolt file out of sorted pairs as a stream of pages, a few at a time in memory. The first pages tell where
-/// the tree ends up, so the pairs are gone through twice, <see cref="Measure"/>, then <see cref="Write"/>; but not
-/// those of a short file, which is kept as it is measured: a backup agent asks for one every few seconds, and pays for
-/// half the work.
+/// Streams sorted key-value pairs as a bbolt file, keeping only a few pages in memory. The meta pages at the start of
+/// the file must point to the root page. The pairs are therefore enumerated twice, first by <see cref="Measure"/> and
+/// then by <see cref="Write"/>. A small file is buffered during the first enumeration. This halves the cost of the
+/// incremental backups that the agent requests every few seconds.
 /// </summary>
 /// <remarks>
-/// The alternative for long ones, a temporary file, would need the space of the whole store just when somebody may be
-/// saving it from a full disk, and would compete with the log for the disk. The second reading costs processor time
-/// only.
+/// A temporary file would avoid the second enumeration, but that enumeration costs only CPU time. The file would need
+/// enough space for the whole store, which is unavailable when an administrator is rescuing data from a full disk. It
+/// would also compete with the WAL for I/O.
 /// </remarks>
 public static class BoltImage
 {
-    /// <summary>More than 2,000 writes of 1 KiB a second for five seconds.</summary>
-    const int KeptBytesMax = 16 << 20;
+    /// <summary>
+    /// The default buffer limit in bytes. It is enough for five seconds of changes at 2,000 writes per second and 1 KiB
+    /// per write.
+    /// </summary>
+    const int MaxBufferedBytes = 16 << 20;
 
     const ulong LastTransaction = 2;
 
-    /// <param name="keptBytesMax">A file of up to this size is kept in memory.</param>
+    /// <summary>Computes the layout of the file.</summary>
+    /// <param name="maxBufferedBytes">The size up to which the file is buffered in memory.</param>
     public static BoltLayout Measure(
         IReadOnlyList<BackendBucket> buckets,
         CancellationToken cancellationToken,
-        int keptBytesMax = KeptBytesMax
+        int maxBufferedBytes = MaxBufferedBytes
     )
     {
-        var (pages, kept) = (new Pages(), new PageBuffer(keptBytesMax));
+        var (pages, buffer) = (new Pages(), new PageBuffer(maxBufferedBytes));
         try
         {
-            foreach (var page in pages.Make(buckets, cancellationToken))
-                if (pages.AreDrawn && !kept.TryAdd(page.Span))
-                    pages.AreDrawn = false;
-            return new(pages.Root, pages.Count, pages.AreDrawn ? kept : null);
+            foreach (var page in pages.Generate(buckets, cancellationToken))
+                if (pages.ShouldRender && !buffer.TryAdd(page.Span))
+                    pages.ShouldRender = false;
+            return new(pages.Root, pages.Count, pages.ShouldRender ? buffer : null);
         }
         catch
         {
-            kept.Dispose();
+            buffer.Dispose();
             throw;
         }
     }
 
-    /// <summary>The file in pieces of whole pages, each good until the next one is asked for. The buckets must be those
-    /// that were measured.</summary>
+    /// <summary>
+    /// Returns the file in chunks of whole pages. Each chunk is valid only until the next chunk is requested. The
+    /// buckets must be the same as those passed to <see cref="Measure"/>.
+    /// </summary>
     public static IEnumerable<ReadOnlyMemory<byte>> Write(IReadOnlyList<BackendBucket> buckets, BoltLayout layout)
     {
-        // Two valid metas, as bbolt itself leaves them in a copy: the one with the later transaction counts.
+        // Write two valid meta pages, as bbolt does when it copies a database. Readers use the page with the higher
+        // transaction ID.
         yield return Meta(layout, LastTransaction);
         yield return Meta(layout, LastTransaction - 1);
-        if (layout.Kept is { } kept)
+        if (layout.Buffer is { } buffer)
         {
-            foreach (var block in kept.Blocks)
+            foreach (var block in buffer.Blocks)
                 yield return block;
             yield break;
         }
         var pages = new Pages();
-        foreach (var page in pages.Make(buckets, CancellationToken.None))
+        foreach (var page in pages.Generate(buckets, CancellationToken.None))
             yield return page;
         Invariant.Require(pages.Root == layout.Root && pages.Count == layout.Pages);
     }
@@ -90,44 +99,44 @@ public static class BoltImage
 
     sealed class Pages
     {
-        /// <summary>Pages are numbered only, and none come, where they are not wanted any more.</summary>
-        public bool AreDrawn { get; set; } = true;
+        /// <summary>Whether page contents are produced. If <c>false</c>, pages are only counted.</summary>
+        public bool ShouldRender { get; set; } = true;
 
-        /// <summary>None until the last page.</summary>
+        /// <summary>The ID of the root page, which is set after the last page has been produced.</summary>
         public ulong Root { get; private set; }
 
         public ulong Count { get; private set; } = BoltFormat.FirstPage;
 
-        public IEnumerable<ReadOnlyMemory<byte>> Make(
+        public IEnumerable<ReadOnlyMemory<byte>> Generate(
             IReadOnlyList<BackendBucket> buckets,
             CancellationToken cancellationToken
         )
         {
-            var root = new BoltTree(Take, () => AreDrawn);
+            var root = new BoltTree(Allocate, () => ShouldRender);
             foreach (var bucket in buckets)
             {
-                var tree = new BoltTree(Take, () => AreDrawn);
+                var tree = new BoltTree(Allocate, () => ShouldRender);
                 foreach (var (key, value) in bucket.Pairs)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     tree.Add(new(key, value, 0, 0));
-                    while (tree.TryTake(out var pages))
+                    while (tree.TryDequeue(out var pages))
                         yield return pages;
                 }
                 tree.Finish();
-                while (tree.TryTake(out var pages))
+                while (tree.TryDequeue(out var pages))
                     yield return pages;
                 root.Add(
                     new(Encoding.ASCII.GetBytes(bucket.Name), BucketHeader(tree.Root), BoltFormat.BucketElement, 0)
                 );
             }
             root.Finish();
-            while (root.TryTake(out var pages))
+            while (root.TryDequeue(out var pages))
                 yield return pages;
             Root = root.Root;
         }
 
-        ulong Take(int count)
+        ulong Allocate(int count)
         {
             var first = Count;
             Count += (ulong)count;

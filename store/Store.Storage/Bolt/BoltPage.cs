@@ -2,8 +2,10 @@ using System.Buffers.Binary;
 
 namespace Store.Storage;
 
-/// <summary>A leaf or branch page that is being filled. An element that is larger than a page gets one of its own, with
-/// overflow.</summary>
+/// <summary>
+/// A leaf or branch page under construction. An element that is larger than a page gets its own page with overflow
+/// pages.
+/// </summary>
 sealed class BoltPage(ushort flags)
 {
     internal const int Bytes = 4096;
@@ -15,7 +17,7 @@ sealed class BoltPage(ushort flags)
 
     internal ReadOnlyMemory<byte> FirstKey => elements[0].Key;
 
-    /// <summary>The page that the first element leads to.</summary>
+    /// <summary>The ID of the child page that the first element references.</summary>
     internal ulong FirstChild => elements[0].Child;
 
     internal bool Fits(in BoltElement element) => elements.Count == 0 || used + element.SizeBytes <= Bytes;
@@ -26,7 +28,7 @@ sealed class BoltPage(ushort flags)
         used += element.SizeBytes;
     }
 
-    /// <summary>How many it takes: with overflow more than one.</summary>
+    /// <summary>The number of pages needed, including overflow pages.</summary>
     internal int Pages => Math.Max(1, (used + Bytes - 1) / Bytes);
 
     internal void Clear()
@@ -35,8 +37,9 @@ sealed class BoltPage(ushort flags)
         used = BoltFormat.PageHeaderBytes;
     }
 
-    /// <param name="image">Takes the page, or with overflow the pages, as they stand in the file.</param>
-    internal void Draw(Span<byte> image, ulong id)
+    /// <summary>Serializes the page.</summary>
+    /// <param name="image">Receives the page and any overflow pages in file format.</param>
+    internal void Render(Span<byte> image, ulong id)
     {
         image.Clear();
         BoltFormat.WritePageHeader(image, id, flags, elements.Count, Pages - 1);
@@ -70,8 +73,9 @@ sealed class BoltPage(ushort flags)
     }
 }
 
-/// <param name="Flags">Of a leaf's element.</param>
-/// <param name="Child">Of a branch's element.</param>
+/// <summary>An element of a leaf or branch page.</summary>
+/// <param name="Flags">The flags of a leaf element.</param>
+/// <param name="Child">The child page ID of a branch element.</param>
 readonly record struct BoltElement(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, uint Flags, ulong Child)
 {
     internal int SizeBytes => BoltFormat.ElementBytes + Key.Length + Value.Length;

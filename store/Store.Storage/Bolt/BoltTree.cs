@@ -4,38 +4,41 @@ using Store.Raft;
 namespace Store.Storage;
 
 /// <summary>
-/// A B+tree made of sorted elements in one go: pages are full, and finished as soon as they are, leaves and the
-/// branches above them in between. What is held is one unfinished page for each level, however many elements there are.
+/// Bulk-loads a B+tree from sorted elements. Each leaf or branch page is emitted as soon as it is full, so only one
+/// partial page per level is kept in memory, regardless of the number of elements.
 /// </summary>
-/// <param name="takePages">Gives the number of the first of so many pages.</param>
-/// <param name="areDrawn">Whether pages are wanted, and not only their numbers.</param>
-sealed class BoltTree(Func<int, ulong> takePages, Func<bool> areDrawn)
+/// <param name="allocatePages">Allocates the given number of consecutive pages and returns the first ID.</param>
+/// <param name="shouldRender">Returns whether page contents are needed in addition to their IDs.</param>
+sealed class BoltTree(Func<int, ulong> allocatePages, Func<bool> shouldRender)
 {
     readonly List<BoltPage> levels = [new(BoltFormat.LeafPage)];
     readonly Queue<ArraySegment<byte>> finished = new();
-    ArraySegment<byte> taken;
+    ArraySegment<byte> dequeued;
 
-    /// <summary>Set by <see cref="Finish"/>.</summary>
+    /// <summary>The ID of the root page, which is set by <see cref="Finish"/>.</summary>
     internal ulong Root { get; private set; }
 
     internal void Add(in BoltElement element) => Add(0, element);
 
-    /// <param name="pages">Good until the next call, which takes their memory back: a copy of the state should not
-    /// leave as much garbage, since collections stop all requests.</param>
-    internal bool TryTake(out ReadOnlyMemory<byte> pages)
+    /// <summary>Dequeues the next finished page.</summary>
+    /// <param name="pages">
+    /// The page data, which is valid only until the next call. The buffers are pooled so that a snapshot does not
+    /// trigger garbage collections, which pause all requests.
+    /// </param>
+    internal bool TryDequeue(out ReadOnlyMemory<byte> pages)
     {
-        if (taken.Array is { } former)
+        if (dequeued.Array is { } former)
             ArrayPool<byte>.Shared.Return(former);
-        var isThere = finished.TryDequeue(out taken);
-        pages = taken;
-        return isThere;
+        var hasPage = finished.TryDequeue(out dequeued);
+        pages = dequeued;
+        return hasPage;
     }
 
     internal void Finish()
     {
         for (var level = 0; level < levels.Count - 1; level++)
             FinishPage(level);
-        // A branch with a single child is none: the child is the root.
+        // If the top branch has only one child, that child becomes the root.
         var top = levels[^1];
         Root = levels.Count > 1 && top.Count == 1 ? top.FirstChild : Write(top);
     }
@@ -44,8 +47,8 @@ sealed class BoltTree(Func<int, ulong> takePages, Func<bool> areDrawn)
     {
         if (level == levels.Count)
             levels.Add(new(BoltFormat.BranchPage));
-        // A branch has two children at least, however long their keys (users and roles have names of any length), or
-        // the tree would grow up and up.
+        // A branch page must have at least two children, or the tree would keep adding levels. This case arises with
+        // long keys, such as user and role names.
         if (!levels[level].Fits(element) && (level == 0 || levels[level].Count > 1))
             FinishPage(level);
         levels[level].Add(element);
@@ -61,12 +64,12 @@ sealed class BoltTree(Func<int, ulong> takePages, Func<bool> areDrawn)
 
     ulong Write(BoltPage page)
     {
-        var id = takePages(page.Pages);
-        if (areDrawn())
+        var id = allocatePages(page.Pages);
+        if (shouldRender())
         {
             var bytes = page.Pages * BoltPage.Bytes;
             var image = new ArraySegment<byte>(ArrayPool<byte>.Shared.Rent(bytes), 0, bytes);
-            page.Draw(image, id);
+            page.Render(image, id);
             finished.Enqueue(image);
         }
         page.Clear();

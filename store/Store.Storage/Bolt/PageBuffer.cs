@@ -2,22 +2,25 @@ using System.Buffers;
 
 namespace Store.Storage;
 
-/// <summary>Consecutive pages in pooled memory, up to a limit.</summary>
-sealed class PageBuffer(int bytesMax) : IDisposable
+/// <summary>Buffers consecutive pages in pooled memory, up to a size limit.</summary>
+sealed class PageBuffer(int maxBytes) : IDisposable
 {
     const int BlockBytes = 1 << 20;
 
     readonly List<byte[]> blocks = [];
     int bytes;
 
-    /// <summary>Each but the last is full.</summary>
+    /// <summary>The buffered blocks. Every block except the last is full.</summary>
     internal IEnumerable<ReadOnlyMemory<byte>> Blocks =>
         blocks.Select((block, i) => new ReadOnlyMemory<byte>(block, 0, Math.Min(BlockBytes, bytes - i * BlockBytes)));
 
-    /// <returns>False when they do not fit; none are kept then.</returns>
+    /// <summary>
+    /// Appends pages to the buffer. If the buffer would exceed its size limit, discards all buffered pages and returns
+    /// <c>false</c>.
+    /// </summary>
     internal bool TryAdd(ReadOnlySpan<byte> pages)
     {
-        if (bytes + pages.Length > bytesMax)
+        if (bytes + pages.Length > maxBytes)
         {
             Dispose();
             return false;

@@ -3,39 +3,42 @@ using Store.Raft;
 
 namespace Store.Storage;
 
-/// <summary>What the core starts with, and what the log must be told before that (null: nothing).</summary>
+/// <summary>
+/// The initial state for the Raft core, and an optional repair that must be written to the WAL first.
+/// </summary>
 public sealed record BootDecision(RaftStart Start, PersistRequest? Repair);
 
 /// <summary>
-/// How log and state fit together after a crash at any point. Both move on their own: the state becomes durable by
-/// flushes, some time after the log; the log is cut only up to what the state had flushed; a received snapshot is made
-/// durable as a folder first, then the log restarts after it and the state is exchanged, in any order.
+/// Reconciles the log and the state after a crash at any point. The two become durable independently. The state is
+/// flushed some time after the log, and the log is truncated only up to the flushed state. A received snapshot is first
+/// made durable as a directory, and then the log is reset and the state is replaced, in either order.
 /// <code>
-/// a = the state's applied index
-/// s = where the log starts
-/// l = where the log ends
-/// i = the snapshot the state came from (0: none)
+///   a = applied index of the state
+///   s = start index of the log
+///   l = last index of the log
+///   i = index of the snapshot that the state came from (0 if none)
 ///
-/// a in [s, l], same term at a
-///     The ordinary case: the state is behind the log by what was not flushed. Apply the log from a + 1.
-/// a in [s, l], other term at a
-///     a = i: the snapshot was installed, the log still has what the snapshot overrode. Restart the log behind a.
-///     else:  refused, log and state are of different histories.
-/// a > l
-///     a = i: the snapshot was installed, the log had not restarted yet. Restart it behind a.
-///     else:  refused, the log has lost its end. (The state only ever holds what was synced to the log.)
-/// a &lt; s
-///     A complete received snapshot for s exists: it is put in use before the state is opened, then a = s.
-///     else:  refused, entries between state and log are gone.
+///   a in [s, l], same term at a
+///       Normal case: the state lags the log by its unflushed entries. Replay the log from a + 1.
+///   a in [s, l], different term at a
+///       a = i: a snapshot was installed, but the log still has the entries it replaced. Reset the log to a.
+///       else:  fail, because the log and the state have different histories.
+///   a > l
+///       a = i: a snapshot was installed, but the log was not reset yet. Reset the log to a.
+///       else:  fail, because the log has lost its tail. (The state contains only entries synced to the log.)
+///   a &lt; s
+///       If a complete received snapshot for s exists, it is activated before the state is opened, so a = s.
+///       else:  fail, because the entries between the state and the log are missing.
 /// </code>
-/// The order of a snapshot install, and what a crash after each step leads to:
-/// 1. the folder is complete and synced: nobody knows of it, it is removed on start;
-/// 2. the log restarted after it: start puts the folder in use;
-/// 3. the folder is in use: a = s. With 2 and 3 exchanged: a > l, or another term at a.
+/// A crash after each step of a snapshot installation is handled as follows:
+/// 1. The directory is complete and synced. Nothing references it yet, so it is removed at startup.
+/// 2. The log has been reset to the snapshot. The directory is activated at startup.
+/// 3. The directory is active, so a = s. If steps 2 and 3 are swapped, a > l or the term at a differs.
 /// </summary>
 public static class BootRule
 {
-    /// <param name="config">The state machine's config as of <paramref name="applied"/>.</param>
+    /// <summary>Determines how to start from the given log and state.</summary>
+    /// <param name="config">The state machine's membership configuration as of <paramref name="applied"/>.</param>
     public static BootDecision Decide(
         WalContent log,
         LogIndex applied,
@@ -47,36 +50,38 @@ public static class BootRule
         var start = log.Start;
         var end = log.Entries is [.., var last] ? last.Index : start.Index;
         if (applied < start.Index)
-            throw Refused(
-                $"the log begins behind entry {start.Index}, but the state holds only entries up to {applied}:"
-                    + " those between are lost"
+            throw Mismatch(
+                $"the WAL starts after entry {start.Index}, but the database ends at entry {applied}; the entries in"
+                    + $" between are lost"
             );
         if (applied > end)
         {
             if (installed?.Index != applied)
-                throw Refused(
-                    $"the log ends with entry {end}, but the state holds entry {applied}: the log has lost its"
-                        + " end, and with it promises of this member"
+                throw Mismatch(
+                    $"the WAL ends at entry {end}, but the database contains entry {applied}; the WAL has lost entries"
+                        + $" that this member acknowledged"
                 );
-            return RestartBehind(applied, appliedTerm, config, log.HardState);
+            return ResetLogTo(applied, appliedTerm, config, log.HardState);
         }
         if (TermAt(log, applied) != appliedTerm)
         {
             if (installed?.Index != applied)
-                throw Refused(
-                    $"the state is of term {appliedTerm} at entry {applied}, the log of term {TermAt(log, applied)}"
+                throw Mismatch(
+                    $"the database has term {appliedTerm} at entry {applied}, but the WAL has term"
+                        + $" {TermAt(log, applied)}"
                 );
-            return RestartBehind(applied, appliedTerm, config, log.HardState);
+            return ResetLogTo(applied, appliedTerm, config, log.HardState);
         }
-        // The state knows which changes of membership it refused; the log alone does not.
+        // Use the membership configuration from the state machine, because the log does not record which membership
+        // changes were rejected.
         return new(new(log.HardState, start, log.Entries, applied, applied == LogIndex.Zero ? null : config), null);
     }
 
-    static BootDecision RestartBehind(LogIndex index, Term term, MembershipConfig config, HardState state)
+    static BootDecision ResetLogTo(LogIndex index, Term term, MembershipConfig config, HardState state)
     {
         var point = new SnapshotMetadata(index, term, config);
-        // The snapshot's term was never voted in here if the log does not know it: a vote would have been synced before
-        // it was sent.
+        // If the snapshot's term is newer than the term in the WAL, this member cannot have voted in that term, because
+        // a vote is synced to the WAL before it is sent.
         var raised =
             state.Term < term ? new(term, NodeId.None, index, state.Recovering) : state with { Commit = index };
         return new(new(raised, point, [], index), new(0, raised, [], point));
@@ -85,6 +90,6 @@ public static class BootRule
     static Term TermAt(WalContent log, LogIndex index) =>
         index == log.Start.Index ? log.Start.Term : log.Entries[(int)(index.Value - log.Start.Index.Value - 1)].Term;
 
-    static StorageException Refused(string what) =>
-        new(ExitCode.DataCorrupt, $"the log and the state of this member do not match: {what}");
+    static StorageException Mismatch(string reason) =>
+        new(ExitCode.DataCorrupt, $"this member's WAL and database do not match: {reason}");
 }

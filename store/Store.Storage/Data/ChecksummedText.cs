@@ -6,13 +6,13 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// A small file that people can read and that is written as a whole: lines of "name value", the last one the CRC of the
-/// others.
+/// Reads and atomically writes small, human-readable files of "name value" lines. The last line contains the CRC of the
+/// preceding lines.
 /// <code>
-/// format 1
-/// cluster cdf818194e3a8c32
-/// member 8e9e05c52164694d
-/// crc32c 1f2e3d4c
+///   format 1
+///   cluster cdf818194e3a8c32
+///   member 8e9e05c52164694d
+///   crc32c 1f2e3d4c
 /// </code>
 /// </summary>
 static class ChecksummedText
@@ -22,7 +22,10 @@ static class ChecksummedText
     internal static void Write(string path, params IEnumerable<(string Name, string Value)> lines) =>
         Disk.WriteAtomically(path, Encode(lines));
 
-    /// <summary>Rewrites the file if the disk does not have these lines. Returns what was wrong, or null.</summary>
+    /// <summary>
+    /// Rewrites the file if its content on disk differs from the given lines. Returns a description of the problem, or
+    /// <c>null</c> if the file was intact.
+    /// </summary>
     internal static string? Repair(string path, IEnumerable<(string Name, string Value)> lines, ScrubReader reader)
     {
         var expected = Encode(lines);
@@ -32,7 +35,7 @@ static class ChecksummedText
         return problem;
     }
 
-    /// <summary>The lines without a checksum, as <see cref="Parse"/> reads them.</summary>
+    /// <summary>Formats lines without a checksum, in the form that <see cref="Parse"/> reads.</summary>
     internal static string Join(IEnumerable<(string Name, string Value)> lines) =>
         string.Concat(lines.Select(line => $"{line.Name} {line.Value}\n"));
 
@@ -42,7 +45,7 @@ static class ChecksummedText
         return Encoding.UTF8.GetBytes($"{text}{CrcName} {Crc(text)}\n");
     }
 
-    /// <summary>The lines by name; null when there is no such file.</summary>
+    /// <summary>Reads and verifies a file. Returns <c>null</c> if the file does not exist.</summary>
     internal static ChecksummedLines? Read(string path)
     {
         if (!Disk.Exists(path))
@@ -85,7 +88,7 @@ sealed class ChecksummedLines(string path, IReadOnlyList<(string Name, string Va
             ? number
             : throw new StorageException($"{path}: '{value}' is not a number");
 
-    /// <summary>Whether the value can only name an entry of one directory.</summary>
+    /// <summary>Returns whether the value is a plain file name that cannot refer to another directory.</summary>
     internal static bool IsFileName(string value) =>
         value is { Length: > 0 and < 100 } and not ['.', ..]
         && value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
@@ -98,8 +101,8 @@ sealed class ChecksummedLines(string path, IReadOnlyList<(string Name, string Va
         if (Number("format") is var format && format != known)
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{path}: format {format}, this program knows only {known}; start the version of the program"
-                    + " that wrote it"
+                $"{path}: the file has format {format}, but this version supports only format {known}; run the version"
+                    + $" that wrote it"
             );
     }
 }

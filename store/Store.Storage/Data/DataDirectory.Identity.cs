@@ -5,26 +5,31 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <content>The member's identity and the addresses of its peers, which outlast the corruption of any one
-/// file.</content>
+/// <content>
+/// Stores the member's identity and peer addresses redundantly, so that they survive the corruption of any single file.
+/// </content>
 public sealed partial class DataDirectory
 {
     readonly Lock peersGate = new();
 
-    /// <summary>Null when the file is missing or corrupt.</summary>
+    /// <summary>The saved peers, or <c>null</c> if the file is missing or corrupt.</summary>
     public PeersFile? Peers { get; private set; }
 
-    /// <summary>Records the identity of a new member, from which point its log counts. Called once, when the initial
-    /// configuration is in the log.</summary>
-    public void Begin(DataOwner identity)
+    /// <summary>
+    /// Records the identity of a new member, which also marks the member's WAL as valid. Called once, after the initial
+    /// configuration has been written to the WAL.
+    /// </summary>
+    public void Initialize(DataOwner identity)
     {
         Invariant.Require(Identity is null);
         ChecksummedText.Write(IdentityFile, IdentityLines(identity));
         Identity = identity;
     }
 
-    /// <summary>Saves the members unless the saved ones are the same or newer.</summary>
-    /// <param name="applied">The index of the state that lists them; zero if they come from flags.</param>
+    /// <summary>Saves the member list unless the saved list is the same or newer.</summary>
+    /// <param name="applied">
+    /// The applied index of the state from which the members were read, or zero if they come from flags.
+    /// </param>
     public void SavePeers(LogIndex applied, IEnumerable<ClusterMember> members)
     {
         using var saving = peersGate.EnterScope();
@@ -32,7 +37,7 @@ public sealed partial class DataDirectory
         var next = new PeersFile(
             owner,
             applied,
-            WalFolder == DefaultWalFolder ? null : WalFolder,
+            WalDirectory == DefaultWalDirectory ? null : WalDirectory,
             [.. members.Where(member => member.Id != owner.Member).OrderBy(member => member.Id)]
         );
         if (Peers is { } saved && (applied < saved.Applied || next.HasSamePeers(saved)))
@@ -45,11 +50,13 @@ public sealed partial class DataDirectory
         Peers = next;
     }
 
-    /// <summary>Null when no member has been initialized in the directory. Falls back to the copies of the
-    /// identity.</summary>
-    internal static DataOwner? ReadIdentity(string path, string? walFolder = null)
+    /// <summary>
+    /// Reads the member's identity, falling back to its redundant copies. Returns <c>null</c> if no member has been
+    /// initialized in the directory.
+    /// </summary>
+    internal static DataOwner? ReadIdentity(string path, string? walDirectory = null)
     {
-        var member = MemberOf(path);
+        var member = MemberDirectoryOf(path);
         try
         {
             return ReadIdentityFile(member) ?? PeersFile.TryRead(member)?.Owner;
@@ -57,7 +64,7 @@ public sealed partial class DataDirectory
         catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
         {
             var copy = PeersFile.TryRead(member)?.Owner
-                ?? OwnerOfLog(walFolder ?? System.IO.Path.Combine(member, "wal"));
+                ?? OwnerOfLog(walDirectory ?? System.IO.Path.Combine(member, "wal"));
             if (copy is null)
                 throw;
             return copy;
@@ -72,19 +79,19 @@ public sealed partial class DataDirectory
         return new(lines.Number("cluster", hexadecimal: true), new(lines.Number("member", hexadecimal: true)));
     }
 
-    static DataOwner? OwnerOfLog(string folder) =>
-        HoldsLog(folder)
-        && Disk.UnlessCorrupt<SegmentHeader?>(() => SegmentImage.ReadHeader(Segment.List(folder)[^1].Path))
+    static DataOwner? OwnerOfLog(string directory) =>
+        ContainsLog(directory)
+        && Disk.ReadOrDefaultIfCorrupt<SegmentHeader?>(() => SegmentImage.ReadHeader(Segment.List(directory)[^1].Path))
             is { Identity: var owner }
             ? new(owner.ClusterId, new(owner.MemberId))
             : null;
 
     void RepairIdentity()
     {
-        if (Identity is not { } identity || Disk.UnlessCorrupt(() => ReadIdentityFile(Member)) is not null)
+        if (Identity is not { } identity || Disk.ReadOrDefaultIfCorrupt(() => ReadIdentityFile(Member)) is not null)
             return;
         ChecksummedText.Write(IdentityFile, IdentityLines(identity));
-        notices.Add($"{IdentityFile}: the file was missing or corrupt, and has been restored from its copy");
+        notices.Add($"{IdentityFile}: the file was missing or corrupt and has been restored from a redundant copy");
     }
 
     string? RepairPeers(ScrubReader reader)

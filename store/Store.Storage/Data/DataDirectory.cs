@@ -5,15 +5,15 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Whose data it is.</summary>
+/// <summary>Identifies the cluster and the member that a data directory belongs to.</summary>
 public readonly record struct DataOwner(ulong ClusterId, NodeId Member)
 {
     public override string ToString() => $"member {Member} of cluster {ClusterId:x}";
 }
 
-/// <summary>Log and state, open.</summary>
-/// <param name="Content">What the log held.</param>
-/// <param name="Installed">The snapshot that the state came from, for <see cref="BootRule"/>.</param>
+/// <summary>The opened WAL and state engine.</summary>
+/// <param name="Content">The content of the WAL when it was opened.</param>
+/// <param name="Installed">The snapshot that the state came from, for use by <see cref="BootRule"/>.</param>
 public sealed record OpenedStorage(
     WriteAheadLog Log,
     WalContent Content,
@@ -22,28 +22,27 @@ public sealed record OpenedStorage(
 );
 
 /// <summary>
-/// A member's folder, held by this process alone.
+/// A member's data directory, which this process locks exclusively.
 /// <code>
-/// DATA-DIR/                 mode 0700
-///   member/
-///     lock                  held (flock) as long as the process lives
-///     identity              cluster, member, format version; written once, when the member has begun
-///     peers                 a copy of the identity and the other members, see <see cref="PeersFile"/>
-///     wal/                  the Raft log
-///       quarantine/         a corrupt log, until the member has been rebuilt
-///     quarantine/           a corrupt state/, likewise
-///     reserve/              see <see cref="DiskReserve"/>
-///     state/                the engine's folders, see <see cref="StateDirectories"/>
+///   DATA-DIR/            mode 0700
+///     member/
+///       lock             locked with flock for the lifetime of the process
+///       identity         cluster ID, member ID and format version; written once, at initialization
+///       peers            copy of the identity, and the other members (see PeersFile)
+///       wal/             Raft log
+///         quarantine/    corrupt log, kept until the member has been rebuilt
+///       quarantine/      corrupt state, kept until the member has been rebuilt
+///       reserve/         reserved disk space (see DiskReserve)
+///       state/           engine directories (see StateDirectories)
 /// </code>
-/// A start:
-/// <code>
-/// using var data = DataDirectory.Open(path);                     // refuses what is locked, foreign, newer
-/// var storage = data.OpenStorage(identity, walOptions, rocksOptions);
-/// var state = StateMachine.Open(storage.Engine, ...);
-/// if (data.Identity is null) { storage.Log.Persist(the initial config, as a start after 0); data.Begin(identity); }
-/// var boot = BootRule.Decide(storage.Content, state.Applied, state.AppliedTerm, state.Config, storage.Installed);
-/// if (boot.Repair is { } repair) storage.Log.Persist([repair]);
-/// </code>
+/// A member starts in this order:
+/// 1. <see cref="Open"/> locks the directory. It fails if the directory is already locked, is not a StoreCluster data
+///    directory or uses a newer format.
+/// 2. <see cref="OpenStorage"/> opens the WAL and the engine, and <see cref="StateMachine.Open"/> loads the state.
+/// 3. If <see cref="Identity"/> is <c>null</c>, the caller writes the initial configuration to the WAL, starting after
+///    index 0, and calls <see cref="Initialize"/>.
+/// 4. <see cref="BootRule.Decide"/> compares the WAL with the state, and the caller persists any repair that it
+///    returns.
 /// </summary>
 public sealed partial class DataDirectory : IDisposable
 {
@@ -61,50 +60,56 @@ public sealed partial class DataDirectory : IDisposable
         QuarantineName,
     ];
 
-    readonly SafeFileHandle heldLock;
+    readonly SafeFileHandle lockHandle;
     readonly List<string> notices = [];
-    StateDirectories? folders;
+    StateDirectories? directories;
 
-    DataDirectory(string path, string? walFolder, SafeFileHandle heldLock)
+    DataDirectory(string path, string? walDirectory, SafeFileHandle lockHandle)
     {
         Path = path;
-        WalFolder = walFolder is null ? DefaultWalFolder : System.IO.Path.GetFullPath(walFolder);
-        this.heldLock = heldLock;
+        WalDirectory = walDirectory is null ? DefaultWalDirectory : System.IO.Path.GetFullPath(walDirectory);
+        this.lockHandle = lockHandle;
     }
 
     public string Path { get; }
 
-    /// <summary>The reserve of the data directory, then that of the log if it is on another file system.</summary>
+    /// <summary>
+    /// The disk reserve of the data directory, followed by the reserve of the WAL if it is on another file system.
+    /// </summary>
     public IReadOnlyList<DiskReserve> Reserves { get; private set; } = [];
 
-    /// <summary>Null until the member has begun (<see cref="Begin"/>): a fresh directory.</summary>
+    /// <summary>
+    /// The owner of the directory, or <c>null</c> for a new directory until <see cref="Initialize"/> is called.
+    /// </summary>
     public DataOwner? Identity { get; private set; }
 
-    /// <summary>What the operator should know but does not keep the member from starting; one line each.</summary>
+    /// <summary>
+    /// One-line warnings for the administrator about problems that do not prevent the member from starting.
+    /// </summary>
     public IReadOnlyList<string> Notices => notices;
 
-    string Member => MemberOf(Path);
+    string Member => MemberDirectoryOf(Path);
 
     string IdentityFile => System.IO.Path.Combine(Member, "identity");
 
-    string WalFolder { get; }
+    string WalDirectory { get; }
 
-    string DefaultWalFolder => System.IO.Path.Combine(Member, "wal");
+    string DefaultWalDirectory => System.IO.Path.Combine(Member, "wal");
 
-    string StateFolder => System.IO.Path.Combine(Member, "state");
+    string StateDirectory => System.IO.Path.Combine(Member, "state");
 
-    static string MemberOf(string path) => System.IO.Path.Combine(path, "member");
+    static string MemberDirectoryOf(string path) => System.IO.Path.Combine(path, "member");
 
-    /// <summary>Creates the folder if needed, takes the lock and reads who it belongs to. Throws
-    /// <see cref="StorageException"/> with one clear line.</summary>
-    /// <param name="walFolder">Where the log is, on a disk of its own; null: in member/wal.</param>
-    public static DataDirectory Open(string path, string? walFolder = null)
+    /// <summary>Creates the directory if needed, locks it and reads its owner.</summary>
+    /// <param name="walDirectory">A separate WAL directory, or <c>null</c> to use member/wal.</param>
+    /// <exception cref="StorageException">The directory cannot be used. The message is a single line.</exception>
+    public static DataDirectory Open(string path, string? walDirectory = null)
     {
         path = System.IO.Path.GetFullPath(path);
-        Disk.CreateFolder(path);
-        RequireOurs(path);
-        Disk.CreateFolder(MemberOf(path));
-        var directory = new DataDirectory(path, walFolder, TakeLock(path));
+        Disk.CreateDirectory(path);
+        RequireStoreLayout(path);
+        Disk.CreateDirectory(MemberDirectoryOf(path));
+        var directory = new DataDirectory(path, walDirectory, AcquireLock(path));
         try
         {
             directory.OpenReserves();
@@ -118,13 +123,14 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    internal static void RequireOurs(string path)
+    internal static void RequireStoreLayout(string path)
     {
-        var member = MemberOf(path);
+        var member = MemberDirectoryOf(path);
         if (File.Exists(System.IO.Path.Combine(member, "snap", "db")))
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{path}: this is a data directory of etcd; give another --data-dir, and move the data with a snapshot"
+                $"{path}: this is an etcd data directory; specify a different --data-dir and migrate the data with a"
+                    + $" snapshot"
             );
         if (!Directory.Exists(member))
             return;
@@ -134,16 +140,17 @@ public sealed partial class DataDirectory : IDisposable
         if (foreign is not null)
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{foreign}: this does not belong into a data directory; move it away, or give another --data-dir"
+                $"{foreign}: unexpected file in the data directory; move it elsewhere or specify a different --data-dir"
             );
     }
 
     /// <summary>
-    /// Whether a member runs on the directory. It is not kept from starting: a shared lock is held for a moment.
+    /// Returns whether a running member is using the directory. The check takes a shared lock only briefly, so that it
+    /// does not prevent a member from starting.
     /// </summary>
     internal static bool IsLocked(string path)
     {
-        var file = System.IO.Path.Combine(MemberOf(path), "lock");
+        var file = System.IO.Path.Combine(MemberDirectoryOf(path), "lock");
         if (!File.Exists(file))
             return false;
         try
@@ -157,19 +164,19 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    static SafeFileHandle TakeLock(string path)
+    static SafeFileHandle AcquireLock(string path)
     {
-        var file = System.IO.Path.Combine(MemberOf(path), "lock");
+        var file = System.IO.Path.Combine(MemberDirectoryOf(path), "lock");
         try
         {
-            // FileShare.None takes an exclusive flock, which ends with the process, however it ends.
+            // FileShare.None takes an exclusive flock, which the kernel releases when the process exits for any reason.
             return File.OpenHandle(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (UnauthorizedAccessException e)
         {
             throw new StorageException(
-                $"{path}: the data directory cannot be written: {e.Message}; give its files to the user that"
-                    + " runs this member",
+                $"{path}: the data directory is not writable: {e.Message}; change the owner of its files to the user"
+                    + $" that runs this member",
                 e
             );
         }
@@ -177,21 +184,24 @@ public sealed partial class DataDirectory : IDisposable
         {
             throw new StorageException(
                 ExitCode.DataLocked,
-                $"{path}: another process uses this data directory; stop it, or give another --data-dir",
+                $"{path}: the data directory is in use by another process; stop that process or specify a different"
+                    + $" --data-dir",
                 e
             );
         }
         catch (IOException e)
         {
-            throw new StorageException($"{path}: the data directory cannot be written: {e.Message}", e);
+            throw new StorageException($"{path}: the data directory is not writable: {e.Message}", e);
         }
     }
 
     void OpenReserves()
     {
-        Reserves = Volume.Of(WalFolder).IsSameAs(Volume.Of(Member)) ? [new(Member)] : [new(Member), new(WalFolder)];
+        Reserves = Volume.ForPath(WalDirectory).IsSameAs(Volume.ForPath(Member))
+            ? [new(Member)]
+            : [new(Member), new(WalDirectory)];
         foreach (var reserve in Reserves)
-            reserve.MakeRoom(DiskReserve.StartupBytes);
+            reserve.EnsureFreeSpace(DiskReserve.StartupBytes);
     }
 
     void Inspect()
@@ -199,8 +209,8 @@ public sealed partial class DataDirectory : IDisposable
         var mode = File.GetUnixFileMode(Path);
         if ((mode & ~Disk.OwnerOnly) != UnixFileMode.None)
             notices.Add(
-                $"{Path}: others than the owner have access (mode {Convert.ToString((int)mode, 8)}); 0700 is"
-                    + " recommended"
+                $"{Path}: the directory is accessible to other users (mode {Convert.ToString((int)mode, 8)}); mode 0700"
+                    + $" is recommended"
             );
         foreach (var entry in Directory.EnumerateFileSystemEntries(Path))
         {
@@ -208,28 +218,30 @@ public sealed partial class DataDirectory : IDisposable
                 System.IO.Path.GetFileName(entry)
                 is not ("member" or "lost+found" or "debug.sock" or "fixtures" or DirectorySalvage.ReportName)
             )
-                notices.Add($"{entry}: this does not belong into a data directory");
+                notices.Add($"{entry}: unexpected file in the data directory");
         }
-        Identity = ReadIdentity(Path, WalFolder);
+        Identity = ReadIdentity(Path, WalDirectory);
         Peers = PeersFile.TryRead(Member);
     }
 
     /// <summary>
-    /// Opens log and state, finishes an install that a crash interrupted and removes what nobody needs. Throws when
-    /// they belong to somebody else, cannot be trusted, or are not all there.
+    /// Opens the WAL and the state, completes an interrupted snapshot installation, and removes unused directories.
     /// </summary>
-    /// <param name="describe">Reads what a state stands for. If given, log and state are checked against each other
-    /// (<see cref="BootRule"/>) before any file of the state is changed.</param>
+    /// <param name="readMetadata">
+    /// Reads the snapshot metadata of a state. If it is provided, <see cref="BootRule"/> checks the log against the
+    /// state before any state file is modified.
+    /// </param>
+    /// <exception cref="StorageException">The data belongs to another member, is corrupt or is incomplete.</exception>
     public OpenedStorage OpenStorage(
         DataOwner identity,
         WalOptions walOptions,
         RocksOptions rocksOptions,
-        Func<IKeyValueEngine, SnapshotMetadata>? describe = null
+        Func<IKeyValueEngine, SnapshotMetadata>? readMetadata = null
     )
     {
-        RequireSame(identity);
+        RequireSameOwner(identity);
         var (log, content) = WriteAheadLog.Open(
-            WalFolder,
+            WalDirectory,
             walOptions with
             {
                 Identity = new(identity.ClusterId, identity.Member.Value),
@@ -246,22 +258,22 @@ public sealed partial class DataDirectory : IDisposable
                     ExitCode.DataCorrupt,
                     $"{IdentityFile}: the file is missing, although the member has run before"
                 );
-            folders = StateDirectories.Open(StateFolder);
-            if (folders.FindComplete(content.Start.Index, content.Start.Term) is { } received)
-                folders.Use(received, new(content.Start.Index, content.Start.Term));
-            if (describe is not null && ReadPoint(folders.Current, describe) is var state)
-                BootRule.Decide(content, state.Index, state.Term, state.Config, folders.Installed);
-            folders.RemoveUnused();
+            directories = StateDirectories.Open(StateDirectory);
+            if (directories.FindComplete(content.Start.Index, content.Start.Term) is { } received)
+                directories.Activate(received, new(content.Start.Index, content.Start.Term));
+            if (readMetadata is not null && ReadMetadata(directories.Current, readMetadata) is var state)
+                BootRule.Decide(content, state.Index, state.Term, state.Config, directories.Installed);
+            directories.RemoveUnused();
             RepairIdentity();
             if (content.Notice is { } notice)
                 notices.Add(notice);
-            if (WalFiles.HasEtcd(WalFolder))
+            if (WalFiles.ContainsEtcdFiles(WalDirectory))
                 notices.Add(
-                    $"{WalFolder}: files of etcd's log are here, too, and are left alone; remove them when you"
-                        + " will not go back to etcd"
+                    $"{WalDirectory}: the directory also contains etcd WAL files, which are ignored; remove them if you"
+                        + $" do not plan to roll back to etcd"
                 );
-            var engine = RocksEngine.Open(folders.Current, rocksOptions with { Reserve = Reserves[0] });
-            return new(log, content, engine, folders.Installed);
+            var engine = RocksEngine.Open(directories.Current, rocksOptions with { Reserve = Reserves[0] });
+            return new(log, content, engine, directories.Installed);
         }
         catch
         {
@@ -270,53 +282,57 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    void RequireSame(DataOwner identity)
+    void RequireSameOwner(DataOwner identity)
     {
         if (Identity is not { } owner)
             return;
         if (owner != identity)
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{Path}: the data belongs to {owner}, this is {identity}; give the data directory of this"
-                    + " member, or an empty one"
+                $"{Path}: the data belongs to {owner}, but this is {identity}; specify this member's data directory or"
+                    + $" an empty one"
             );
-        if (HoldsLog(WalFolder))
+        if (ContainsLog(WalDirectory))
             return;
-        if (Peers?.WalDirectory is { } recorded && HoldsLog(recorded))
+        if (Peers?.WalDirectory is { } recorded && ContainsLog(recorded))
             throw new StorageException(
                 ExitCode.InvalidConfiguration,
-                $"{WalFolder}: the log is not here but in {recorded}; start the member with --wal-dir {recorded}"
+                $"{WalDirectory}: no WAL found; the WAL is in {recorded}, so start the member with --wal-dir {recorded}"
             );
-        throw HoldsLog(DefaultWalFolder)
+        throw ContainsLog(DefaultWalDirectory)
             ? new StorageException(
                 ExitCode.InvalidConfiguration,
-                $"{WalFolder}: the log is not here but in {DefaultWalFolder}; take --wal-dir away, or move the"
-                    + $" log: mkdir -p {WalFolder} && mv {DefaultWalFolder}/*.wal {WalFolder}/"
+                $"{WalDirectory}: no WAL found; the WAL is in {DefaultWalDirectory}, so remove --wal-dir or move the"
+                    + $" WAL: mkdir -p {WalDirectory} && mv {DefaultWalDirectory}/*.wal {WalDirectory}/"
             )
             : new StorageException(
                 ExitCode.DataCorrupt,
-                $"{WalFolder}: the log is missing, although the member has run before (check --wal-dir)"
+                $"{WalDirectory}: the WAL is missing, although the member has run before (check --wal-dir)"
             );
     }
 
-    static bool HoldsLog(string folder) => Disk.Exists(folder) && Segment.List(folder).Count > 0;
+    static bool ContainsLog(string directory) => Disk.Exists(directory) && Segment.List(directory).Count > 0;
 
-    /// <summary>Rewrites the small files that differ on disk from what this process knows. Returns what was wrong with
-    /// each. For a member that runs.</summary>
-    public IEnumerable<string> RepairSmallFiles(ScrubReader reader)
+    /// <summary>
+    /// Rewrites the metadata files whose content on disk differs from the values in memory, and returns a description
+    /// of each problem. Used while the member is running.
+    /// </summary>
+    public IEnumerable<string> RepairMetadataFiles(ScrubReader reader)
     {
         string?[] problems =
         [
             ChecksummedText.Repair(IdentityFile, IdentityLines(Identity!.Value), reader),
             RepairPeers(reader),
-            folders!.RepairPointer(reader),
+            directories!.RepairPointer(reader),
         ];
         return problems.OfType<string>();
     }
 
-    /// <summary>Sends, receives and installs snapshots of the state. After <see cref="OpenStorage"/>.</summary>
+    /// <summary>
+    /// The store that sends, receives and installs state snapshots. It is available after <see cref="OpenStorage"/>.
+    /// </summary>
     public SnapshotStore Snapshots =>
-        new(folders ?? throw new InvalidOperationException("the storage is not open"), Reserves[0]);
+        new(directories ?? throw new InvalidOperationException("the storage is not open"), Reserves[0]);
 
-    public void Dispose() => heldLock.Dispose();
+    public void Dispose() => lockHandle.Dispose();
 }

@@ -4,14 +4,13 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// A data directory as it lies on the disk, read without changing a byte; a member may run on it meanwhile. What cannot
-/// be read is a problem in words, the same that would keep
-/// a member from starting.
+/// A read-only view of a data directory, which may be in use by a running member. Read failures are collected instead
+/// of thrown, and have the same messages as the corresponding startup errors.
 /// </summary>
-/// <param name="Identity">Null: no member has begun here.</param>
-/// <param name="InUse">A member runs here.</param>
-/// <param name="LastWrite">When something was last written to the log; null where there is none.</param>
-/// <param name="State">What the engine has made durable; the log brings the rest.</param>
+/// <param name="Identity">The owner, or <c>null</c> if no member has been initialized in the directory.</param>
+/// <param name="InUse">Whether a running member is using the directory.</param>
+/// <param name="LastWrite">The time of the last write to the WAL, or <c>null</c> if the WAL does not exist.</param>
+/// <param name="State">The flushed state. Later changes are only in the WAL.</param>
 public sealed record InspectedDirectory(
     string Path,
     DataOwner? Identity,
@@ -23,32 +22,42 @@ public sealed record InspectedDirectory(
     IReadOnlyList<string> Problems
 ) : IDisposable
 {
-    /// <summary>A running member rolls its log and replaces files while they are read.</summary>
-    const int Tries = 5;
+    /// <summary>
+    /// The number of read attempts. Retries are needed because a running member rotates WAL segments and replaces
+    /// files.
+    /// </summary>
+    const int MaxAttempts = 5;
 
-    /// <summary>Whether the member knows other members, from which it can be rebuilt.</summary>
+    /// <summary>Whether the member has peers from which it can be rebuilt.</summary>
     public bool HasPeers => PeersFile.TryRead(System.IO.Path.Combine(Path, "member")) is { Peers.Count: > 0 };
 
     public required string WalDirectory { get; init; }
 
-    /// <summary>Why <see cref="Log"/> is null, unless there is no log.</summary>
+    /// <summary>
+    /// The error that prevented <see cref="Log"/> from being read, or <c>null</c> if the log was read or does not
+    /// exist.
+    /// </summary>
     public StorageException? LogError { get; init; }
 
-    /// <summary>Why <see cref="State"/> is null, unless there is no state.</summary>
+    /// <summary>
+    /// The error that prevented <see cref="State"/> from being read, or <c>null</c> if the state was read or does not
+    /// exist.
+    /// </summary>
     public StorageException? StateError { get; init; }
 
-    /// <summary>The directory to which an unfinished rebuild has moved the log, or null.</summary>
+    /// <summary>The directory to which an unfinished rebuild has moved the log, or <c>null</c>.</summary>
     public string? QuarantinedLog => QuarantineIn(WalDirectory);
 
-    /// <summary>The directory to which an unfinished rebuild has moved the state, or null.</summary>
+    /// <summary>The directory to which an unfinished rebuild has moved the state, or <c>null</c>.</summary>
     public string? QuarantinedState => QuarantineIn(System.IO.Path.Combine(Path, "member"));
 
-    /// <summary>The member has lost log entries that it acknowledged, and has not got them back yet.</summary>
+    /// <summary>Whether the member has lost log entries that it acknowledged and has not recovered them yet.</summary>
     public bool IsRecovering => Log is { HardState.Recovering: true };
 
     /// <summary>
-    /// Whether the member has peers, but holds at most the initial membership. Those entries are in term 1, which has
-    /// no leader. A restored member has the same log, but its state is not empty.
+    /// Returns whether the member has peers but has not received any data from the cluster. Its log then contains at
+    /// most the initial membership entries, which are in term 1, before the first leader election. A member that was
+    /// restored from a snapshot has the same log, but its state is not empty.
     /// </summary>
     /// <param name="state">The view of <see cref="State"/>.</param>
     public bool HasNoClusterData(StateView state) =>
@@ -62,43 +71,53 @@ public sealed record InspectedDirectory(
             ? path
             : null;
 
-    /// <exception cref="StorageException">There is no such directory, or it is none of a member.</exception>
-    public static InspectedDirectory Read(string path, string? walFolder = null)
+    /// <summary>Reads a data directory without modifying it.</summary>
+    /// <exception cref="StorageException">The directory does not exist or is not a member's data directory.</exception>
+    public static InspectedDirectory Read(string path, string? walDirectory = null)
     {
         path = System.IO.Path.GetFullPath(path);
         var member = System.IO.Path.Combine(path, "member");
         if (!Directory.Exists(path))
-            throw new StorageException($"{path}: there is no such directory; give the --data-dir of the member");
-        DataDirectory.RequireOurs(path);
-        var (identity, identityError) = Try(() => DataDirectory.ReadIdentity(path, walFolder));
-        walFolder ??= System.IO.Path.Combine(member, "wal");
-        var (log, logError) = Try(() => ReadLog(walFolder), Tries);
-        var (folders, foldersError) = Try(() => StateDirectories.Read(System.IO.Path.Combine(member, "state")));
-        (string? folder, InstalledSnapshot? installed) = (null, null);
-        if (folders is not null)
-            (folder, installed) = InUseAfterStart(folders, log);
-        var (state, stateError) = Try(() => folder is null ? null : RocksEngine.OpenReadOnly(folder, new()), Tries);
-        var lastWrite = WriteAheadLog.LastWriteIn(walFolder);
-        StorageException?[] errors = [identityError, logError, foldersError, stateError];
+            throw new StorageException($"{path}: no such directory; specify the member's --data-dir");
+        DataDirectory.RequireStoreLayout(path);
+        var (identity, identityError) = Try(() => DataDirectory.ReadIdentity(path, walDirectory));
+        walDirectory ??= System.IO.Path.Combine(member, "wal");
+        var (log, logError) = Try(() => ReadLog(walDirectory), MaxAttempts);
+        var (directories, directoriesError) = Try(() => StateDirectories.Read(System.IO.Path.Combine(member, "state")));
+        (string? directory, InstalledSnapshot? installed) = (null, null);
+        if (directories is not null)
+            (directory, installed) = EngineAtNextStartup(directories, log);
+        var (state, stateError) = Try(
+            () => directory is null ? null : RocksEngine.OpenReadOnly(directory, new()),
+            MaxAttempts
+        );
+        var lastWrite = WriteAheadLog.LastWriteIn(walDirectory);
+        StorageException?[] errors = [identityError, logError, directoriesError, stateError];
         List<string> problems = [.. errors.OfType<StorageException>().Select(error => error.Message)];
         return new(path, identity, DataDirectory.IsLocked(path), log, lastWrite, state, installed, problems)
         {
-            WalDirectory = walFolder,
+            WalDirectory = walDirectory,
             LogError = logError,
-            StateError = foldersError ?? stateError,
+            StateError = directoriesError ?? stateError,
         };
     }
 
-    static WalContent? ReadLog(string folder) =>
-        Directory.Exists(folder) ? WalRecovery.Read(folder, default)?.Content : null;
+    static WalContent? ReadLog(string directory) =>
+        Directory.Exists(directory) ? WalRecovery.Read(directory, default)?.Content : null;
 
-    /// <summary>A snapshot that has come as a whole is put in use by the next start.</summary>
-    static (string Folder, InstalledSnapshot? Installed) InUseAfterStart(StateDirectories folders, WalContent? log) =>
-        log is not null && folders.FindComplete(log.Start.Index, log.Start.Term) is { } received
+    /// <summary>
+    /// Returns the engine directory that the next startup would use. This is a fully received snapshot if startup would
+    /// activate one, and otherwise the current directory.
+    /// </summary>
+    static (string DirectoryPath, InstalledSnapshot? Installed) EngineAtNextStartup(
+        StateDirectories directories,
+        WalContent? log
+    ) =>
+        log is not null && directories.FindComplete(log.Start.Index, log.Start.Term) is { } received
             ? (received, new(log.Start.Index, log.Start.Term))
-            : (folders.Current, folders.Installed);
+            : (directories.Current, directories.Installed);
 
-    static (T? Value, StorageException? Error) Try<T>(Func<T?> read, int tries = 1)
+    static (T? Value, StorageException? Error) Try<T>(Func<T?> read, int attempts = 1)
     {
         try
         {
@@ -106,7 +125,7 @@ public sealed record InspectedDirectory(
         }
         catch (StorageException exception)
         {
-            return tries > 1 ? Try(read, tries - 1) : (default, exception);
+            return attempts > 1 ? Try(read, attempts - 1) : (default, exception);
         }
     }
 

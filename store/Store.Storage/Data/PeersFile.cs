@@ -6,20 +6,22 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// What a member needs in order to be rebuilt when its other files are corrupt: a second copy of its identity, and the
-/// addresses of its peers.
+/// Stores a second copy of the member's identity and the addresses of its peers, so that the member can be rebuilt if
+/// its other files are corrupt.
 /// <code>
-/// format 1
-/// cluster cdf818194e3a8c32
-/// member 8e9e05c52164694d
-/// applied 1200
-/// wal /mnt/wal
-/// peer 91bc3c398fb3c146 voter http://10.0.0.2:2380
-/// crc32c 1f2e3d4c
+///   format 1
+///   cluster cdf818194e3a8c32
+///   member 8e9e05c52164694d
+///   applied 1200
+///   wal /mnt/wal
+///   peer 91bc3c398fb3c146 voter http://10.0.0.2:2380
+///   crc32c 1f2e3d4c
 /// </code>
 /// </summary>
-/// <param name="Applied">The index of the state that the peers were read from; zero if they come from flags.</param>
-/// <param name="WalDirectory">The value of --wal-dir; null for the default.</param>
+/// <param name="Applied">
+/// The applied index of the state that the peers were read from, or zero if they come from flags.
+/// </param>
+/// <param name="WalDirectory">The value of --wal-dir, or <c>null</c> for the default.</param>
 /// <param name="Peers">All other members.</param>
 public sealed record PeersFile(
     DataOwner Owner,
@@ -32,10 +34,13 @@ public sealed record PeersFile(
 
     internal static string PathIn(string memberDirectory) => Path.Combine(memberDirectory, "peers");
 
-    /// <summary>Null when the file is missing or corrupt. It only holds copies, and the member rewrites it.</summary>
+    /// <summary>
+    /// Reads the file, or returns <c>null</c> if it is missing or corrupt. Neither case is an error, because the file
+    /// contains only redundant data and the member rewrites it.
+    /// </summary>
     internal static PeersFile? TryRead(string memberDirectory)
     {
-        if (Disk.UnlessCorrupt(() => ChecksummedText.Read(PathIn(memberDirectory))) is not { } lines)
+        if (Disk.ReadOrDefaultIfCorrupt(() => ChecksummedText.Read(PathIn(memberDirectory))) is not { } lines)
             return null;
         lines.RequireFormat(Format);
         return new(

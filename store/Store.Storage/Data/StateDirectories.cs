@@ -5,13 +5,13 @@ using Store.Raft;
 namespace Store.Storage;
 
 /// <summary>
-/// The folders under member/state. One of the engine folders is in use: the file "current" names it, and replacing that
-/// file is the one step that installs a received snapshot, so a crash finds the old state or the new one.
+/// Manages the directories under member/state. The file "current" names the active engine directory. Atomically
+/// replacing that file installs a received snapshot, so a crash leaves either the old state or the new one.
 /// <code>
-/// current                "folder engine-00000002", and "installed 500 3" when it came from a snapshot (index, term)
-/// engine-00000002/       in use
-/// engine-00000003/       being received; complete once it holds its "snapshot" file
-/// outgoing-00000001/     a checkpoint that is being sent; of no value after a restart
+///   current              name of the active directory, and "installed INDEX TERM" if it came from a snapshot
+///   engine-00000002/     active
+///   engine-00000003/     being received; complete once it contains a "snapshot" file
+///   outgoing-00000001/   checkpoint that is being sent; obsolete after a restart
 /// </code>
 /// </summary>
 sealed class StateDirectories
@@ -20,66 +20,68 @@ sealed class StateDirectories
     const string EnginePrefix = "engine-";
     const string OutgoingPrefix = "outgoing-";
 
-    readonly string folder;
+    readonly string directory;
     readonly Lock gate = new();
     ulong lastNumber;
 
-    StateDirectories(string folder, string current, InstalledSnapshot? installed)
+    StateDirectories(string directory, string current, InstalledSnapshot? installed)
     {
-        this.folder = folder;
+        this.directory = directory;
         Current = current;
         Installed = installed;
-        lastNumber = Directory.EnumerateDirectories(folder).Append(current).Select(NumberOf).Max();
+        lastNumber = Directory.EnumerateDirectories(directory).Append(current).Select(NumberOf).Max();
     }
 
-    /// <summary>The engine folder in use; it need not exist yet.</summary>
+    /// <summary>The active engine directory, which may not exist yet.</summary>
     internal string Current { get; private set; }
 
-    /// <summary>The snapshot that the engine in use came from; null when it grew from nothing.</summary>
+    /// <summary>The snapshot that the active engine came from, or <c>null</c> if the engine started empty.</summary>
     internal InstalledSnapshot? Installed { get; private set; }
 
-    static string CurrentFileOf(string folder) => Path.Combine(folder, "current");
+    static string CurrentFileOf(string directory) => Path.Combine(directory, "current");
 
-    internal static StateDirectories Open(string folder)
+    internal static StateDirectories Open(string directory)
     {
-        Disk.CreateFolder(folder);
-        if (Read(folder) is { } folders)
-            return folders;
-        // Without the pointer there must be no state but what a first start was making: which folder was in use
-        // cannot be guessed.
-        var engines = Directory.GetDirectories(folder, EnginePrefix + "*");
+        Disk.CreateDirectory(directory);
+        if (Read(directory) is { } directories)
+            return directories;
+        // The pointer file is written before the first engine directory is created. If engine directories exist but the
+        // pointer file is missing, the active directory cannot be determined.
+        var engines = Directory.GetDirectories(directory, EnginePrefix + "*");
         if (engines.Length > 0)
             throw new StorageException(
                 ExitCode.DataCorrupt,
-                $"{CurrentFileOf(folder)}: the file is missing, although the directory contains a state"
+                $"{CurrentFileOf(directory)}: the file is missing, although the directory contains a database"
             );
-        var first = Path.Combine(folder, EnginePrefix + "00000001");
-        Point(folder, first, null);
-        return new(folder, first, null);
+        var first = Path.Combine(directory, EnginePrefix + "00000001");
+        WritePointer(directory, first, null);
+        return new(directory, first, null);
     }
 
-    /// <summary>Changes nothing. Null where no engine is in use yet.</summary>
-    internal static StateDirectories? Read(string folder)
+    /// <summary>
+    /// Reads the pointer file without modifying anything. Returns <c>null</c> if no engine is active yet.
+    /// </summary>
+    internal static StateDirectories? Read(string directory)
     {
-        if (!Directory.Exists(folder) || ChecksummedText.Read(CurrentFileOf(folder)) is not { } lines)
+        if (!Directory.Exists(directory) || ChecksummedText.Read(CurrentFileOf(directory)) is not { } lines)
             return null;
         lines.RequireFormat(Format);
         InstalledSnapshot? installed = null;
         if (lines.TextOrNull("installed")?.Split(' ') is [var index, var term])
             installed = new(new(lines.Parse(index)), new(lines.Parse(term)));
-        return new(folder, Path.Combine(folder, lines.FileName(lines.Text("folder"))), installed);
+        return new(directory, Path.Combine(directory, lines.FileName(lines.Text("directory"))), installed);
     }
 
     internal string NewEngine() => Next(EnginePrefix);
 
     internal string NewOutgoing() => Next(OutgoingPrefix);
 
-    /// <summary>From here on the folder is the one in use, durably.</summary>
-    internal void Use(string engine, InstalledSnapshot installed)
+    /// <summary>Durably makes the given directory the active engine.</summary>
+    internal void Activate(string engine, InstalledSnapshot installed)
     {
         lock (gate)
         {
-            Point(folder, engine, installed);
+            WritePointer(directory, engine, installed);
             (Current, Installed) = (engine, installed);
         }
     }
@@ -88,25 +90,25 @@ sealed class StateDirectories
     internal string? RepairPointer(ScrubReader reader)
     {
         lock (gate)
-            return ChecksummedText.Repair(CurrentFileOf(folder), PointerLines(Current, Installed), reader);
+            return ChecksummedText.Repair(CurrentFileOf(directory), PointerLines(Current, Installed), reader);
     }
 
     /// <summary>
-    /// The received snapshot at which the log already starts, if a crash came before it was put in use. There is none
-    /// if the state in use comes from that snapshot or a later one: another directory that names the point is then a
-    /// replaced state, which has changed since it was received.
+    /// Finds a received snapshot that was not activated because of a crash, although the WAL had already been reset to
+    /// it. Returns <c>null</c> if the active state comes from that snapshot or a later one. In that case, another
+    /// directory with the same index can only be an old state that has been modified since it was received.
     /// </summary>
     internal string? FindComplete(LogIndex index, Term term) =>
         Installed?.Index >= index
             ? null
             : Directory
-                .GetDirectories(folder, EnginePrefix + "*")
+                .GetDirectories(directory, EnginePrefix + "*")
                 .FirstOrDefault(engine => engine != Current && SnapshotManifest.IsComplete(engine, index, term));
 
-    /// <summary>Removes everything that is not in use. Only before anything is received or sent.</summary>
+    /// <summary>Removes all inactive directories. Must be called before any snapshot is sent or received.</summary>
     internal void RemoveUnused()
     {
-        foreach (var unused in Directory.GetDirectories(folder).Where(path => path != Current))
+        foreach (var unused in Directory.GetDirectories(directory).Where(path => path != Current))
             Remove(unused);
     }
 
@@ -116,7 +118,7 @@ sealed class StateDirectories
     string Next(string prefix)
     {
         lock (gate)
-            return Path.Combine(folder, prefix + (++lastNumber).ToString("d8", CultureInfo.InvariantCulture));
+            return Path.Combine(directory, prefix + (++lastNumber).ToString("d8", CultureInfo.InvariantCulture));
     }
 
     static ulong NumberOf(string path) =>
@@ -129,17 +131,17 @@ sealed class StateDirectories
             ? number
             : 0;
 
-    static void Point(string folder, string engine, InstalledSnapshot? installed) =>
-        ChecksummedText.Write(CurrentFileOf(folder), PointerLines(engine, installed));
+    static void WritePointer(string directory, string engine, InstalledSnapshot? installed) =>
+        ChecksummedText.Write(CurrentFileOf(directory), PointerLines(engine, installed));
 
     static List<(string, string)> PointerLines(string engine, InstalledSnapshot? installed)
     {
-        List<(string, string)> lines = [("format", $"{Format}"), ("folder", Path.GetFileName(engine))];
+        List<(string, string)> lines = [("format", $"{Format}"), ("directory", Path.GetFileName(engine))];
         if (installed is { } from)
             lines.Add(("installed", $"{from.Index} {from.Term}"));
         return lines;
     }
 }
 
-/// <summary>The point that an installed snapshot stands for.</summary>
+/// <summary>The log index and term of an installed snapshot.</summary>
 public readonly record struct InstalledSnapshot(LogIndex Index, Term Term);

@@ -4,87 +4,93 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// A file of chunks, each prefixed with its length and CRC-32C (4 bytes each, little-endian), which is replaced
-/// atomically. Each CRC is salted with the previous one, so a misplaced or stale chunk is rejected.
+/// Reads and atomically replaces a file of chunks. Each chunk is prefixed with its length and CRC-32C (4 bytes each,
+/// little-endian). Each CRC is salted with the CRC of the previous chunk, so a misplaced or stale chunk is rejected.
 /// </summary>
 static class ChunkFile
 {
     internal const string FileName = "index";
     internal const int HeaderBytes = 8;
 
-    /// <summary>So much is made durable at a time: the log shares the disk, and its next write would wait for all that
-    /// the kernel holds back.</summary>
-    const int SyncedBytes = 8 << 20;
+    /// <summary>
+    /// The number of bytes written between syncs. Frequent syncs are needed because the WAL is on the same disk, and a
+    /// WAL sync would have to wait for all dirty pages of this file.
+    /// </summary>
+    const int SyncIntervalBytes = 8 << 20;
 
-    /// <summary>The file may take this share of what is free, and no more: the log needs the rest.</summary>
-    const int ShareOfFree = 4;
+    /// <summary>
+    /// The file may use at most the free disk space divided by this value. The remaining space is left for the WAL.
+    /// </summary>
+    const int FreeSpaceDivisor = 4;
 
-    internal static void Write(string folder, IEnumerable<ReadOnlyMemory<byte>> pieces)
+    internal static void Write(string directory, IEnumerable<ReadOnlyMemory<byte>> chunks)
     {
-        var path = Path.Combine(folder, FileName);
-        var draft = path + ".tmp";
+        var path = Path.Combine(directory, FileName);
+        var tempPath = path + ".tmp";
         try
         {
-            Disk.Try(path, "cannot be written", () => WriteDraft(draft, pieces));
-            Disk.Rename(draft, path);
+            Disk.Try(path, "cannot be written", () => WriteTempFile(tempPath, chunks));
+            Disk.Rename(tempPath, path);
         }
         catch (StorageException)
         {
-            // On a full disk the draft has taken what others need.
-            File.Delete(draft);
+            // Delete the temporary file because it may have filled the disk.
+            File.Delete(tempPath);
             throw;
         }
     }
 
-    static void WriteDraft(string draft, IEnumerable<ReadOnlyMemory<byte>> pieces)
+    static void WriteTempFile(string tempPath, IEnumerable<ReadOnlyMemory<byte>> chunks)
     {
-        using var file = new FileStream(draft, FileMode.Create, FileAccess.Write, FileShare.Read, Disk.CallBytesMax);
+        using var file = new FileStream(tempPath, FileMode.Create, FileAccess.Write, FileShare.Read, Disk.MaxCallBytes);
         Span<byte> header = stackalloc byte[HeaderBytes];
         var (unsynced, crc) = (0L, 0U);
-        var free = Volume.Of(draft).FreeBytes;
-        foreach (var piece in pieces)
+        var free = Volume.ForPath(tempPath).FreeBytes;
+        foreach (var chunk in chunks)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(header, piece.Length);
-            crc = Crc32C.Compute(salt: crc, piece.Span);
+            BinaryPrimitives.WriteInt32LittleEndian(header, chunk.Length);
+            crc = Crc32C.Compute(salt: crc, chunk.Span);
             BinaryPrimitives.WriteUInt32LittleEndian(header[4..], crc);
             file.Write(header);
-            file.Write(piece.Span);
-            unsynced += HeaderBytes + piece.Length;
-            if (file.Position > free / ShareOfFree)
-                throw new IOException($"it would take more than a quarter of the {free >> 20} MiB that are free");
-            if (unsynced < SyncedBytes)
+            file.Write(chunk.Span);
+            unsynced += HeaderBytes + chunk.Length;
+            if (file.Position > free / FreeSpaceDivisor)
+                throw new IOException($"the file would use more than a quarter of the {free >> 20} MiB of free space");
+            if (unsynced < SyncIntervalBytes)
                 continue;
             file.Flush();
-            Disk.DataSync(file.SafeFileHandle, draft);
+            Disk.DataSync(file.SafeFileHandle, tempPath);
             unsynced = 0;
         }
         file.Flush();
-        Disk.DataSync(file.SafeFileHandle, draft);
+        Disk.DataSync(file.SafeFileHandle, tempPath);
     }
 
-    internal static IEnumerable<byte[]> Read(string folder)
+    internal static IEnumerable<byte[]> Read(string directory)
     {
-        var path = Path.Combine(folder, FileName);
+        var path = Path.Combine(directory, FileName);
         if (!File.Exists(path))
             yield break;
-        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, Disk.CallBytesMax);
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, Disk.MaxCallBytes);
         var (header, crc) = (new byte[HeaderBytes], 0U);
         while (TryFill(file, header))
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(header);
             if (length < 0 || length > file.Length - file.Position)
                 yield break;
-            var piece = GC.AllocateUninitializedArray<byte>(length);
-            if (!TryFill(file, piece))
+            var chunk = GC.AllocateUninitializedArray<byte>(length);
+            if (!TryFill(file, chunk))
                 yield break;
-            crc = Crc32C.Compute(salt: crc, piece);
+            crc = Crc32C.Compute(salt: crc, chunk);
             if (crc != BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4)))
                 yield break;
-            yield return piece;
+            yield return chunk;
         }
     }
 
-    /// <summary>A bad sector ends the pieces, as a checksum mismatch does.</summary>
+    /// <summary>
+    /// Tries to fill the buffer. An unreadable sector ends the chunk sequence, just like a checksum mismatch.
+    /// </summary>
     static bool TryFill(FileStream file, byte[] buffer)
     {
         try

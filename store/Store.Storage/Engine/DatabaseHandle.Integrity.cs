@@ -6,7 +6,7 @@ namespace Store.Storage;
 
 sealed unsafe partial class DatabaseHandle
 {
-    /// <summary>The files of the current version, without flushing.</summary>
+    /// <summary>Lists the files of the current database version without flushing.</summary>
     internal List<StateFile> Files()
     {
         var options = rocksdb_livefiles_storage_info_options_create();
@@ -27,13 +27,16 @@ sealed unsafe partial class DatabaseHandle
     {
         var name = Marshal.PtrToStringUTF8(rocksdb_livefiles_storage_info_relative_filename(list, index))!;
         var function = Marshal.PtrToStringUTF8(rocksdb_livefiles_storage_info_file_checksum_func_name(list, index));
-        // Four raw bytes, not a C string.
+        // The checksum is four raw bytes, not a C string.
         var checksum = rocksdb_livefiles_storage_info_file_checksum(list, index);
         uint? crc = function == "FileChecksumCrc32c" ? BinaryPrimitives.ReadUInt32BigEndian(new(checksum, 4)) : null;
         return new(name, (long)rocksdb_livefiles_storage_info_size(list, index), crc);
     }
 
-    /// <summary>While compactions are paused, RocksDB does not stall writes for their sake.</summary>
+    /// <summary>
+    /// Pauses or resumes automatic compactions. While they are paused, RocksDB does not stall writes for a compaction
+    /// backlog.
+    /// </summary>
     internal void PauseCompactions(bool paused)
     {
         foreach (var family in Families)
@@ -51,7 +54,10 @@ sealed unsafe partial class DatabaseHandle
         }
     }
 
-    /// <summary>The next change after the MANIFEST has reached this size starts a new one.</summary>
+    /// <summary>
+    /// Sets the maximum MANIFEST size. Once the MANIFEST reaches this size, RocksDB starts a new file with the next
+    /// change.
+    /// </summary>
     internal void LimitManifest(long bytes)
     {
         nint error = 0;

@@ -3,36 +3,42 @@ using System.Text;
 namespace Store.Storage;
 
 /// <summary>
-/// Whether an engine is known to be corrupt. Every finding ends here, from any thread. The first one is recorded in the
-/// file "corrupt" in the engine's directory, so it survives a restart and disappears with the replaced state.
+/// Tracks whether a storage engine is known to be corrupt. Any thread can report corruption. The first report is
+/// recorded in a file named "corrupt" in the engine's directory. The report therefore survives a restart and is removed
+/// when the state is replaced.
 /// </summary>
-/// <remarks>Compactions are paused meanwhile. They would fail on the corrupt file again and again, until RocksDB stalls
-/// writes because they are behind.</remarks>
-sealed class EngineCorruption(string directory, Action<string>? found)
+/// <remarks>
+/// Compactions are paused while the engine is corrupt. Otherwise they would fail repeatedly on the corrupt file, and
+/// RocksDB would eventually stall writes because of the compaction backlog.
+/// </remarks>
+sealed class EngineCorruption(string directory, Action<string>? onCorruption)
 {
     internal const string MarkerName = "corrupt";
 
     readonly Lock gate = new();
     volatile string? reason;
-    long findings;
+    long reportCount;
     DatabaseHandle? database;
 
-    /// <summary>Updates run in order on the thread pool: the finder may be the consensus thread or RocksDB's.</summary>
+    /// <summary>
+    /// The chain of pending updates. They run in order on the thread pool because a report can come from the Raft
+    /// thread or a RocksDB thread.
+    /// </summary>
     Task updating = Task.CompletedTask;
 
     internal bool IsCorrupt => reason is not null;
 
-    /// <summary>Increases with every report.</summary>
-    internal long Findings => Interlocked.Read(ref findings);
+    /// <summary>The number of corruption reports so far.</summary>
+    internal long ReportCount => Interlocked.Read(ref reportCount);
 
     string MarkerPath => Path.Combine(directory, MarkerName);
 
-    /// <summary>Starts to record findings for a database that was opened for writing.</summary>
+    /// <summary>Starts persisting corruption reports for a database that was opened for writing.</summary>
     internal void Attach(DatabaseHandle opened)
     {
         if (File.Exists(MarkerPath))
             Report(
-                $"{directory}: corruption was detected before the last restart; the file '{MarkerName}' has details"
+                $"{directory}: corruption was detected before the last restart; see the file '{MarkerName}' for details"
             );
         lock (gate)
         {
@@ -46,29 +52,31 @@ sealed class EngineCorruption(string directory, Action<string>? found)
     {
         lock (gate)
         {
-            Interlocked.Increment(ref findings);
+            Interlocked.Increment(ref reportCount);
             if (IsCorrupt)
                 return;
             reason = problem;
             ScheduleUpdate();
         }
-        found?.Invoke(problem);
+        onCorruption?.Invoke(problem);
     }
 
-    /// <summary>All files were verified. Has no effect if there was a report after <see cref="Findings"/> had this
-    /// value.</summary>
-    internal void Withdraw(long findingsBefore)
+    /// <summary>
+    /// Clears the corrupt status after all files have been verified. Has no effect if <see cref="ReportCount"/> has
+    /// changed since the caller read <paramref name="reportCountBefore"/>.
+    /// </summary>
+    internal void Clear(long reportCountBefore)
     {
         lock (gate)
         {
-            if (!IsCorrupt || findings != findingsBefore)
+            if (!IsCorrupt || reportCount != reportCountBefore)
                 return;
             reason = null;
             ScheduleUpdate();
         }
     }
 
-    /// <summary>Waits until the finding is recorded. Later ones are not.</summary>
+    /// <summary>Waits until pending corruption reports have been persisted. Later reports are not persisted.</summary>
     internal void Detach()
     {
         lock (gate)
@@ -85,19 +93,21 @@ sealed class EngineCorruption(string directory, Action<string>? found)
     void Update(DatabaseHandle target)
     {
         var problem = reason;
-        TryTo(() =>
+        IgnoreDiskErrors(() =>
         {
             if (problem is null)
                 File.Delete(MarkerPath);
             else if (!File.Exists(MarkerPath))
                 Disk.WriteAtomically(MarkerPath, Encoding.UTF8.GetBytes(problem + "\n"));
         });
-        TryTo(() => target.PauseCompactions(problem is not null));
+        IgnoreDiskErrors(() => target.PauseCompactions(problem is not null));
     }
 
-    /// <summary>The disk may reject this too. The finding stays in memory, and the scrubber repeats it after a
-    /// restart.</summary>
-    static void TryTo(Action update)
+    /// <summary>
+    /// Runs an update and ignores disk errors. The report stays in memory, and the scrubber detects the corruption
+    /// again after a restart.
+    /// </summary>
+    static void IgnoreDiskErrors(Action update)
     {
         try
         {

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Store.Storage;
 
-/// <content>File checksums, background errors and options that change at run time.</content>
+/// <content>Declares the functions for file checksums, background errors and runtime options.</content>
 static unsafe partial class RocksApi
 {
     [LibraryImport(Library)]

@@ -2,20 +2,21 @@ using System.Runtime.InteropServices;
 
 namespace Store.Storage;
 
-/// <summary>An error that RocksDB reported, with its own text.</summary>
+/// <summary>An error reported by RocksDB, with its original message.</summary>
 sealed class RocksException(string message) : Exception(message);
 
 /// <summary>
-/// The functions of RocksDB's C interface that the store uses, under their own names (rocksdb/c.h). They are declared
-/// here because the RocksDB package builds its bindings with Reflection.Emit, which Native AOT does not have. The
-/// package brings the native library. Functions with an <c>error</c> parameter want zero there and leave a text when
-/// they fail: see <see cref="Check"/>.
+/// Declares the functions of the RocksDB C API (rocksdb/c.h) that the store uses. The RocksDB package supplies the
+/// native library, but its bindings require Reflection.Emit, which Native AOT does not support. An <c>error</c>
+/// parameter must be initialized to zero and receives a message on failure. See <see cref="Check"/>.
 /// </summary>
 static unsafe partial class RocksApi
 {
     const string Library = "rocksdb";
 
-    /// <summary>Throws <see cref="RocksException"/> if the last call left an error, and frees its text.</summary>
+    /// <summary>
+    /// Throws a <see cref="RocksException"/> if the last call returned an error, and frees the native message.
+    /// </summary>
     internal static void Check(nint error)
     {
         if (error == 0)
@@ -75,12 +76,12 @@ static unsafe partial class RocksApi
     [LibraryImport(Library)]
     internal static partial void rocksdb_cache_destroy(nint cache);
 
-    // The database
+    // Database
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint rocksdb_open_column_families(
         nint options,
-        string folder,
+        string directory,
         int count,
         string[] names,
         nint[] familyOptions,
@@ -91,7 +92,7 @@ static unsafe partial class RocksApi
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint rocksdb_open_for_read_only_column_families(
         nint options,
-        string folder,
+        string directory,
         int count,
         string[] names,
         nint[] familyOptions,
@@ -100,7 +101,10 @@ static unsafe partial class RocksApi
         ref nint error
     );
 
-    /// <param name="start">Null pointers: everything.</param>
+    /// <summary>Compacts a key range.</summary>
+    /// <param name="start">
+    /// The first key. Pass null pointers for both bounds to compact the whole column family.
+    /// </param>
     [LibraryImport(Library)]
     internal static partial void rocksdb_compact_range_cf(
         nint database,
@@ -144,7 +148,7 @@ static unsafe partial class RocksApi
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void rocksdb_checkpoint_create(
         nint checkpoint,
-        string folder,
+        string directory,
         ulong logSizeForFlush,
         ref nint error
     );

@@ -9,74 +9,85 @@ public sealed record RocksOptions
     public long MemtableBytes { get; init; } = 32 << 20;
     public long BlockCacheBytes { get; init; } = 32 << 20;
 
-    /// <summary>Released as needed before flushes and compactions.</summary>
+    /// <summary>The disk reserve, which is released as needed before flushes and compactions.</summary>
     public DiskReserve? Reserve { get; init; }
 
-    /// <summary>Told how long each <see cref="RocksEngine.Write"/> took, on the caller's thread.</summary>
+    /// <summary>
+    /// A callback that receives the duration of each <see cref="RocksEngine.Write"/> on the calling thread.
+    /// </summary>
     public Action<TimeSpan>? Committed { get; init; }
 
-    /// <summary>Told how long each <see cref="RocksEngine.Flush"/> took, on the caller's thread.</summary>
+    /// <summary>
+    /// A callback that receives the duration of each <see cref="RocksEngine.Flush"/> on the calling thread.
+    /// </summary>
     public Action<TimeSpan>? Flushed { get; init; }
 
-    /// <summary>Receives the first finding of corruption, on the thread that made it.</summary>
+    /// <summary>
+    /// A callback that receives the first corruption report on the thread that detected the corruption.
+    /// </summary>
     public Action<string>? Corrupted { get; init; }
 }
 
 /// <summary>
-/// The state in RocksDB: its own log is off, all tables flush together. A crash therefore loses a suffix of
-/// the writes and never part of one, and the Raft log brings the suffix back. Every method but <see cref="Write"/> may
-/// be called beside any other.
+/// Stores the state in RocksDB. RocksDB's own WAL is disabled, and all tables are flushed atomically. A crash can
+/// therefore lose the most recent writes, but never leaves a write partially applied. The lost writes are replayed from
+/// the Raft log. All methods except <see cref="Write"/> can be called concurrently.
 /// </summary>
 public sealed class RocksEngine : IKeyValueEngine, IDisposable
 {
-    readonly string folder;
+    readonly string directory;
     readonly RocksOptions options;
     readonly DatabaseHandle database;
     readonly BatchHandle native;
 
-    /// <summary>A checkpoint must not get pieces that were saved after it: they would be ahead of its rows.</summary>
-    readonly Lock saving = new();
+    /// <summary>
+    /// Prevents the key index from being saved while a checkpoint is created, so that the index in a checkpoint is
+    /// never newer than its rows.
+    /// </summary>
+    readonly Lock saveLock = new();
 
-    RocksEngine(string folder, RocksOptions options, DatabaseHandle database, EngineCorruption corruption)
+    RocksEngine(string directory, RocksOptions options, DatabaseHandle database, EngineCorruption corruption)
     {
         Corruption = corruption;
-        this.folder = folder;
+        this.directory = directory;
         this.options = options;
         this.database = database;
         native = new(database);
     }
 
-    /// <summary>Opens or creates the state in the folder. Throws <see cref="StorageException"/> when it is damaged,
-    /// locked or of a newer version.</summary>
-    public static RocksEngine Open(string folder, RocksOptions options)
+    /// <summary>Opens or creates the state in a directory.</summary>
+    /// <exception cref="StorageException">The state is corrupt, locked or from a newer version.</exception>
+    public static RocksEngine Open(string directory, RocksOptions options)
     {
-        Disk.CreateFolder(folder);
-        return Open(folder, options, readOnly: false);
+        Disk.CreateDirectory(directory);
+        return Open(directory, options, readOnly: false);
     }
 
-    /// <summary>What the folder holds durably, beside a process that may be writing to it.</summary>
-    public static RocksEngine OpenReadOnly(string folder, RocksOptions options) =>
-        Open(folder, options, readOnly: true);
+    /// <summary>
+    /// Opens the flushed state in read-only mode. Another process may be writing to the directory at the same time.
+    /// </summary>
+    public static RocksEngine OpenReadOnly(string directory, RocksOptions options) =>
+        Open(directory, options, readOnly: true);
 
-    static RocksEngine Open(string folder, RocksOptions options, bool readOnly)
+    static RocksEngine Open(string directory, RocksOptions options, bool readOnly)
     {
         try
         {
-            var corruption = new EngineCorruption(folder, options.Corrupted);
-            var database = DatabaseHandle.Open(folder, options, readOnly, corruption);
+            var corruption = new EngineCorruption(directory, options.Corrupted);
+            var database = DatabaseHandle.Open(directory, options, readOnly, corruption);
             if (!readOnly)
                 corruption.Attach(database);
-            return new(folder, options, database, corruption);
+            return new(directory, options, database, corruption);
         }
         catch (RocksException e)
         {
-            throw Describe(folder, "the state cannot be opened", e);
+            throw Describe(directory, "the database cannot be opened", e);
         }
         catch (DllNotFoundException e)
         {
             throw new StorageException(
-                "librocksdb.so cannot be loaded; it must lie beside the program, as in the folder that `make"
-                    + " build` fills",
+                "cannot load librocksdb.so; it must be in the same directory as the executable, as in the output of"
+                    + " `make build`",
                 e
             );
         }
@@ -86,20 +97,23 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
 
     internal EngineCorruption Corruption { get; }
 
-    internal string DirectoryPath => folder;
+    internal string DirectoryPath => directory;
 
-    /// <summary>The files that hold the state now. A compaction may delete them at any time.</summary>
+    /// <summary>Lists the files that currently make up the state. A compaction may delete them at any time.</summary>
     internal List<StateFile> Files()
     {
         List<StateFile> files = [];
-        Run(folder, "the files of the state cannot be listed", () => files = database.Files());
+        Run(directory, "the database files cannot be listed", () => files = database.Files());
         return files;
     }
 
-    /// <summary>Writes a new MANIFEST and CURRENT from memory. Blocks; safe beside writers.</summary>
-    internal void RewriteManifest() => Run(folder, "the MANIFEST cannot be rewritten", () =>
+    /// <summary>
+    /// Writes new MANIFEST and CURRENT files from memory. Blocks, but is safe to call concurrently with writes.
+    /// </summary>
+    internal void RewriteManifest() => Run(directory, "the MANIFEST cannot be rewritten", () =>
         {
-            // RocksDB starts a new MANIFEST only to record a change. Flushing the deletion of an unused key is one.
+            // RocksDB starts a new MANIFEST only when it records a change. Force a change by deleting an unused key and
+            // flushing.
             database.LimitManifest(1);
             var change = new EngineBatch();
             change.Delete(Table.Meta, [byte.MaxValue]);
@@ -107,10 +121,12 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
             batch.Add(change.Operations[0]);
             batch.Write();
             database.Flush();
-            database.LimitManifest(RocksSettings.ManifestBytesMax);
+            database.LimitManifest(RocksSettings.MaxManifestBytes);
         });
 
-    /// <summary>Gives back to the disk what deleted rows still take. Blocks; safe beside readers and writers.</summary>
+    /// <summary>
+    /// Reclaims the disk space of deleted rows. Blocks, but is safe to call concurrently with reads and writes.
+    /// </summary>
     public void Compact()
     {
         Flush();
@@ -130,7 +146,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         }
         catch (RocksException e)
         {
-            throw Failed(folder, "the state cannot be written", e);
+            throw Failed(directory, "the database cannot be written", e);
         }
         native.Clear(batch.SizeBytes);
         options.Committed?.Invoke(Stopwatch.GetElapsedTime(started));
@@ -142,19 +158,19 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         return Get(database.ReadOptions, table, key);
     }
 
-    byte[]? Get(ReadOptionsHandle how, Table table, ReadOnlySpan<byte> key)
+    byte[]? Get(ReadOptionsHandle readOptions, Table table, ReadOnlySpan<byte> key)
     {
         try
         {
-            return database.Get(how, table, key);
+            return database.Get(readOptions, table, key);
         }
         catch (RocksException e)
         {
-            throw Failed(folder, $"table {RocksSettings.NameOf(table)} cannot be read", e);
+            throw Failed(directory, $"table {RocksSettings.NameOf(table)} cannot be read", e);
         }
     }
 
-    /// <summary>As of the moment at which the enumeration begins.</summary>
+    /// <summary>Scans a consistent view of the table as of the start of the enumeration.</summary>
     public IEnumerable<EngineRow> Scan(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte>? to) =>
         Scan(null, table, from, to);
 
@@ -176,23 +192,23 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
 
     IEnumerable<byte[]?> Values(SnapshotHandle snapshot, Table table, IEnumerable<byte[]> keys)
     {
-        // To look for a row costs as much as so many steps.
-        const int stepsMax = 32;
+        // A seek costs about as much as this many iterator steps.
+        const int maxSteps = 32;
         using var iterator = new IteratorHandle(database, snapshot, table, null);
-        var steps = stepsMax;
+        var steps = maxSteps;
         foreach (var key in keys)
         {
-            while (steps < stepsMax && HasRow(iterator, table) && iterator.CompareKey(key) < 0)
+            while (steps < maxSteps && HasRow(iterator, table) && iterator.CompareKey(key) < 0)
             {
                 iterator.Next();
                 steps++;
             }
-            if (steps == stepsMax)
+            if (steps == maxSteps)
                 iterator.Seek(key);
-            var isThere = HasRow(iterator, table);
-            yield return isThere && iterator.CompareKey(key) == 0 ? iterator.Value() : null;
-            // Behind the last row there is nothing to step to.
-            steps = isThere ? 0 : stepsMax;
+            var hasRow = HasRow(iterator, table);
+            yield return hasRow && iterator.CompareKey(key) == 0 ? iterator.Value() : null;
+            // An exhausted iterator cannot step forward, so force a seek for the next key.
+            steps = hasRow ? 0 : maxSteps;
         }
     }
 
@@ -204,20 +220,20 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         }
         catch (RocksException e)
         {
-            throw Failed(folder, $"table {RocksSettings.NameOf(table)} cannot be read", e);
+            throw Failed(directory, $"table {RocksSettings.NameOf(table)} cannot be read", e);
         }
     }
 
-    public IEngineSnapshot Snapshot() => new Frozen(this);
+    public IEngineSnapshot Snapshot() => new EngineSnapshot(this);
 
-    public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces)
+    public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks)
     {
         using var use = database.Use();
-        lock (saving)
-            ChunkFile.Write(folder, pieces);
+        lock (saveLock)
+            ChunkFile.Write(directory, chunks);
     }
 
-    public IEnumerable<byte[]> Saved() => ChunkFile.Read(folder);
+    public IEnumerable<byte[]> ReadSaved() => ChunkFile.Read(directory);
 
     /// <summary>Whether a flush or a compaction is running.</summary>
     public bool IsBusy
@@ -238,28 +254,32 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         }
     }
 
-    /// <summary>Makes everything written before the call durable, all tables as of one moment. Blocks; safe beside
-    /// writers.</summary>
+    /// <summary>
+    /// Makes all earlier writes durable, atomically across all tables. Blocks, but is safe to call concurrently with
+    /// writes.
+    /// </summary>
     public void Flush()
     {
         var started = Stopwatch.GetTimestamp();
-        Run(folder, "the state cannot be made durable", database.Flush);
+        Run(directory, "the database cannot be flushed to disk", database.Flush);
         options.Flushed?.Invoke(Stopwatch.GetElapsedTime(started));
     }
 
-    /// <summary>A consistent copy by hard links in a new folder of the same file system, flushed first. Blocks; safe
-    /// beside writers.</summary>
+    /// <summary>
+    /// Flushes the state and creates a consistent hard-linked copy in a new directory on the same file system. Blocks,
+    /// but is safe to call concurrently with writes.
+    /// </summary>
     public void Checkpoint(string target)
     {
-        using var unchanged = saving.EnterScope();
+        using var scope = saveLock.EnterScope();
         Flush();
-        Run(target, "a copy of the state cannot be made", () => database.Checkpoint(target));
-        // Without it the copy is whole, too: its first start only takes longer.
-        _ = LibC.Link(Path.Combine(folder, ChunkFile.FileName), Path.Combine(target, ChunkFile.FileName));
+        Run(target, "a database checkpoint cannot be created", () => database.Checkpoint(target));
+        // The saved index is optional. Without it, the copy is still complete but takes longer to open the first time.
+        _ = LibC.Link(Path.Combine(directory, ChunkFile.FileName), Path.Combine(target, ChunkFile.FileName));
     }
 
-    /// <summary>Keeps the database open during the operation, and translates its errors.</summary>
-    void Run(string path, string what, Action operation)
+    /// <summary>Runs an operation while keeping the database open, and translates its errors.</summary>
+    void Run(string path, string description, Action operation)
     {
         using var use = database.Use();
         try
@@ -268,20 +288,20 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         }
         catch (RocksException e)
         {
-            throw Failed(path, what, e);
+            throw Failed(path, description, e);
         }
     }
 
-    StorageException Failed(string path, string what, RocksException e)
+    StorageException Failed(string path, string description, RocksException e)
     {
-        var failure = Describe(path, what, e);
+        var failure = Describe(path, description, e);
         if (failure.IsCorruption)
-            Corruption.Report($"{what}: {e.Message.TrimEnd()}");
+            Corruption.Report($"{description}: {e.Message.TrimEnd()}");
         return failure;
     }
 
-    static StorageException Describe(string path, string what, RocksException e) =>
-        new($"{path}: {what}: {e.Message.TrimEnd()}; {Advice(StorageFaults.Classify(e))}", e)
+    static StorageException Describe(string path, string description, RocksException e) =>
+        new($"{path}: {description}: {e.Message.TrimEnd()}; {Advice(StorageFaults.Classify(e))}", e)
         {
             IsCorruption = StorageFaults.IsUnreadable(e),
         };
@@ -289,32 +309,36 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
     static string Advice(ExitCode code) =>
         code switch
         {
-            ExitCode.DiskFull => "free space on the disk and start the member again",
-            ExitCode.PermissionDenied => "give the files to the user that runs this member",
-            ExitCode.DataLocked => "another process uses this data directory; stop it first",
-            ExitCode.DataIncompatible => "start the version of the program that wrote it",
-            ExitCode.DataCorrupt => "the state is corrupt",
-            _ => "check the disk and the kernel log, then start the member again",
+            ExitCode.DiskFull => "free up disk space and restart the member",
+            ExitCode.PermissionDenied => "change the owner of the files to the user that runs this member",
+            ExitCode.DataLocked => "the data directory is in use by another process; stop that process first",
+            ExitCode.DataIncompatible => "run the version that wrote the data",
+            ExitCode.DataCorrupt => "the database is corrupt",
+            _ => "check the disk and the kernel log, then restart the member",
         };
 
-    /// <summary>Closes, and deletes the folder, once the last running read has ended: for a state that was
-    /// replaced.</summary>
+    /// <summary>
+    /// Closes the engine and deletes its directory after the last active read completes. Used for a state that has been
+    /// replaced.
+    /// </summary>
     public void Discard()
     {
         database.Closed = () =>
         {
-            // What cannot be deleted now is removed on the next start.
+            // Files that cannot be deleted now are removed at the next startup.
             try
             {
-                Directory.Delete(folder, recursive: true);
+                Directory.Delete(directory, recursive: true);
             }
             catch (IOException) { }
         };
         Dispose();
     }
 
-    /// <summary>Closes once the last running read has ended. RocksDB flushes what is in memory then; what it cannot,
-    /// the log brings back.</summary>
+    /// <summary>
+    /// Closes the engine after the last active read completes. RocksDB then flushes its memtables, and any writes that
+    /// it fails to flush are replayed from the Raft log.
+    /// </summary>
     public void Dispose()
     {
         Corruption.Detach();
@@ -322,7 +346,7 @@ public sealed class RocksEngine : IKeyValueEngine, IDisposable
         native.Dispose();
     }
 
-    sealed class Frozen(RocksEngine engine) : IEngineSnapshot
+    sealed class EngineSnapshot(RocksEngine engine) : IEngineSnapshot
     {
         readonly SnapshotHandle snapshot = new(engine.database);
 

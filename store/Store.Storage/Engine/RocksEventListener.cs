@@ -3,13 +3,19 @@ using static Store.Storage.RocksApi;
 
 namespace Store.Storage;
 
-/// <summary>Receives the events of RocksDB's background jobs, on their threads.</summary>
-/// <param name="corruption">Weak, because it references the database, whose finalizer frees this listener.</param>
+/// <summary>Receives events from RocksDB's background jobs on their threads.</summary>
+/// <param name="corruption">
+/// The corruption tracker. The reference is weak because the tracker references the database, whose finalizer frees
+/// this listener.
+/// </param>
 sealed unsafe class RocksEventListener(DiskReserve? reserve, WeakReference<EngineCorruption> corruption)
 {
     const uint ReasonCompaction = 1;
 
-    /// <summary>The options, and the database that is opened with them, own the listener.</summary>
+    /// <summary>
+    /// Adds the listener to the RocksDB options. The options and any database opened with them take ownership of the
+    /// listener.
+    /// </summary>
     internal void AddTo(nint options)
     {
         // RocksDB calls every callback without checking for null.
@@ -31,8 +37,10 @@ sealed unsafe class RocksEventListener(DiskReserve? reserve, WeakReference<Engin
         rocksdb_options_add_eventlistener(options, listener);
     }
 
-    /// <summary>Releases disk reserve in advance: after a failed flush, RocksDB rejects all writes.</summary>
-    void MakeRoom(int eighths) => reserve?.MakeRoom(reserve.Layout.ReserveBytes / 8 * eighths);
+    /// <summary>
+    /// Releases part of the disk reserve in advance, because RocksDB rejects all writes after a failed flush.
+    /// </summary>
+    void ReleaseReserve(int eighths) => reserve?.EnsureFreeSpace(reserve.Layout.ReserveBytes / 8 * eighths);
 
     void Report(string problem)
     {
@@ -40,16 +48,19 @@ sealed unsafe class RocksEventListener(DiskReserve? reserve, WeakReference<Engin
             target.Report($"a background job failed: {problem.TrimEnd()}");
     }
 
-    static RocksEventListener Of(nint state) => (RocksEventListener)GCHandle.FromIntPtr(state).Target!;
+    static RocksEventListener FromHandle(nint state) => (RocksEventListener)GCHandle.FromIntPtr(state).Target!;
 
     [UnmanagedCallersOnly]
-    static void OnFlush(nint state) => Of(state).MakeRoom(eighths: 3);
+    static void OnFlush(nint state) => FromHandle(state).ReleaseReserve(eighths: 3);
 
     [UnmanagedCallersOnly]
-    static void OnCompaction(nint state) => Of(state).MakeRoom(eighths: 6);
+    static void OnCompaction(nint state) => FromHandle(state).ReleaseReserve(eighths: 6);
 
-    /// <summary>RocksDB rejects all writes after a failed compaction. That is suppressed if the cause is a corrupt
-    /// input: the compaction has changed nothing, and new writes are as safe as before.</summary>
+    /// <summary>
+    /// Handles a RocksDB background error. RocksDB normally rejects all writes after a failed compaction. This handler
+    /// suppresses the error if an input file was corrupt, because the compaction changed nothing and new writes are
+    /// still safe.
+    /// </summary>
     [UnmanagedCallersOnly]
     static void OnError(nint state, uint reason, nint status)
     {
@@ -59,7 +70,7 @@ sealed unsafe class RocksEventListener(DiskReserve? reserve, WeakReference<Engin
         rocksdb_free(error);
         if (text is null || !StorageFaults.IsUnreadable(text))
             return;
-        Of(state).Report(text);
+        FromHandle(state).Report(text);
         if (reason == ReasonCompaction)
             rocksdb_reset_status(status);
     }

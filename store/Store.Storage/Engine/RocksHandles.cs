@@ -5,23 +5,26 @@ using static Store.Storage.RocksApi;
 
 namespace Store.Storage;
 
-/// <summary>A native object that others may hold on to: it is freed when its owner and everybody who uses it have let
-/// go, or by the finalizer.</summary>
+/// <summary>
+/// A reference-counted native object. It is freed when its owner and all users have released it, or by the finalizer.
+/// </summary>
 abstract class NativeHandle() : SafeHandle(0, ownsHandle: true)
 {
     public sealed override bool IsInvalid => handle == 0;
 
-    /// <summary>Keeps the object alive until the lease is disposed of. Throws <see cref="ObjectDisposedException"/>
-    /// once the owner has closed it.</summary>
+    /// <summary>Keeps the object alive until the returned lease is disposed.</summary>
+    /// <exception cref="ObjectDisposedException">The owner has already closed the object.</exception>
     internal Lease Use()
     {
-        Hold();
+        AddRef();
         return new(this);
     }
 
-    /// <summary>Like <see cref="Use"/>, to be ended by <see cref="SafeHandle.DangerousRelease"/>: for handles that live
-    /// on another one.</summary>
-    internal void Hold()
+    /// <summary>
+    /// Adds a reference that must be released with <see cref="SafeHandle.DangerousRelease"/>. Used by handles that
+    /// depend on this one.
+    /// </summary>
+    internal void AddRef()
     {
         var taken = false;
         DangerousAddRef(ref taken);
@@ -36,8 +39,8 @@ abstract class NativeHandle() : SafeHandle(0, ownsHandle: true)
 }
 
 /// <summary>
-/// The open database. Iterators, snapshots and running reads hold it, so that closing the engine under a reader ends
-/// with the reader's <see cref="ObjectDisposedException"/> or after its last row, never in freed memory.
+/// An open database. Iterators, snapshots and active reads keep a reference to it. If the engine is closed during a
+/// read, the read either completes or throws <see cref="ObjectDisposedException"/> and never accesses freed memory.
 /// </summary>
 sealed unsafe partial class DatabaseHandle : NativeHandle
 {
@@ -49,20 +52,30 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
         SetHandle(database);
     }
 
-    /// <summary>For reads of the newest state. They are freed with the database, which a reader may hold after the
-    /// engine was disposed of.</summary>
+    /// <summary>
+    /// The options for reading the latest state. They are freed together with the database, because a reader may still
+    /// be using both after the engine is disposed.
+    /// </summary>
     internal ReadOptionsHandle ReadOptions { get; } = new(snapshot: 0);
 
-    /// <summary>Called after the database was closed.</summary>
+    /// <summary>A callback that is invoked after the database has been closed.</summary>
     internal Action? Closed { get; set; }
 
     /// <summary>The column families of the tables.</summary>
     ReadOnlySpan<nint> Families => families.AsSpan(1);
 
-    /// <param name="readOnly">What was durable at that moment. Takes no lock and writes nothing.</param>
-    internal static DatabaseHandle Open(string folder, RocksOptions options, bool readOnly, EngineCorruption corruption)
+    /// <summary>Opens the database.</summary>
+    /// <param name="readOnly">
+    /// Whether to open only the data flushed so far, without taking a lock or writing any files.
+    /// </param>
+    internal static DatabaseHandle Open(
+        string directory,
+        RocksOptions options,
+        bool readOnly,
+        EngineCorruption corruption
+    )
     {
-        using var settings = new RocksSettings(options, DiskLayout.Of(folder));
+        using var settings = new RocksSettings(options, DiskLayout.ForPath(directory));
         new RocksEventListener(options.Reserve, new(corruption)).AddTo(settings.Database);
         var names = RocksSettings.Names;
         var families = new nint[names.Length];
@@ -70,7 +83,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
         var database = readOnly
             ? rocksdb_open_for_read_only_column_families(
                 settings.Database,
-                folder,
+                directory,
                 names.Length,
                 names,
                 settings.Families,
@@ -80,7 +93,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
             )
             : rocksdb_open_column_families(
                 settings.Database,
-                folder,
+                directory,
                 names.Length,
                 names,
                 settings.Families,
@@ -91,7 +104,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
         return new(database, families);
     }
 
-    /// <summary>Rewrites what holds deleted rows. Blocks; others read and write meanwhile.</summary>
+    /// <summary>Rewrites the files that contain deleted rows. Blocks, but allows concurrent reads and writes.</summary>
     internal void Compact()
     {
         foreach (var family in Families)
@@ -102,7 +115,7 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
 
     internal nint FamilyOf(Table table) => families[(int)table + 1];
 
-    /// <summary>The sum of a property over all tables, such as "rocksdb.live-sst-files-size".</summary>
+    /// <summary>Returns the sum of a property, such as "rocksdb.live-sst-files-size", over all tables.</summary>
     internal long Sum(string property)
     {
         var sum = 0L;
@@ -128,24 +141,31 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
         Check(error);
     }
 
-    /// <summary>Copies the database into a new folder by hard links.</summary>
-    internal void Checkpoint(string folder)
+    /// <summary>Creates a hard-linked copy of the database in a new directory.</summary>
+    internal void Checkpoint(string directory)
     {
         nint error = 0;
         var checkpoint = rocksdb_checkpoint_object_create(handle, ref error);
         Check(error);
-        rocksdb_checkpoint_create(checkpoint, folder, 0, ref error);
+        rocksdb_checkpoint_create(checkpoint, directory, 0, ref error);
         rocksdb_checkpoint_object_destroy(checkpoint);
         Check(error);
     }
 
-    /// <summary>The value, copied once; null when there is none.</summary>
-    internal byte[]? Get(ReadOptionsHandle how, Table table, ReadOnlySpan<byte> key)
+    /// <summary>Returns a copy of the value, or <c>null</c> if the key does not exist.</summary>
+    internal byte[]? Get(ReadOptionsHandle readOptions, Table table, ReadOnlySpan<byte> key)
     {
         nint pinned;
         nint error = 0;
         fixed (byte* start = key)
-            pinned = rocksdb_get_pinned_cf(handle, how.Pointer, FamilyOf(table), start, (nuint)key.Length, ref error);
+            pinned = rocksdb_get_pinned_cf(
+                handle,
+                readOptions.Pointer,
+                FamilyOf(table),
+                start,
+                (nuint)key.Length,
+                ref error
+            );
         Check(error);
         if (pinned == 0)
             return null;
@@ -166,7 +186,9 @@ sealed unsafe partial class DatabaseHandle : NativeHandle
     }
 }
 
-/// <summary>Read options: checksums verified, at a snapshot or (zero) at the newest state.</summary>
+/// <summary>
+/// Read options that verify checksums and read from a snapshot, or from the latest state if the snapshot is zero.
+/// </summary>
 sealed class ReadOptionsHandle : NativeHandle
 {
     internal ReadOptionsHandle(nint snapshot)
@@ -176,7 +198,7 @@ sealed class ReadOptionsHandle : NativeHandle
         if (snapshot == 0)
             return;
         rocksdb_readoptions_set_snapshot(handle, snapshot);
-        // Whoever reads all of a snapshot reads it once: it would push out of the cache what requests need.
+        // Snapshot scans read each block once, so caching those blocks would only evict blocks that requests need.
         rocksdb_readoptions_set_fill_cache(handle, 0);
     }
 
@@ -187,10 +209,10 @@ sealed class ReadOptionsHandle : NativeHandle
     }
 }
 
-/// <summary>Writes on their way into the database, without its log.</summary>
+/// <summary>A native write batch, which is written with RocksDB's WAL disabled.</summary>
 sealed unsafe class BatchHandle : NativeHandle
 {
-    const long KeptBytesMax = 4 << 20;
+    const long MaxRetainedBytes = 4 << 20;
 
     readonly DatabaseHandle database;
     readonly nint options = rocksdb_writeoptions_create();
@@ -227,11 +249,11 @@ sealed unsafe class BatchHandle : NativeHandle
         Check(error);
     }
 
-    /// <summary>Empties it; the memory of a large one is given back.</summary>
+    /// <summary>Clears the batch and releases its memory if it was large.</summary>
     internal void Clear(long usedBytes)
     {
         rocksdb_writebatch_clear(handle);
-        if (usedBytes <= KeptBytesMax)
+        if (usedBytes <= MaxRetainedBytes)
             return;
         rocksdb_writebatch_destroy(handle);
         SetHandle(rocksdb_writebatch_create());
@@ -251,7 +273,7 @@ sealed class SnapshotHandle : NativeHandle
 
     internal SnapshotHandle(DatabaseHandle database)
     {
-        database.Hold();
+        database.AddRef();
         this.database = database;
         SetHandle(rocksdb_create_snapshot(database.Pointer));
         ReadOptions = new(handle);
@@ -268,8 +290,10 @@ sealed class SnapshotHandle : NativeHandle
     }
 }
 
-/// <summary>An iterator with everything native that must live as long as it: its options, and the upper bound they
-/// point to.</summary>
+/// <summary>
+/// A RocksDB iterator, together with the native read options and upper bound that must stay allocated while the
+/// iterator exists.
+/// </summary>
 sealed unsafe class IteratorHandle : NativeHandle
 {
     readonly DatabaseHandle database;
@@ -279,9 +303,9 @@ sealed unsafe class IteratorHandle : NativeHandle
 
     internal IteratorHandle(DatabaseHandle database, SnapshotHandle? snapshot, Table table, ReadOnlyMemory<byte>? to)
     {
-        snapshot?.Hold();
+        snapshot?.AddRef();
         this.snapshot = snapshot;
-        database.Hold();
+        database.AddRef();
         this.database = database;
         options = new(snapshot?.Pointer ?? 0);
         if (to is { } bound)
@@ -301,8 +325,10 @@ sealed unsafe class IteratorHandle : NativeHandle
 
     internal void Next() => rocksdb_iter_next(handle);
 
-    /// <summary>False at the end. Throws when the iterator stopped because of an error: a block that fails its checksum
-    /// must not look like the end.</summary>
+    /// <summary>
+    /// Returns <c>false</c> at the end of the range. Throws if the iterator stopped because of an error, so that a
+    /// checksum failure is not mistaken for the end.
+    /// </summary>
     internal bool HasRow()
     {
         if (rocksdb_iter_valid(handle) != 0)
@@ -313,7 +339,7 @@ sealed unsafe class IteratorHandle : NativeHandle
         return false;
     }
 
-    /// <summary>Of the row that it stands on.</summary>
+    /// <summary>Compares the key of the current row with another key.</summary>
     internal int CompareKey(ReadOnlySpan<byte> other)
     {
         var key = rocksdb_iter_key(handle, out var length);

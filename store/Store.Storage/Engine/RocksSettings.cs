@@ -4,17 +4,19 @@ using static Store.Storage.RocksApi;
 namespace Store.Storage;
 
 /// <summary>
-/// How RocksDB is set up, as native options that opening a database copies. Sized for members with a few hundred MiB:
-/// the newest values live in the state machine, not here.
+/// The native RocksDB options, which are copied when a database is opened. They are sized for members with a few
+/// hundred MiB of memory, because the state machine caches the latest values itself.
 /// </summary>
 sealed class RocksSettings : IDisposable
 {
-    internal const int ManifestBytesMax = 4 << 20;
+    internal const int MaxManifestBytes = 4 << 20;
     const string Uncompressed = "kNoCompression";
     const string Lz4 = "kLZ4Compression";
 
-    /// <summary>Column families: the one that RocksDB insists on, which stays empty, then one for each
-    /// <see cref="Table"/>. The names stand on disk.</summary>
+    /// <summary>
+    /// The column family names: RocksDB's mandatory default family, which stays empty, and one family per
+    /// <see cref="Table"/>. The names are persisted and must not change.
+    /// </summary>
     internal static readonly string[] Names = ["default", "revisions", "meta"];
 
     readonly nint cache;
@@ -40,33 +42,34 @@ sealed class RocksSettings : IDisposable
             bytes_per_sync=1M;
             atomic_flush=true;
             max_background_jobs=2;
-            max_manifest_file_size={ManifestBytesMax};
+            max_manifest_file_size={MaxManifestBytes};
             manifest_preallocation_size=64K;
             """
         );
-        // The MANIFEST then has a checksum of each whole SST file, which snapshots and the scrubber verify.
+        // Record a checksum of each SST file in the MANIFEST. Snapshot transfers and the scrubber verify files against
+        // these checksums.
         var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
         rocksdb_options_set_file_checksum_gen_factory(Database, checksums);
         rocksdb_file_checksum_gen_factory_destroy(checksums);
         Families =
         [
             Family(64 << 10, 4 << 10, Uncompressed),
-            // Revisions are written in order of their keys: larger blocks compress better, and their index stays small.
+            // Revisions are written in key order, so larger blocks compress better and keep the index small.
             Family(memtableBytes, 8 << 10, Lz4),
-            // Each batch rewrites a few rows here. With half of the memory this table is never the one that causes a
-            // flush.
+            // Each batch rewrites only a few metadata rows, so a memtable of half the usual size is enough: this table
+            // never triggers a flush.
             Family(memtableBytes / 2, 4 << 10, Uncompressed),
         ];
     }
 
     internal nint Database { get; }
 
-    /// <summary>In the order of <see cref="Names"/>.</summary>
+    /// <summary>The column family options, in the order of <see cref="Names"/>.</summary>
     internal nint[] Families { get; }
 
     nint Family(long memtableBytes, int blockBytes, string compression)
     {
-        // A compaction writes its output before it deletes its input, so it must fit into the disk reserve.
+        // A compaction writes its output before it deletes its input, so the output must fit into the disk reserve.
         var options = Parse(
             $"""
             write_buffer_size={memtableBytes};
@@ -88,7 +91,9 @@ sealed class RocksSettings : IDisposable
         return options;
     }
 
-    /// <summary>The defaults, overridden by settings in the syntax of RocksDB's OPTIONS file.</summary>
+    /// <summary>
+    /// Creates default options and applies overrides written in the syntax of RocksDB's OPTIONS file.
+    /// </summary>
     static nint Parse(string settings)
     {
         var options = rocksdb_options_create();

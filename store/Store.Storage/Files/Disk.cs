@@ -4,45 +4,55 @@ using Store.Protocol;
 
 namespace Store.Storage;
 
-/// <summary>Durable file operations; every failure becomes a <see cref="StorageException"/> that names the file and the
-/// cause.</summary>
+/// <summary>
+/// Provides durable file operations. Every failure is thrown as a <see cref="StorageException"/> that identifies the
+/// file and the cause.
+/// </summary>
 static class Disk
 {
     /// <summary>
-    /// Many bytes are written and read in calls of this length: some kernels let nobody else have the processor during
-    /// one, and copying 16 MiB takes 5 ms, in which a member beside it answers nobody.
+    /// The maximum number of bytes per read or write system call. Some kernels do not preempt these calls. Copying 16
+    /// MiB in one call takes 5 ms and would block any other member on the same CPU for that time.
     /// </summary>
-    internal const int CallBytesMax = 128 << 10;
+    internal const int MaxCallBytes = 128 << 10;
 
-    /// <summary>Called before each file operation of the current flow, so that tests can simulate a crash
-    /// there.</summary>
+    /// <summary>
+    /// A hook that runs before each file operation in the current async flow, so that tests can simulate a crash at
+    /// that point.
+    /// </summary>
     internal static readonly AsyncLocal<Action?> BeforeOperation = new();
 
-    /// <summary>Makes what was written to the file durable. A failure is final: the kernel may have dropped the pages,
-    /// so trying again proves nothing.</summary>
+    /// <summary>
+    /// Flushes the file's data to stable storage. A failure must not be retried: the kernel may have dropped the dirty
+    /// pages, so a later success would not prove durability.
+    /// </summary>
     internal static void DataSync(SafeFileHandle file, string path)
     {
         BeforeOperation.Value?.Invoke();
         while (LibC.DataSync(file) != 0)
             if (Marshal.GetLastPInvokeError() != LibC.Interrupted)
-                throw Failed(path, "cannot be made durable (fdatasync)");
+                throw CreateErrnoException(path, "fdatasync failed");
     }
 
-    /// <summary>Makes the names in a folder durable: after a create, a rename or a delete.</summary>
-    internal static void SyncFolder(string folder)
+    /// <summary>
+    /// Flushes a directory's entries to stable storage. Required after creating, renaming or deleting a file.
+    /// </summary>
+    internal static void SyncDirectory(string directory)
     {
         BeforeOperation.Value?.Invoke();
-        var descriptor = LibC.Open(folder, LibC.OpenForReading);
+        var descriptor = LibC.Open(directory, LibC.OpenForReading);
         if (descriptor < 0)
-            throw Failed(folder, "cannot be opened");
+            throw CreateErrnoException(directory, "cannot be opened");
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         while (LibC.Sync(descriptor) != 0)
             if (Marshal.GetLastPInvokeError() != LibC.Interrupted)
-                throw Failed(folder, "its list of files cannot be made durable (fsync)");
+                throw CreateErrnoException(directory, "fsync of the directory failed");
     }
 
-    /// <summary>Runs an operation on the path, with .NET's exceptions turned into ours.</summary>
-    internal static T Try<T>(string path, string what, Func<T> operation)
+    /// <summary>
+    /// Runs a file operation and converts I/O and permission exceptions to <see cref="StorageException"/>.
+    /// </summary>
+    internal static T Try<T>(string path, string failure, Func<T> operation)
     {
         BeforeOperation.Value?.Invoke();
         try
@@ -51,17 +61,17 @@ static class Disk
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageException($"{path}: {what}: {e.Message}", e);
+            throw new StorageException($"{path}: {failure}: {e.Message}", e);
         }
     }
 
-    internal static void Try(string path, string what, Action operation) => Try(path, what, () =>
+    internal static void Try(string path, string failure, Action operation) => Try(path, failure, () =>
         {
             operation();
             return 0;
         });
 
-    /// <summary>Reads a file of a member. EIO means a bad sector, and counts as corruption.</summary>
+    /// <summary>Reads one of a member's files. EIO indicates a bad sector and is treated as corruption.</summary>
     internal static T TryRead<T>(string path, Func<T> read)
     {
         try
@@ -74,8 +84,10 @@ static class Disk
         }
     }
 
-    /// <summary>Returns the default value if the data is corrupt. Other failures are thrown.</summary>
-    internal static T? UnlessCorrupt<T>(Func<T> read)
+    /// <summary>
+    /// Runs the read and returns the default value if the data is corrupt. Other failures are propagated.
+    /// </summary>
+    internal static T? ReadOrDefaultIfCorrupt<T>(Func<T> read)
     {
         try
         {
@@ -87,18 +99,18 @@ static class Disk
         }
     }
 
-    /// <summary>Puts the file in place as a whole: a crash leaves the old content or the new one.</summary>
+    /// <summary>Writes a file atomically, so that a crash leaves either the old or the new content.</summary>
     internal static void WriteAtomically(string path, ReadOnlyMemory<byte> content)
     {
-        var draft = path + ".tmp";
+        var temporaryPath = path + ".tmp";
         Try(path, "cannot be written", () =>
         {
-            using var file = File.OpenHandle(draft, FileMode.Create, FileAccess.Write);
-            for (var at = 0; at < content.Length; at += CallBytesMax)
-                RandomAccess.Write(file, content.Span.Slice(at, Math.Min(CallBytesMax, content.Length - at)), at);
-            DataSync(file, draft);
+            using var file = File.OpenHandle(temporaryPath, FileMode.Create, FileAccess.Write);
+            for (var at = 0; at < content.Length; at += MaxCallBytes)
+                RandomAccess.Write(file, content.Span.Slice(at, Math.Min(MaxCallBytes, content.Length - at)), at);
+            DataSync(file, temporaryPath);
         });
-        Rename(draft, path);
+        Rename(temporaryPath, path);
     }
 
     internal static byte[] Read(string path)
@@ -107,41 +119,50 @@ static class Disk
         var content = new byte[RandomAccess.GetLength(file)];
         for (var at = 0; at < content.Length; )
         {
-            var count = RandomAccess.Read(file, content.AsSpan(at, Math.Min(CallBytesMax, content.Length - at)), at);
+            var count = RandomAccess.Read(file, content.AsSpan(at, Math.Min(MaxCallBytes, content.Length - at)), at);
             if (count == 0)
-                throw new EndOfStreamException($"{path} became shorter while it was read");
+                throw new EndOfStreamException($"{path} was truncated while it was being read");
             at += count;
         }
         return content;
     }
 
-    /// <summary>Renames within one file system, over what is there, and makes the new name durable.</summary>
+    /// <summary>
+    /// Renames a file within one file system, replacing any existing destination, and makes the rename durable.
+    /// </summary>
     internal static void Rename(string from, string to)
     {
-        Try(to, "cannot be put in place", () => File.Move(from, to, overwrite: true));
-        SyncFolder(Path.GetDirectoryName(to)!);
+        Try(to, "cannot rename the file to this path", () => File.Move(from, to, overwrite: true));
+        SyncDirectory(Path.GetDirectoryName(to)!);
     }
 
-    /// <summary>Gives a file another name within its folder, durably, unless something has that name: of many who do so
-    /// at the same moment one succeeds.</summary>
-    /// <remarks>.NET's own move looks first and renames then, and what comes in between is overwritten. File systems
-    /// without hard links (FAT, some of networks) get that move.</remarks>
+    /// <summary>
+    /// Durably renames a file within its directory unless the destination exists. If several callers race for the same
+    /// name, exactly one succeeds.
+    /// </summary>
+    /// <remarks>
+    /// <c>File.Move</c> checks for the destination and then renames, so it can overwrite a file that is created in
+    /// between. It is used only as a fallback on file systems without hard links, such as FAT and some network file
+    /// systems.
+    /// </remarks>
     internal static bool TryRenameNew(string from, string to)
     {
         if (LibC.Link(from, to) != 0)
         {
             if (Marshal.GetLastPInvokeError() == LibC.AlreadyExists || File.Exists(to))
                 return false;
-            Try(to, "cannot be put in place", () => File.Move(from, to, overwrite: false));
+            Try(to, "cannot rename the file to this path", () => File.Move(from, to, overwrite: false));
         }
         File.Delete(from);
-        SyncFolder(Path.GetDirectoryName(to)!);
+        SyncDirectory(Path.GetDirectoryName(to)!);
         return true;
     }
 
-    /// <summary>Unlike <see cref="Path.Exists"/>, this throws when the path cannot be examined: a denied or failed
-    /// lookup must not be mistaken for lost data.</summary>
-    internal static bool Exists(string path) => Try(path, "cannot be examined", () =>
+    /// <summary>
+    /// Returns whether the path exists. Unlike <see cref="Path.Exists"/>, this method throws if the lookup fails or is
+    /// denied, because such a failure must not be mistaken for lost data.
+    /// </summary>
+    internal static bool Exists(string path) => Try(path, "cannot be accessed", () =>
         {
             try
             {
@@ -154,21 +175,21 @@ static class Disk
             }
         });
 
-    /// <summary>Creates a folder that only its owner may enter, as etcd does.</summary>
-    internal static void CreateFolder(string folder)
+    /// <summary>Creates a directory that only its owner can access, as etcd does.</summary>
+    internal static void CreateDirectory(string directory)
     {
-        if (Directory.Exists(folder))
+        if (Directory.Exists(directory))
             return;
-        Try(folder, "cannot be created", () => Directory.CreateDirectory(folder, OwnerOnly));
-        if (Path.GetDirectoryName(Path.GetFullPath(folder)) is { } parent)
-            SyncFolder(parent);
+        Try(directory, "cannot be created", () => Directory.CreateDirectory(directory, OwnerOnly));
+        if (Path.GetDirectoryName(Path.GetFullPath(directory)) is { } parent)
+            SyncDirectory(parent);
     }
 
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    static StorageException Failed(string path, string what)
+    static StorageException CreateErrnoException(string path, string failure)
     {
         var errno = Marshal.GetLastPInvokeError();
-        return new(StorageFaults.OfErrno(errno), $"{path}: {what}: {Marshal.GetPInvokeErrorMessage(errno)}");
+        return new(StorageFaults.FromErrno(errno), $"{path}: {failure}: {Marshal.GetPInvokeErrorMessage(errno)}");
     }
 }

@@ -5,89 +5,104 @@ using System.Runtime.InteropServices;
 namespace Store.Storage;
 
 /// <summary>
-/// Disk space and inodes that a member holds in advance, so that it can start, delete and compact on a full disk. The
-/// reserve is released only on demand: free space would go to whatever is filling the disk. Safe for concurrent use.
+/// Preallocates disk space and inodes so that a member can still start, delete keys and compact when the disk is full.
+/// The reserve is released only on demand, because the process that is filling the disk would consume any space
+/// released earlier. This class is thread-safe.
 /// </summary>
 /// <remarks>
-/// It consists of empty files with blocks allocated beyond their end. Allocating them writes no data, and copying a
-/// data directory does not copy them.
+/// The reserve consists of empty files with blocks allocated beyond the end of the file. Allocating these blocks writes
+/// no data, and copying a data directory does not copy them.
 /// </remarks>
 public sealed class DiskReserve
 {
     internal const string Name = "reserve";
 
-    /// <summary>What opening the storage writes: RocksDB's MANIFEST, OPTIONS and LOG, and some small files.</summary>
+    /// <summary>
+    /// The bytes needed to open the storage: RocksDB's MANIFEST, OPTIONS and LOG files, and a few other small files.
+    /// </summary>
     internal const long StartupBytes = 2 << 20;
 
     const int Pieces = 32;
 
-    /// <summary>Enough for opening RocksDB, or for one compaction.</summary>
+    /// <summary>The number of free inodes needed to open RocksDB or to run one compaction.</summary>
     const int WorkingInodes = 16;
 
-    /// <summary>Space that was released stays free for this long, until its user has shown up as busy.</summary>
+    /// <summary>
+    /// The minimum delay before released space is reserved again. The delay gives the operation that needs the space
+    /// time to start and report itself as busy.
+    /// </summary>
     static readonly TimeSpan ReleaseGrace = TimeSpan.FromSeconds(1);
 
     readonly string directory;
     readonly Lock gate = new();
-    int held;
+    int reservedPieces;
 
-    /// <summary>Pieces that this process has allocated. Those of a copied directory have no blocks.</summary>
+    /// <summary>
+    /// The number of reserve files that this process has allocated. Existing files must be allocated again, because
+    /// they have no blocks if the directory was copied.
+    /// </summary>
     int allocated;
     long neededAt;
 
-    /// <param name="parent">The reserve is a subdirectory of it.</param>
+    /// <summary>Opens the reserve.</summary>
+    /// <param name="parent">The directory that contains the reserve subdirectory.</param>
     internal DiskReserve(string parent)
     {
         directory = Path.Combine(parent, Name);
-        Layout = DiskLayout.Of(parent);
-        while (held < Pieces && File.Exists(PathOf(held)))
-            held++;
+        Layout = DiskLayout.ForPath(parent);
+        while (reservedPieces < Pieces && File.Exists(PathOf(reservedPieces)))
+            reservedPieces++;
     }
 
     public DiskLayout Layout { get; }
 
-    public long HeldBytes => Volatile.Read(ref held) * PieceBytes;
+    public long ReservedBytes => Volatile.Read(ref reservedPieces) * PieceBytes;
 
     long PieceBytes => Layout.ReserveBytes / Pieces;
 
-    /// <summary>The free space that would remain if the reserve were complete. Negative while it cannot be.</summary>
-    /// <exception cref="StorageException">The file system cannot be examined.</exception>
+    /// <summary>
+    /// Returns the free space that would remain if the reserve were fully allocated. The result is negative if the full
+    /// reserve does not fit.
+    /// </summary>
+    /// <exception cref="StorageException">The file system cannot be queried.</exception>
     public DiskHeadroom Measure()
     {
         lock (gate)
         {
-            var (volume, missing) = (Volume.Of(directory), Pieces - held);
+            var (volume, missing) = (Volume.ForPath(directory), Pieces - reservedPieces);
             return new(volume.FreeBytes - missing * PieceBytes, volume.FreeInodes - missing, Layout.ReserveBytes);
         }
     }
 
-    /// <summary>Takes back as much of the reserve as fits, except for a little working space.</summary>
-    /// <param name="isBusy">Whether a flush or compaction is running, which may rely on the free space.</param>
-    /// <exception cref="StorageException">The file system cannot be examined.</exception>
+    /// <summary>Reallocates as much of the reserve as fits, leaving a small amount of working space.</summary>
+    /// <param name="isBusy">Returns whether a flush or compaction is running and may still need the free space.</param>
+    /// <exception cref="StorageException">The file system cannot be queried.</exception>
     public void Refill(Func<bool> isBusy)
     {
         while (TryAllocateNext(isBusy)) { }
     }
 
-    /// <summary>Releases pieces until so many bytes, and some inodes, are free. Never throws: if too little is left,
-    /// the write that follows reports it.</summary>
-    internal void MakeRoom(long bytes)
+    /// <summary>
+    /// Deletes reserve files until the given number of bytes and enough inodes are free. This method never throws; if
+    /// there is still too little space, the subsequent write reports the error.
+    /// </summary>
+    internal void EnsureFreeSpace(long bytes)
     {
         lock (gate)
         {
             try
             {
                 neededAt = Stopwatch.GetTimestamp();
-                var volume = Volume.Of(directory);
+                var volume = Volume.ForPath(directory);
                 var (free, inodes) = (volume.FreeBytes, (long)volume.FreeInodes);
                 for (
                     ;
-                    held > 0 && (free < bytes || inodes < WorkingInodes);
+                    reservedPieces > 0 && (free < bytes || inodes < WorkingInodes);
                     (free, inodes) = (free + PieceBytes, inodes + 1)
                 )
                 {
-                    File.Delete(PathOf(held - 1));
-                    allocated = Math.Min(allocated, --held);
+                    File.Delete(PathOf(reservedPieces - 1));
+                    allocated = Math.Min(allocated, --reservedPieces);
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or StorageException) { }
@@ -98,24 +113,24 @@ public sealed class DiskReserve
     {
         lock (gate)
         {
-            if (allocated == Pieces || (allocated == held && !HasRoomForPiece(isBusy)))
+            if (allocated == Pieces || (allocated == reservedPieces && !HasSpaceForPiece(isBusy)))
                 return false;
             if (!TryAllocate(PathOf(allocated)))
             {
-                // Whatever could not be allocated must not count as held.
-                for (var piece = allocated; piece <= held && Directory.Exists(directory); piece++)
-                    Disk.Try(directory, "cannot be changed", () => File.Delete(PathOf(piece)));
-                held = allocated;
+                // Delete the files that could not be allocated, so that they are not counted as reserved space.
+                for (var piece = allocated; piece <= reservedPieces && Directory.Exists(directory); piece++)
+                    Disk.Try(directory, "cannot be modified", () => File.Delete(PathOf(piece)));
+                reservedPieces = allocated;
                 return false;
             }
-            held = Math.Max(held, ++allocated);
+            reservedPieces = Math.Max(reservedPieces, ++allocated);
             return true;
         }
     }
 
-    bool HasRoomForPiece(Func<bool> isBusy)
+    bool HasSpaceForPiece(Func<bool> isBusy)
     {
-        var volume = Volume.Of(directory);
+        var volume = Volume.ForPath(directory);
         if (volume.FreeInodes <= WorkingInodes || volume.FreeBytes < 3 * PieceBytes)
             return false;
         return volume.FreeBytes > 2 * Layout.ReserveBytes
@@ -128,7 +143,7 @@ public sealed class DiskReserve
         {
             Directory.CreateDirectory(directory, Disk.OwnerOnly);
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
-            // Without fallocate the file still holds an inode.
+            // If fallocate is not supported, the file still reserves an inode.
             return LibC.Allocate(file, LibC.KeepSize, 0, PieceBytes) == 0
                 || Marshal.GetLastPInvokeError() == LibC.NotSupported;
         }
@@ -141,10 +156,13 @@ public sealed class DiskReserve
     string PathOf(int piece) => Path.Combine(directory, piece.ToString("d2", CultureInfo.InvariantCulture));
 }
 
-/// <summary>Free space beyond the complete reserve. Two thresholds keep the alarm from flapping.</summary>
+/// <summary>
+/// The free space that remains when the reserve is fully allocated. The thresholds for low and sufficient space differ,
+/// which keeps the alarm from flapping.
+/// </summary>
 public readonly record struct DiskHeadroom(long Bytes, long Inodes, long ReserveBytes)
 {
     public bool IsLow => Bytes < ReserveBytes / 4 || Inodes < 24;
 
-    public bool IsAmple => Bytes >= ReserveBytes / 2 && Inodes >= 32;
+    public bool IsSufficient => Bytes >= ReserveBytes / 2 && Inodes >= 32;
 }

@@ -2,13 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace Store.Storage;
 
-/// <summary>The few calls of the C library that .NET does not offer.</summary>
+/// <summary>Declares the libc functions that .NET does not expose.</summary>
 static partial class LibC
 {
-    /// <summary>O_RDONLY with O_CLOEXEC, which has this value on x86-64 and arm64 alike.</summary>
+    /// <summary>The flags O_RDONLY | O_CLOEXEC, which have the same value on x86-64 and arm64.</summary>
     internal const int OpenForReading = 0x80000;
 
-    /// <summary>O_DIRECT.</summary>
+    /// <summary>The O_DIRECT flag.</summary>
     internal static readonly int OpenUncached =
         RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
 
@@ -32,7 +32,7 @@ static partial class LibC
     [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
     internal static partial int Close(int file);
 
-    /// <summary>struct statfs, which has this layout on x86-64 and arm64.</summary>
+    /// <summary>The statfs structure, which has the same layout on x86-64 and arm64.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 120)]
     internal readonly record struct FileSystemStatus(
         long Type,
@@ -43,42 +43,44 @@ static partial class LibC
         ulong Inodes,
         ulong FreeInodes,
         long Id,
-        long NameBytesMax,
+        long MaxNameBytes,
         long FragmentBytes
     );
 
     [LibraryImport("libc", EntryPoint = "statfs", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int StatFileSystem(string path, out FileSystemStatus status);
 
-    /// <summary>FALLOC_FL_KEEP_SIZE and EOPNOTSUPP.</summary>
+    /// <summary>The FALLOC_FL_KEEP_SIZE flag and the EOPNOTSUPP error code.</summary>
     internal const int KeepSize = 1,
         NotSupported = 95;
 
     [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     internal static partial int Allocate(SafeHandle file, int mode, long offset, long length);
 
-    /// <summary>_SC_PHYS_PAGES.</summary>
+    /// <summary>The _SC_PHYS_PAGES parameter of sysconf.</summary>
     internal const int PhysicalPages = 85;
 
     [LibraryImport("libc", EntryPoint = "sysconf")]
-    internal static partial long SystemValue(int name);
+    internal static partial long Sysconf(int name);
 
     internal const int AlreadyExists = 17;
 
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int Link(string path, string other);
 
-    /// <summary>PATH_MAX.</summary>
-    internal const int PathBytesMax = 4096;
+    /// <summary>The PATH_MAX limit.</summary>
+    internal const int MaxPathBytes = 4096;
 
-    /// <summary>Returns zero on failure. The buffer must have <see cref="PathBytesMax"/> bytes.</summary>
+    /// <summary>
+    /// Resolves a path into a buffer of at least <see cref="MaxPathBytes"/> bytes. Returns zero on failure.
+    /// </summary>
     [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint RealPath(string path, [Out] byte[] resolved);
 
-    /// <summary>MFD_CLOEXEC.</summary>
+    /// <summary>The MFD_CLOEXEC flag.</summary>
     internal const uint CloseOnExecute = 1;
 
-    /// <summary>A file without a name, in memory.</summary>
+    /// <summary>Creates an anonymous in-memory file.</summary>
     [LibraryImport(
         "libc",
         EntryPoint = "memfd_create",
@@ -87,17 +89,18 @@ static partial class LibC
     )]
     internal static partial int CreateInMemory(string name, uint flags);
 
-    /// <summary>PRIO_PROCESS, which is one thread on Linux.</summary>
-    internal const int PriorityOfThread = 0;
+    /// <summary>The PRIO_PROCESS target, which selects a single thread on Linux.</summary>
+    internal const int PrioProcess = 0;
 
     [LibraryImport("libc", EntryPoint = "setpriority", SetLastError = true)]
     internal static partial int SetPriority(int which, int thread, int niceness);
 
-    /// <summary>SCHED_OTHER and SCHED_IDLE.</summary>
-    internal const int OrdinaryPolicy = 0,
-        IdlePolicy = 5;
+    /// <summary>The SCHED_OTHER and SCHED_IDLE scheduling policies.</summary>
+    internal const int SchedOther = 0,
+        SchedIdle = 5;
 
-    /// <param name="priority">0 for both policies.</param>
+    /// <summary>Sets the scheduling policy of a thread.</summary>
+    /// <param name="priority">The static priority, which must be 0 for both policies.</param>
     [LibraryImport("libc", EntryPoint = "sched_setscheduler", SetLastError = true)]
     internal static partial int SetPolicy(int thread, int policy, in int priority);
 }

@@ -4,32 +4,35 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>What `etcdutl snapshot status` tells of a snapshot.</summary>
-/// <param name="Hash">CRC-32C over names of buckets, keys and values.</param>
-/// <param name="TotalKeys">Pairs in all buckets.</param>
-/// <param name="TotalSizeBytes">Of the database, without the hash after it.</param>
-/// <param name="Version">Of etcd's storage; empty before 3.6.</param>
+/// <summary>The information that <c>etcdutl snapshot status</c> reports for a snapshot.</summary>
+/// <param name="Hash">The CRC-32C of all bucket names, keys and values.</param>
+/// <param name="TotalKeys">The number of key-value pairs in all buckets.</param>
+/// <param name="TotalSizeBytes">The size of the database, excluding the trailing hash.</param>
+/// <param name="Version">The etcd storage version. Empty for snapshots from versions before 3.6.</param>
 public sealed record SnapshotStatus(uint Hash, long Revision, long TotalKeys, long TotalSizeBytes, string Version);
 
-/// <summary>What to make of the SHA-256 after a snapshot.</summary>
+/// <summary>Specifies how the SHA-256 hash at the end of a snapshot file is verified.</summary>
 public enum HashCheck
 {
     Required,
 
-    /// <summary>A database copied out of a data directory has none.</summary>
-    IfThere,
+    /// <summary>Verifies the hash only if it is present. A database copied from a data directory has no hash.</summary>
+    IfPresent,
     Skipped,
 }
 
 /// <summary>
-/// A snapshot as clients save it, etcd's or our own, which are alike: a bbolt file with its SHA-256 after it. Throws
-/// <see cref="StorageException"/> with one clear line for anything else.
+/// Reads a snapshot file that a client saved from etcd or StoreCluster. Both use the same format: a bbolt database
+/// followed by its SHA-256 hash. Any other file causes a <see cref="StorageException"/> with a one-line message.
 /// </summary>
 public sealed class SnapshotArchive : IDisposable
 {
     const int HashBytes = SHA256.HashSizeInBytes;
 
-    /// <summary>A bbolt file ends on a page, so a rest of 32 bytes is the hash.</summary>
+    /// <summary>
+    /// The sector size. The length of a bbolt database is always a multiple of this size, so a remainder of 32 bytes
+    /// indicates a trailing hash.
+    /// </summary>
     const int SectorBytes = 512;
     const string KeyBucket = "key",
         MetaBucket = "meta";
@@ -48,13 +51,16 @@ public sealed class SnapshotArchive : IDisposable
             return new(path, file);
         file.Dispose();
         throw new StorageException(
-            $"{path}: this is a bbolt file, but no snapshot of etcd: it has no buckets '{KeyBucket}' and '{MetaBucket}'"
+            $"{path}: the file is a bbolt database but not an etcd snapshot: it must contain the buckets '{KeyBucket}'"
+                + $" and '{MetaBucket}'"
         );
     }
 
     public IEnumerable<BackendPair> Read(string bucket) => file.Read(bucket);
 
-    /// <summary>Reads every page, and rejects the malformed rows that a restore would reject.</summary>
+    /// <summary>
+    /// Computes the status of the snapshot. Reads every page and rejects the same malformed rows as a restore.
+    /// </summary>
     public SnapshotStatus Status()
     {
         try
@@ -76,7 +82,7 @@ public sealed class SnapshotArchive : IDisposable
                 if (bucket == KeyBucket && key.Length >= sizeof(long))
                     revision = System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(key.Span);
                 if (bucket == MetaBucket && key.Span.SequenceEqual("storageVersion"u8))
-                    // It is printed, and anybody may have made the file.
+                    // Strip control characters, because the version is printed and the file is untrusted.
                     version = string.Concat(
                         System.Text.Encoding.UTF8.GetString(value.Span).Where(letter => !char.IsControl(letter))
                     );
@@ -103,8 +109,8 @@ public sealed class SnapshotArchive : IDisposable
         {
             if (isRequired)
                 throw new StorageException(
-                    $"{path}: the hash behind the snapshot is missing: the file was cut off, or copied out of"
-                        + " a data directory; take another snapshot, or give --skip-hash-check for such a copy"
+                    $"{path}: the hash at the end of the snapshot is missing, so the file is truncated or was copied"
+                        + $" from a data directory; take a new snapshot, or use --skip-hash-check for a copied database"
                 );
             return;
         }
@@ -112,17 +118,17 @@ public sealed class SnapshotArchive : IDisposable
         var expected = new byte[HashBytes];
         Disk.Try(path, "cannot be read", () => stream.ReadExactly(expected));
         if (!found.AsSpan().SequenceEqual(expected))
-            // Without the two: somebody may have put a file with a secret in its place.
+            // The message omits both hashes, because the path might refer to a file that contains a secret.
             throw new StorageException(
-                $"{path}: the sha256 at its end is not that of its content: the file is damaged; copy it again, or take"
-                    + " another snapshot"
+                $"{path}: the sha256 hash at the end of the file does not match its content, so the file is corrupt;"
+                    + $" copy it again or take a new snapshot"
             );
     }
 
     static byte[] Hash(FileStream stream, long length)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[Disk.CallBytesMax];
+        var buffer = new byte[Disk.MaxCallBytes];
         for (var left = length; left > 0; )
         {
             var count = stream.Read(buffer, 0, (int)Math.Min(buffer.Length, left));

@@ -4,18 +4,23 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Makes the data directory of one member of a new cluster from a snapshot, as `etcdutl snapshot restore` does. Every
-/// member of the cluster is made from the same file with the same members: then their states are alike, and their logs
-/// begin after the entries that name the members.
+/// Creates the data directory for one member of a new cluster from a snapshot, like <c>etcdutl snapshot restore</c>.
+/// Every member must be restored from the same file with the same member list. The members then have identical state,
+/// and their logs start after the initial membership entries.
 /// </summary>
 public static class SnapshotRestore
 {
-    /// <summary>Throws <see cref="StorageException"/> with one clear line; what it had begun to write is removed
-    /// then.</summary>
-    /// <param name="read">The snapshot's pairs of a bucket in order; none when there is no such bucket.</param>
-    /// <param name="dataDirectory">Must not be there, or be empty.</param>
-    /// <param name="first">The entries that name the members, committed from the start, as a new cluster has
-    /// them.</param>
+    /// <summary>
+    /// Restores a snapshot into a new data directory. If the restore fails, the partially written data is removed.
+    /// </summary>
+    /// <param name="read">
+    /// Returns the key-value pairs of a snapshot bucket in order, or an empty sequence if the bucket does not exist.
+    /// </param>
+    /// <param name="dataDirectory">The target directory, which must be empty or not exist.</param>
+    /// <param name="first">
+    /// The initial membership entries, which are already committed, as in a newly bootstrapped cluster.
+    /// </param>
+    /// <exception cref="StorageException">The restore failed. The message is a single line.</exception>
     public static RestoredState Run(
         Func<string, IEnumerable<BackendPair>> read,
         string dataDirectory,
@@ -25,18 +30,18 @@ public static class SnapshotRestore
         RestoreOptions options
     )
     {
-        var wasThere = RequireEmpty(dataDirectory, "data-dir");
-        var walWasThere = walDirectory is not null && RequireEmpty(walDirectory, "wal-dir");
+        var dataDirectoryExisted = RequireEmpty(dataDirectory, "data-dir");
+        var walDirectoryExisted = walDirectory is not null && RequireEmpty(walDirectory, "wal-dir");
         try
         {
-            using var staged = StagedDataDirectory.Make(read, dataDirectory, walDirectory, identity, first, options);
+            using var staged = StagedDataDirectory.Create(read, dataDirectory, walDirectory, identity, first, options);
             staged.Finish();
             return staged.Restored;
         }
         catch (Exception e)
         {
-            Remove(dataDirectory, keepFolder: wasThere);
-            if (walWasThere)
+            Remove(dataDirectory, keepDirectory: dataDirectoryExisted);
+            if (walDirectoryExisted)
                 WalFiles.Clear(walDirectory!);
             else if (walDirectory is not null && Directory.Exists(walDirectory))
                 StateDirectories.Remove(walDirectory);
@@ -46,10 +51,12 @@ public static class SnapshotRestore
         }
     }
 
-    /// <summary>Whether the directory holds this member already. What a restore has left there that was interrupted
-    /// before its end is removed, since nobody has served it.</summary>
-    /// <exception cref="StorageException">It holds another member's data.</exception>
-    public static bool IsDone(string dataDirectory, string? walDirectory, DataOwner identity)
+    /// <summary>
+    /// Returns whether the directory already contains this member's data. Data left by an interrupted restore is
+    /// removed, which is safe because it was never served to clients.
+    /// </summary>
+    /// <exception cref="StorageException">The directory contains another member's data.</exception>
+    public static bool IsRestored(string dataDirectory, string? walDirectory, DataOwner identity)
     {
         DataOwner? held = null;
         if (Directory.Exists(dataDirectory))
@@ -59,47 +66,52 @@ public static class SnapshotRestore
         }
         if (held is null)
         {
-            Remove(dataDirectory, keepFolder: true);
+            Remove(dataDirectory, keepDirectory: true);
             if (walDirectory is not null)
                 WalFiles.ClearUnfinished(walDirectory, identity);
             return false;
         }
         if (held != identity)
             throw new StorageException(
-                $"{dataDirectory}: this holds the data of {held}, and {identity} was to be restored;"
-                    + " give another --data-dir"
+                $"{dataDirectory}: the directory contains the data of {held}, but the restore is for {identity};"
+                    + $" specify a different --data-dir"
             );
         return true;
     }
 
-    /// <summary>True when the folder is there. Files of etcd's log do not count.</summary>
-    /// <exception cref="StorageException">Something is in it.</exception>
-    public static bool RequireEmpty(string folder, string flag)
+    /// <summary>
+    /// Verifies that the directory is empty or does not exist, and returns whether it exists. etcd's WAL files are
+    /// ignored.
+    /// </summary>
+    /// <exception cref="StorageException">The directory is not empty.</exception>
+    public static bool RequireEmpty(string directory, string flag)
     {
-        if (File.Exists(folder))
-            throw new StorageException($"{folder}: this is a file; give a --{flag} that is not there yet");
-        if (!Directory.Exists(folder))
+        if (File.Exists(directory))
+            throw new StorageException(
+                $"{directory}: the path is a file; set --{flag} to a directory that does not exist yet"
+            );
+        if (!Directory.Exists(directory))
             return false;
-        // What a file system keeps at its root does not count: a data directory may be a mount point.
-        var found = Disk.Try(folder, "cannot be read", () =>
+        // Ignore lost+found, because the data directory may be the root of a mounted file system.
+        var found = Disk.Try(directory, "cannot be read", () =>
             Directory
-                .EnumerateFileSystemEntries(folder)
-                .FirstOrDefault(entry => Path.GetFileName(entry) != "lost+found" && !WalFiles.IsOfEtcd(entry))
+                .EnumerateFileSystemEntries(directory)
+                .FirstOrDefault(entry => Path.GetFileName(entry) != "lost+found" && !WalFiles.IsEtcdFile(entry))
         );
         return found is null
             ? true
             : throw new StorageException(
-                $"{folder}: the folder of --{flag} is not empty (it holds {Path.GetFileName(found)}); give one"
-                    + " that is not there yet"
+                $"{directory}: the --{flag} directory is not empty (it contains {Path.GetFileName(found)}); specify a"
+                    + $" directory that does not exist yet"
             );
     }
 
-    internal static void Remove(string folder, bool keepFolder)
+    internal static void Remove(string directory, bool keepDirectory)
     {
-        var member = Path.Combine(folder, "member");
+        var member = Path.Combine(directory, "member");
         if (Directory.Exists(member))
             StateDirectories.Remove(member);
-        if (!keepFolder && Directory.Exists(folder))
-            StateDirectories.Remove(folder);
+        if (!keepDirectory && Directory.Exists(directory))
+            StateDirectories.Remove(directory);
     }
 }

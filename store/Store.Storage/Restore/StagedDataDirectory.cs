@@ -4,8 +4,8 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// The data directory of a new member while a restore fills it. It has no identity until <see cref="Finish"/>, and <see
-/// cref="SnapshotRestore.IsDone"/> removes an unfinished one.
+/// Represents the data directory of a new member while a restore is in progress. The directory has no identity until
+/// <see cref="Finish"/> is called, and <see cref="SnapshotRestore.IsRestored"/> removes an unfinished directory.
 /// </summary>
 public sealed class StagedDataDirectory : IDisposable
 {
@@ -30,11 +30,14 @@ public sealed class StagedDataDirectory : IDisposable
 
     public RestoredState Restored { get; }
 
-    /// <summary>What is applied to it until the end is part of what the member begins with.</summary>
+    /// <summary>
+    /// The restored state machine. Entries applied before <see cref="Finish"/> become part of the member's initial
+    /// state.
+    /// </summary>
     public StateMachine State { get; }
 
     /// <inheritdoc cref="SnapshotRestore.Run"/>
-    public static StagedDataDirectory Make(
+    public static StagedDataDirectory Create(
         Func<string, IEnumerable<BackendPair>> read,
         string dataDirectory,
         string? walDirectory,
@@ -59,7 +62,7 @@ public sealed class StagedDataDirectory : IDisposable
         }
     }
 
-    /// <summary>From here on it is the member's.</summary>
+    /// <summary>Makes the restored state durable and assigns the directory to the member.</summary>
     public void Finish()
     {
         storage.Engine.Flush();
@@ -67,8 +70,8 @@ public sealed class StagedDataDirectory : IDisposable
         storage.Log.Persist([
             new(0, hardState, [], new SnapshotMetadata(State.Applied, State.AppliedTerm, State.Config)),
         ]);
-        // Last: a directory without it has no owner, and is not taken for a member's.
-        data.Begin(identity);
+        // Write the identity last, so that an incomplete directory is never mistaken for a member's data.
+        data.Initialize(identity);
     }
 
     public void Dispose()

@@ -6,12 +6,12 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Recovers what is intact in a data directory, and writes it to a new one. The original is only opened for reading.
-/// Working files are in the new directory until this object is disposed.
+/// Recovers the intact data from a data directory and writes it to a new directory. The original is opened read-only.
+/// Temporary files are kept in the new directory until this object is disposed.
 /// </summary>
 public sealed class DirectorySalvage : IDisposable
 {
-    /// <summary>The report that `store salvage` leaves in the new data directory.</summary>
+    /// <summary>The name of the report that <c>store salvage</c> writes to the new data directory.</summary>
     public const string ReportName = "salvage-report.json";
 
     readonly List<FileDamage> damage = [];
@@ -31,16 +31,17 @@ public sealed class DirectorySalvage : IDisposable
 
     public string Output { get; }
 
-    /// <summary>The original member, or null if no file names it anymore.</summary>
+    /// <summary>The identity of the original member, or <c>null</c> if no readable file contains it.</summary>
     public DataOwner? Identity { get; private set; }
 
     public IReadOnlyList<FileDamage> Damage => damage;
 
     public StateSalvage State { get; private set; } = null!;
 
-    /// <param name="walDirectory">Null for the default location.</param>
-    /// <param name="output">Must be empty or not exist.</param>
-    /// <param name="quarantine">Reads the log or the state that an unfinished rebuild has moved aside.</param>
+    /// <summary>Reads a damaged data directory and recovers its state.</summary>
+    /// <param name="walDirectory">The WAL directory, or <c>null</c> for the default location.</param>
+    /// <param name="output">The new data directory, which must be empty or not exist.</param>
+    /// <param name="quarantine">Whether to read the log or state that an unfinished rebuild has quarantined.</param>
     /// <exception cref="StorageException">The directories are unsuitable, or nothing can be recovered.</exception>
     public static DirectorySalvage Read(string source, string? walDirectory, string output, bool quarantine = false)
     {
@@ -65,7 +66,7 @@ public sealed class DirectorySalvage : IDisposable
     public RestoredState WriteMember(DataOwner identity, PersistRequest first, RestoreOptions options)
     {
         using var pinned = State.View.Pin();
-        using var draft = StagedDataDirectory.Make(
+        using var staged = StagedDataDirectory.Create(
             name => State.Read(pinned, name),
             Output,
             null,
@@ -73,42 +74,49 @@ public sealed class DirectorySalvage : IDisposable
             first,
             options
         );
-        draft.Finish();
+        staged.Finish();
         isFinished = true;
-        return draft.Restored;
+        return staged.Restored;
     }
 
-    /// <summary>Removes the working files, and the new directory if it was not finished.</summary>
+    /// <summary>Removes the temporary files, and also the new directory if it was not completed.</summary>
     public void Dispose()
     {
         engine?.Dispose();
         if (Directory.Exists(scratch))
             StateDirectories.Remove(scratch);
         if (!isFinished)
-            SnapshotRestore.Remove(Output, keepFolder: outputExisted);
+            SnapshotRestore.Remove(Output, keepDirectory: outputExisted);
     }
 
     static void RequireSalvageable(string source, string wal, string output)
     {
         if (!Disk.Exists(Path.Combine(source, "member")))
-            throw new StorageException($"{source}: this is not a data directory; it has no subdirectory 'member'");
+            throw new StorageException($"{source}: not a data directory (the 'member' subdirectory is missing)");
         if (File.Exists(Path.Combine(source, "member", "snap", "db")))
-            DataDirectory.RequireOurs(source);
+            DataDirectory.RequireStoreLayout(source);
         if (DataDirectory.IsLocked(source))
-            throw new StorageException(ExitCode.DataLocked, $"{source}: a member is using it; stop the member first");
-        // Each of these may be a symbolic link to another volume.
+            throw new StorageException(
+                ExitCode.DataLocked,
+                $"{source}: the data directory is in use by a running member; stop the member first"
+            );
+        // Any of these paths may be a symbolic link to another volume.
         string[] originals = [source, wal, Path.Combine(source, "member"), Path.Combine(source, "member", "state")];
         if (originals.Any(original => IsWithin(Resolve(output), Resolve(original))))
-            throw new StorageException($"{output}: --output-dir must be outside the original, which is never changed");
+            throw new StorageException(
+                $"{output}: --output-dir must be outside the original data directory, which salvage never modifies"
+            );
     }
 
     static bool IsWithin(string path, string directory) =>
         (path + "/").StartsWith(Path.TrimEndingDirectorySeparator(directory) + "/", StringComparison.Ordinal);
 
-    /// <summary>Follows the symbolic links in the part of an absolute path that exists.</summary>
+    /// <summary>
+    /// Resolves the symbolic links in an absolute path. Trailing components that do not exist are kept unchanged.
+    /// </summary>
     static string Resolve(string path)
     {
-        var resolved = new byte[LibC.PathBytesMax];
+        var resolved = new byte[LibC.MaxPathBytes];
         if (LibC.RealPath(path, resolved) != 0)
             return Encoding.UTF8.GetString(resolved, 0, Array.IndexOf(resolved, (byte)0));
         return Path.GetDirectoryName(path) is { } parent ? Path.Join(Resolve(parent), Path.GetFileName(path)) : path;
@@ -122,7 +130,13 @@ public sealed class DirectorySalvage : IDisposable
             if (!Directory.Exists(quarantined))
                 return current;
             if (!quarantine)
-                damage.Add(new(quarantined, "an unfinished rebuild moved data here; also try with --quarantine"));
+                damage.Add(
+                    new(
+                        quarantined,
+                        "an unfinished rebuild quarantined data in this directory; to salvage that data, run the"
+                            + " command again with --quarantine"
+                    )
+                );
             return quarantine ? quarantined : current;
         }
         var wal = new WalSalvage(damage);
@@ -131,17 +145,17 @@ public sealed class DirectorySalvage : IDisposable
         Identity = ReadSmallFile(Path.Combine(member, "identity"), () => DataDirectory.ReadIdentityFile(member))
             ?? (wal.Identity is { } owner ? new(owner.ClusterId, new(owner.MemberId)) : null);
         var tables = new SalvagedTables(
-            EngineIn(Choose(Path.Combine(member, "state"), member), log),
+            FindEngineDirectory(Choose(Path.Combine(member, "state"), member), log),
             Path.Combine(scratch, "manifest"),
             damage
         );
-        Disk.CreateFolder(scratch);
+        Disk.CreateDirectory(scratch);
         engine = RocksEngine.Open(Path.Combine(scratch, "state"), new());
         State = new(tables, log, engine);
         if (State.Index == LogIndex.Zero && State.View.KeyCount == 0)
             throw new StorageException(
                 ExitCode.DataCorrupt,
-                $"{Source}: neither the log nor the state contains anything intact; restore a backup"
+                $"{Source}: no intact data was found in the WAL or the database; restore from a backup"
                     + string.Concat(
                         damage.Select(each => $"; {Path.GetRelativePath(Source, each.Path)}: {each.Problem}").Take(5)
                     )
@@ -149,10 +163,10 @@ public sealed class DirectorySalvage : IDisposable
     }
 
     /// <summary>
-    /// The engine directory that was in use, or a completely received snapshot that was about to replace it. Any other
-    /// directory is obsolete or incomplete.
+    /// Returns the engine directory that was in use, or a fully received snapshot that was about to replace it. All
+    /// other engine directories are obsolete or incomplete.
     /// </summary>
-    string EngineIn(string state, SalvagedLog log)
+    string FindEngineDirectory(string state, SalvagedLog log)
     {
         var engines = Directory.Exists(state)
             ? Directory.GetDirectories(state, "engine-*").Order(StringComparer.Ordinal).ToList()
@@ -167,7 +181,7 @@ public sealed class DirectorySalvage : IDisposable
     }
 
     static LogIndex? ReceivedAt(string engine) =>
-        Disk.UnlessCorrupt(() => SnapshotManifest.Read(engine))?.Metadata.Index;
+        Disk.ReadOrDefaultIfCorrupt(() => SnapshotManifest.Read(engine))?.Metadata.Index;
 
     T? ReadSmallFile<T>(string path, Func<T?> read)
     {

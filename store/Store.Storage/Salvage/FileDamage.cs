@@ -1,4 +1,7 @@
 namespace Store.Storage;
 
-/// <summary>A damaged or missing file. It does not imply data loss: another file may have the same data.</summary>
+/// <summary>
+/// Describes a damaged or missing file. Damage does not necessarily mean data loss, because another file may contain
+/// the same data.
+/// </summary>
 public sealed record FileDamage(string Path, string Problem);

@@ -3,14 +3,17 @@ using static Store.Storage.RocksApi;
 
 namespace Store.Storage;
 
-/// <summary>A table file as RocksDB's MANIFEST describes it.</summary>
+/// <summary>The metadata of a table file that is listed in RocksDB's MANIFEST.</summary>
 sealed partial record ListedFile(string Name, byte[] FirstKey, byte[] LastKey, ulong FirstSequence)
 {
-    /// <summary>Has RocksDB open a copy of the MANIFEST without its table files. Null if it is corrupt.</summary>
-    /// <param name="scratch">A directory for the copy.</param>
+    /// <summary>
+    /// Lists the table files by opening a copy of the MANIFEST with RocksDB. Returns <c>null</c> if the MANIFEST is
+    /// corrupt.
+    /// </summary>
+    /// <param name="scratch">A temporary directory for the copy.</param>
     internal static List<ListedFile>? ReadAll(string manifest, string scratch)
     {
-        Disk.CreateFolder(scratch);
+        Disk.CreateDirectory(scratch);
         var name = Path.GetFileName(manifest);
         File.WriteAllBytes(Path.Combine(scratch, name), DamagedFile.Read(manifest).Bytes);
         File.WriteAllText(Path.Combine(scratch, "CURRENT"), name + "\n");
@@ -35,13 +38,13 @@ sealed partial record ListedFile(string Name, byte[] FirstKey, byte[] LastKey, u
             rocksdb_free(error);
             return null;
         }
-        var listed = Of(database);
+        var listed = ReadLiveFiles(database);
         Array.ForEach(families, rocksdb_column_family_handle_destroy);
         rocksdb_close(database);
         return listed;
     }
 
-    static unsafe List<ListedFile> Of(nint database)
+    static unsafe List<ListedFile> ReadLiveFiles(nint database)
     {
         var files = Native.rocksdb_livefiles(database);
         List<ListedFile> listed = [];

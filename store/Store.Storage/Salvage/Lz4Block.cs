@@ -3,20 +3,22 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Decodes an LZ4 block that is prefixed with its decoded size. Unlike the decoders of libraries, it finds the end of
-/// the input by itself, which locates the blocks of a table file that has lost its index.
+/// Decodes an LZ4 block that is prefixed with its decoded size. Unlike library decoders, it detects where the input
+/// ends, which makes it possible to locate the blocks of a table file whose index is lost.
 /// </summary>
 static class Lz4Block
 {
-    /// <summary>No LZ4 input expands by more.</summary>
-    const int RatioMax = 255;
+    /// <summary>The maximum compression ratio of LZ4.</summary>
+    const int MaxRatio = 255;
 
-    /// <summary>Null if the input does not begin with a valid block.</summary>
+    /// <summary>
+    /// Decodes the block at the start of the input. Returns <c>null</c> if the input does not begin with a valid block.
+    /// </summary>
     internal static byte[]? TryDecode(ReadOnlySpan<byte> input, out int consumed)
     {
         consumed = 0;
         var rest = input;
-        if (!Varint.TryRead(ref rest, out var size) || size > (ulong)Math.Min((long)rest.Length * RatioMax, 1 << 30))
+        if (!Varint.TryRead(ref rest, out var size) || size > (ulong)Math.Min((long)rest.Length * MaxRatio, 1 << 30))
             return null;
         var output = new byte[size];
         for (var at = 0; !rest.IsEmpty; )
@@ -24,18 +26,18 @@ static class Lz4Block
             var token = rest[0];
             rest = rest[1..];
             var literals = Length(ref rest, token >> 4);
-            if (literals > output.Length - at || !Varint.TryTake(ref rest, (ulong)literals, out var taken))
+            if (literals > output.Length - at || !Varint.TryReadBytes(ref rest, (ulong)literals, out var literalBytes))
                 return null;
-            taken.CopyTo(output.AsSpan(at));
-            at += taken.Length;
+            literalBytes.CopyTo(output.AsSpan(at));
+            at += literalBytes.Length;
             if (at == output.Length)
             {
                 consumed = input.Length - rest.Length;
                 return output;
             }
-            if (!Varint.TryTake(ref rest, 2, out taken))
+            if (!Varint.TryReadBytes(ref rest, 2, out literalBytes))
                 return null;
-            var (distance, length) = (taken[0] | (taken[1] << 8), Length(ref rest, token & 15) + 4);
+            var (distance, length) = (literalBytes[0] | (literalBytes[1] << 8), Length(ref rest, token & 15) + 4);
             if (distance == 0 || distance > at || length > output.Length - at)
                 return null;
             for (var end = at + length; at < end; at++)

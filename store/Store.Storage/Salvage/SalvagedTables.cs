@@ -4,8 +4,8 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Merges the table files of a damaged RocksDB directory without opening it. The MANIFEST is optional: it only reveals
-/// missing and obsolete files.
+/// Merges the table files of a damaged RocksDB directory without opening the database. The MANIFEST is optional and is
+/// used only to detect missing and obsolete files.
 /// </summary>
 sealed class SalvagedTables : ISalvagedTables
 {
@@ -24,14 +24,15 @@ sealed class SalvagedTables : ISalvagedTables
     readonly List<SstFile> files = [];
     readonly List<UnreadableRange> unreadable = [];
 
-    /// <param name="directory">It may be missing.</param>
-    /// <param name="damage">Receives what is wrong with the files.</param>
+    /// <summary>Scans the table files in a directory.</summary>
+    /// <param name="directory">The RocksDB directory, which does not have to exist.</param>
+    /// <param name="damage">The list to which damaged and missing files are added.</param>
     internal SalvagedTables(string directory, string scratch, List<FileDamage> damage)
     {
         (this.directory, this.damage) = (directory, damage);
         if (!Disk.Exists(directory))
         {
-            damage.Add(new(directory, "the state is missing"));
+            damage.Add(new(directory, "the database directory is missing"));
             return;
         }
         var listed = ReadManifest(scratch)?.ToDictionary(file => file.Name, StringComparer.Ordinal);
@@ -43,7 +44,8 @@ sealed class SalvagedTables : ISalvagedTables
             damage.Add(new(Path.Combine(directory, file.Name), "the file is missing"));
             unreadable.Add(new(SstFile.TableOf(file.FirstKey), file.FirstKey, file.LastKey, file.FirstSequence));
         }
-        // An unlisted file is obsolete if a later one is listed. Otherwise a crash or a truncated MANIFEST left it.
+        // A file that the MANIFEST does not list is obsolete if the MANIFEST lists a newer file. Otherwise, keep the
+        // file, because its entry is missing due to a crash or a truncated MANIFEST.
         var lastListed = missing.Count == 0 ? present.FindLastIndex(name => listed?.ContainsKey(name) is true) : -1;
         foreach (var name in present.Where((name, i) => i > lastListed || listed!.ContainsKey(name)))
             Add(new(Path.Combine(directory, name)), listed?.GetValueOrDefault(name));
@@ -80,7 +82,7 @@ sealed class SalvagedTables : ISalvagedTables
         }
     }
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Returns the names of the matching files, oldest first.</summary>
     List<string> NamesOf(string pattern) =>
         [
             .. Disk.Try(directory, "cannot be read", () => Directory.GetFiles(directory, pattern))
@@ -107,7 +109,7 @@ sealed class SalvagedTables : ISalvagedTables
     void Add(SstFile file, ListedFile? listed)
     {
         files.Add(file);
-        // An interrupted flush or compaction leaves an incomplete file, whose data is also elsewhere.
+        // An interrupted flush or compaction leaves an incomplete file whose data also exists in other files.
         if (file.Problem is null || (HasFileList && listed is null))
             return;
         damage.Add(new(file.Path, file.Problem));

@@ -8,11 +8,11 @@ namespace Store.Storage;
 /// The location of one block in a RocksDB table file (block-based table, format versions 6 and 7).
 /// <code>
 /// block    contents, compression u8, checksum u32
-/// contents entries, restart offsets u32 each, number of restarts u32
-/// entry    shared key bytes, other key bytes, value bytes (varints; the last is absent in the index), key, value
+/// contents entries, restart offsets (u32 each), restart count u32
+/// entry    shared key length, unshared key length, value length (varints; no value length in the index), key, value
 /// </code>
 /// </summary>
-/// <param name="Size">Without the trailer of compression and checksum.</param>
+/// <param name="Size">The size in bytes, excluding the compression and checksum trailer.</param>
 readonly record struct SstBlock(int Offset, int Size)
 {
     internal const int TrailerBytes = 5;
@@ -20,7 +20,7 @@ readonly record struct SstBlock(int Offset, int Size)
     const byte Lz4 = 4;
     const int RestartInterval = 16;
 
-    /// <summary>The upper bits of the number of restarts are flags.</summary>
+    /// <summary>Masks out the flags that are stored in the upper bits of the restart count.</summary>
     const int RestartCountMask = (1 << 28) - 1;
 
     internal int End => Offset + Size + TrailerBytes;
@@ -28,16 +28,18 @@ readonly record struct SstBlock(int Offset, int Size)
     internal bool FitsIn(ReadOnlySpan<byte> file) =>
         Offset >= 0 && Size > 0 && (long)Offset + Size + TrailerBytes <= file.Length;
 
-    /// <summary>The salt for which the block's checksum is valid. All blocks of a file have the same salt.</summary>
-    /// <param name="stored">The block with its trailer.</param>
+    /// <summary>
+    /// Computes the salt that would make the block's checksum valid. All blocks in a file have the same salt.
+    /// </summary>
+    /// <param name="stored">The block, including its trailer.</param>
     internal uint SaltOf(ReadOnlySpan<byte> stored)
     {
         var checksum = (uint)XxHash3.HashToUInt64(stored[..Size]) ^ (stored[Size] * 0x6b9083d9u);
         return (BinaryPrimitives.ReadUInt32LittleEndian(stored[(Size + 1)..]) - checksum) ^ (uint)Offset;
     }
 
-    /// <summary>The decompressed contents, or null if the checksum does not match.</summary>
-    /// <param name="stored">The block with its trailer.</param>
+    /// <summary>Returns the decompressed contents, or <c>null</c> if the checksum does not match.</summary>
+    /// <param name="stored">The block, including its trailer.</param>
     internal byte[]? Contents(ReadOnlySpan<byte> stored, uint salt) =>
         SaltOf(stored) != salt ? null
         : stored[Size] == Lz4 ? Lz4Block.TryDecode(stored[..Size], out _)
@@ -46,11 +48,15 @@ readonly record struct SstBlock(int Offset, int Size)
 
     internal byte[]? ContentsIn(byte[] file, uint salt) => FitsIn(file) ? Contents(file.AsSpan(Offset), salt) : null;
 
-    /// <summary>The data block that appears to begin at the offset, judging by its structure alone.</summary>
+    /// <summary>
+    /// Determines the extent of the data block at the given offset by parsing its structure, without verifying its
+    /// checksum.
+    /// </summary>
     internal static SstBlock? Measure(byte[] file, int offset)
     {
         var rest = new ReadOnlySpan<byte>(file, offset, file.Length - offset);
-        // The first entry shares no key bytes, while a compressed block begins with its size.
+        // An uncompressed block starts with a zero byte because its first entry has no shared key prefix. A compressed
+        // block starts with its size.
         var isPlain = rest is [0, ..];
         var size = 0;
         if (isPlain)
@@ -65,17 +71,20 @@ readonly record struct SstBlock(int Offset, int Size)
     {
         var rest = start;
         var entries = 0;
-        // The first restart offset is zero, and no entry has an empty key.
+        // Two zero bytes mark the end of the entries, because the first restart offset is zero and no entry has an
+        // empty key.
         for (; rest is not [0, 0, ..]; entries++)
         {
-            if (!TryTakeEntry(ref rest, hasValueLength: true, out _, out _, out _))
+            if (!TryReadEntry(ref rest, hasValueLength: true, out _, out _, out _))
                 return 0;
         }
         var restarts = (entries + RestartInterval - 1) / RestartInterval;
         return start.Length - rest.Length + (restarts + 1) * sizeof(uint);
     }
 
-    /// <summary>The keys and values in the contents of a block, or null if they are malformed.</summary>
+    /// <summary>
+    /// Parses the keys and values in a block's contents. Returns <c>null</c> if the contents are malformed.
+    /// </summary>
     internal static List<EngineRow>? Entries(byte[]? contents, bool isIndex = false)
     {
         if (contents is not { Length: >= sizeof(int) })
@@ -88,7 +97,7 @@ readonly record struct SstBlock(int Offset, int Size)
         for (byte[] key = []; !rest.IsEmpty; )
         {
             if (
-                !TryTakeEntry(ref rest, !isIndex, out var shared, out var suffix, out var value)
+                !TryReadEntry(ref rest, !isIndex, out var shared, out var suffix, out var value)
                 || shared > (ulong)key.Length
             )
                 return null;
@@ -98,13 +107,15 @@ readonly record struct SstBlock(int Offset, int Size)
         return entries;
     }
 
-    /// <summary>A value of the index or the metaindex: offset and size as varints.</summary>
+    /// <summary>
+    /// Parses a block handle from the index or metaindex, which consists of the offset and size as varints.
+    /// </summary>
     internal static SstBlock At(ReadOnlySpan<byte> handle) =>
         Varint.TryRead(ref handle, out var offset) && Varint.TryRead(ref handle, out var size)
             ? new((int)offset, (int)size)
             : default;
 
-    static bool TryTakeEntry(
+    static bool TryReadEntry(
         scoped ref ReadOnlySpan<byte> rest,
         bool hasValueLength,
         out ulong shared,
@@ -118,12 +129,12 @@ readonly record struct SstBlock(int Offset, int Size)
             !Varint.TryRead(ref rest, out shared)
             || !Varint.TryRead(ref rest, out var suffixBytes)
             || (hasValueLength && !Varint.TryRead(ref rest, out valueBytes))
-            || !Varint.TryTake(ref rest, suffixBytes, out suffix)
+            || !Varint.TryReadBytes(ref rest, suffixBytes, out suffix)
         )
             return false;
         var handle = rest;
         if (!hasValueLength && Varint.TryRead(ref handle, out _) && Varint.TryRead(ref handle, out _))
             valueBytes = (ulong)(rest.Length - handle.Length);
-        return Varint.TryTake(ref rest, valueBytes, out value);
+        return Varint.TryReadBytes(ref rest, valueBytes, out value);
     }
 }

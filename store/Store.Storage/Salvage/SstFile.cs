@@ -4,18 +4,21 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Reads the intact blocks of a RocksDB table file. RocksDB cannot do this: its repair drops a whole file for one bad
-/// block, modifies the directory, and does not report which keys were lost.
+/// Reads the intact blocks of a RocksDB table file. RocksDB's own repair is unsuitable for this purpose. It discards an
+/// entire file if one block is bad, modifies the directory, and does not report which keys were lost.
 /// </summary>
 /// <remarks>
-/// Range deletions are ignored. The state uses them only for rows that are harmless if they reappear.
+/// Range deletions are ignored. The state machine uses them only for rows that are harmless if they reappear.
 /// </remarks>
 sealed class SstFile
 {
-    /// <summary>The footer has the salt at offset 9 and the size of the metaindex, which precedes it, at 13.</summary>
+    /// <summary>
+    /// The size of the footer in bytes. The footer contains the checksum salt at offset 9 and the size of the preceding
+    /// metaindex block at offset 13.
+    /// </summary>
     const int FooterBytes = 53;
 
-    /// <summary>Each key ends with its type (one byte) and its sequence (seven).</summary>
+    /// <summary>The size of the suffix on each key: a one-byte type and a seven-byte sequence number.</summary>
     const int KeySuffixBytes = 8;
     const byte PutType = 1;
 
@@ -23,6 +26,7 @@ sealed class SstFile
     readonly List<(byte[]? After, byte[]? UpTo)> lost = [];
     uint salt;
 
+    /// <summary>Reads a table file and verifies its blocks.</summary>
     /// <exception cref="StorageException">The file cannot be opened.</exception>
     internal SstFile(string path)
     {
@@ -31,27 +35,32 @@ sealed class SstFile
         if (ReadIndex(file) is { } index)
             Verify(file, index);
         else
-            Walk(file);
+            ScanWithoutIndex(file);
     }
 
     internal string Path { get; }
 
-    /// <summary>Null if nothing in the file is readable.</summary>
+    /// <summary>The table to which the file belongs, or <c>null</c> if no part of the file is readable.</summary>
     internal Table? Table { get; private set; }
 
     /// <summary>The last intact key.</summary>
     internal byte[]? LastKey { get; private set; }
 
-    /// <summary>The key ranges of unreadable blocks. Null is the beginning or the end of the file.</summary>
+    /// <summary>
+    /// The key ranges of the unreadable blocks. A <c>null</c> bound denotes the start or end of the file.
+    /// </summary>
     internal IReadOnlyList<(byte[]? After, byte[]? UpTo)> Lost => lost;
 
-    /// <summary>Null if the file is intact.</summary>
+    /// <summary>A description of the damage, or <c>null</c> if the file is intact.</summary>
     internal string? Problem { get; private set; }
 
-    /// <summary>The keys of revisions begin with a zero byte, and those of <see cref="MetaKeys"/> do not.</summary>
+    /// <summary>
+    /// Returns the table to which a key belongs. Revision keys start with a zero byte, and <see cref="MetaKeys"/> do
+    /// not.
+    /// </summary>
     internal static Table TableOf(byte[] key) => key is [0, ..] ? State.Table.Revisions : State.Table.Meta;
 
-    /// <summary>In key order, and newest first within a key.</summary>
+    /// <summary>Returns the intact records in key order, newest first within each key.</summary>
     internal IEnumerable<SalvagedRecord> Records()
     {
         using var file = Disk.Try(Path, "cannot be opened", () => File.OpenHandle(Path));
@@ -61,8 +70,8 @@ sealed class SstFile
             Disk.Try(Path, "cannot be read", () => RandomAccess.Read(file, stored, block.Offset));
             var records = RecordsOf(block.Contents(stored, salt))
                 ?? throw new StorageException(
-                    $"{Path}: offset {block.Offset}: the content changed between two reads; copy the data directory"
-                        + " to a healthy disk, and salvage the copy"
+                    $"{Path}: offset {block.Offset}: two reads returned different data; copy the data directory to a"
+                        + $" healthy disk and salvage the copy"
                 );
             foreach (var record in records)
                 yield return record;
@@ -108,13 +117,14 @@ sealed class SstFile
             lost.Add((LastKey, upTo));
         }
         if (lost.Count > 0)
-            Problem = $"offset {first}: {lost.Count} of {index.Count} blocks fail their checksum";
+            Problem = $"offset {first}: checksum mismatch in {lost.Count} of {index.Count} blocks";
     }
 
-    /// <summary>Without an index, follows the blocks from the beginning of the file up to the first bad one.</summary>
-    void Walk(byte[] file)
+    /// <summary>Scans a file that has no usable index, from the start up to the first bad block.</summary>
+    void ScanWithoutIndex(byte[] file)
     {
-        // The footer may be damaged, too. Two blocks that agree on the salt are as good as one that matches it.
+        // The footer may also be damaged. If the first two blocks yield the same salt, use that value instead of the
+        // salt in the footer.
         if (SstBlock.Measure(file, 0) is { } first && SstBlock.Measure(file, first.End) is { } second)
         {
             if (first.SaltOf(file) == second.SaltOf(file.AsSpan(second.Offset)))
@@ -124,7 +134,7 @@ sealed class SstFile
         while (SstBlock.Measure(file, offset) is { } block && TryAdd(file, block))
             offset = block.End;
         lost.Add((LastKey, null));
-        Problem = $"the index is corrupt or cut off; the first {offset} of {file.Length} bytes are intact data";
+        Problem = $"the index is corrupt or truncated; the first {offset} of {file.Length} bytes contain intact data";
     }
 
     bool TryAdd(byte[] file, SstBlock block)

@@ -6,12 +6,12 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Reads every intact record of a damaged log. Where <see cref="WalRecovery"/> stops, this resumes at the next sector
-/// that has a valid record header.
+/// Reads every intact record of a damaged WAL. Unlike <see cref="WalRecovery"/>, which stops at the first damaged
+/// record, it resumes at the next sector that has a valid record header.
 /// </summary>
 sealed class WalSalvage(List<FileDamage> damage)
 {
-    const int StrayBytesMax = 64;
+    const int MaxStrayBytes = 64;
 
     readonly List<Entry> entries = [];
     readonly List<Entry> unverified = [];
@@ -23,18 +23,22 @@ sealed class WalSalvage(List<FileDamage> damage)
     bool isEndKnown;
     bool isRecovering;
 
-    /// <summary>From the first intact segment header; null if there is none.</summary>
+    /// <summary>The identity from the first intact segment header, or <c>null</c> if no header is intact.</summary>
     internal WalIdentity? Identity { get; private set; }
 
-    /// <exception cref="StorageException">A file cannot be opened, or a newer version wrote it.</exception>
+    /// <summary>Reads all segments in a WAL directory.</summary>
+    /// <exception cref="StorageException">A file cannot be opened or was written by a newer version.</exception>
     internal SalvagedLog Read(string directory)
     {
         var files = Disk.Exists(directory) ? Disk.Try(directory, "cannot be read", () => Segment.List(directory)) : [];
         if (files.Count == 0)
-            damage.Add(new(directory, "the log is missing; if the member used --wal-dir, pass that flag"));
+            damage.Add(
+                new(directory, "the WAL is missing; if the member was started with --wal-dir, specify the same flag")
+            );
         foreach (var (_, path) in files)
             ReadSegment(path, isNewest: path == files[^1].Path);
-        // A member that was still recovering has lost an earlier log, which may have been longer.
+        // If the member was still recovering from the loss of an earlier log, the true end of the log is unknown,
+        // because the earlier log may have been longer.
         return new(entries, last, isEndKnown && !isRecovering)
         {
             Unverified = unverified,
@@ -47,7 +51,7 @@ sealed class WalSalvage(List<FileDamage> damage)
         var (bytes, hasReadErrors) = DamagedFile.Read(path);
         var length = bytes.Length;
         var header = ReadHeader(path, bytes);
-        // Only whole sectors are examined, and nothing that was appended to the file.
+        // Examine only whole sectors, and ignore any bytes that were appended beyond the segment size.
         Array.Resize(ref bytes, Frame.RoundUp((int)Math.Min(length, header?.SegmentBytes ?? length)));
         var salt = header?.Salt ?? FindSalt(bytes);
         var end = 0;
@@ -55,18 +59,21 @@ sealed class WalSalvage(List<FileDamage> damage)
         for (var at = Frame.Sector; at < bytes.Length; at = Math.Max(at + Frame.Sector, end))
         {
             if (Frame.TryReadHeader(bytes.AsSpan(at), salt, out var sequence, out var payloadBytes))
-                end = at + ReadRecord(path, at, Refilled(bytes.AsSpan(at), payloadBytes), sequence, salt);
+                end = at + ReadRecord(path, at, WithRestoredPadding(bytes.AsSpan(at), payloadBytes), sequence, salt);
         }
         var isFollowedByBlank = end + Frame.Sector <= length && IsUnused(bytes.AsSpan(end));
-        // A seal, which says that the log continues in the next segment, also counts as use.
+        // A sealed segment does not count as blank, because the seal means that the WAL continues in the next segment.
         isEndKnown &= isFollowedByBlank && !hasReadErrors;
         if (isNewest && !isEndKnown)
-            damage.Add(new(path, $"offset {Math.Min(end, length)}: the end of the log is corrupt or missing"));
+            damage.Add(new(path, $"offset {Math.Min(end, length)}: the end of the WAL is corrupt or missing"));
     }
 
-    /// <summary>A few changed bytes in the unused part of a segment are not the remains of a record.</summary>
+    /// <summary>
+    /// Returns whether the rest of a segment is unused. A few stray nonzero bytes are not treated as the remains of a
+    /// record.
+    /// </summary>
     static bool IsUnused(ReadOnlySpan<byte> rest) =>
-        Frame.IsBlank(rest[..Frame.Sector]) && rest.Length - rest.Count((byte)0) <= StrayBytesMax;
+        Frame.IsBlank(rest[..Frame.Sector]) && rest.Length - rest.Count((byte)0) <= MaxStrayBytes;
 
     SegmentHeader? ReadHeader(string path, byte[] bytes)
     {
@@ -75,7 +82,7 @@ sealed class WalSalvage(List<FileDamage> damage)
             var header = SegmentHeader.Read(bytes.AsSpan(0, Math.Min(bytes.Length, Frame.Sector)), path);
             Identity ??= header.Identity;
             if (bytes.Length != header.SegmentBytes)
-                damage.Add(new(path, $"the file has {bytes.Length} bytes instead of {header.SegmentBytes}"));
+                damage.Add(new(path, $"the file size is {bytes.Length} bytes, expected {header.SegmentBytes}"));
             return header;
         }
         catch (StorageException e) when (e.ExitCode == ExitCode.DataCorrupt)
@@ -85,39 +92,44 @@ sealed class WalSalvage(List<FileDamage> damage)
         }
     }
 
-    /// <summary>A copy of a record with its filler restored: damage to the filler loses nothing.</summary>
-    static byte[] Refilled(ReadOnlySpan<byte> rest, int payloadBytes)
+    /// <summary>
+    /// Returns a copy of a record with its padding restored, so that damage to the padding alone does not invalidate
+    /// the record.
+    /// </summary>
+    static byte[] WithRestoredPadding(ReadOnlySpan<byte> rest, int payloadBytes)
     {
         var record = new byte[Frame.RoundUp(Frame.HeaderBytes + payloadBytes)];
         rest[..Math.Min(rest.Length, record.Length)].CopyTo(record);
-        record.AsSpan(Frame.HeaderBytes + payloadBytes).Fill(Frame.Filler);
+        record.AsSpan(Frame.HeaderBytes + payloadBytes).Fill(Frame.Padding);
         return record;
     }
 
-    /// <returns>The size of the record.</returns>
+    /// <summary>Processes one record and returns its size in bytes.</summary>
     int ReadRecord(string path, int offset, byte[] record, ulong sequence, ulong salt)
     {
         if (sequence > nextSequence)
         {
-            damage.Add(new(path, $"offset {offset}: records {nextSequence} to {sequence - 1} before it are lost"));
+            damage.Add(
+                new(path, $"offset {offset}: the preceding records {nextSequence} to {sequence - 1} are missing")
+            );
             isAfterLostRecord = true;
         }
         nextSequence = sequence + 1;
         _ = Frame.TryReadHeader(record, salt, out _, out var payloadBytes);
         var payload = record.AsMemory(Frame.HeaderBytes, payloadBytes);
-        if (Frame.Read(record, sequence, salt).State == FrameState.Whole)
+        if (Frame.Read(record, sequence, salt).State == FrameState.Intact)
         {
-            Take(payload);
+            ApplyRecord(payload);
             isEndKnown = true;
             return record.Length;
         }
-        damage.Add(new(path, $"offset {offset}: record {sequence} fails its checksum"));
+        damage.Add(new(path, $"offset {offset}: checksum mismatch in record {sequence}"));
         isAfterLostRecord = true;
-        isEndKnown = TakeUnverified(payload);
+        isEndKnown = CollectUnverified(payload);
         return record.Length;
     }
 
-    void Take(ReadOnlyMemory<byte> payload)
+    void ApplyRecord(ReadOnlyMemory<byte> payload)
     {
         List<object> items = [];
         Parse(payload, items);
@@ -154,28 +166,36 @@ sealed class WalSalvage(List<FileDamage> damage)
         (last, isAfterLostRecord) = (entry.Index, false);
     }
 
-    /// <returns>Whether the record still parses and continues the log, so that its last index is credible.</returns>
-    bool TakeUnverified(ReadOnlyMemory<byte> payload)
+    /// <summary>
+    /// Collects the entries of a record that failed its checksum. Returns <c>true</c> if the record can still be parsed
+    /// and its entries directly follow the previous entry. In that case, the record's last index is accepted as the end
+    /// of the log.
+    /// </summary>
+    bool CollectUnverified(ReadOnlyMemory<byte> payload)
     {
         List<object> items = [];
-        var isCredible = true;
+        var isPlausible = true;
         try
         {
             Parse(payload, items);
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or IndexOutOfRangeException or StorageException)
         {
-            isCredible = false;
+            isPlausible = false;
         }
         var found = items.OfType<Entry>().ToList();
         unverified.AddRange(found);
-        isCredible &= found.Count == 0 || found[0].Index == last.Next;
-        if (isCredible && found.Count > 0)
+        isPlausible &= found.Count == 0 || found[0].Index == last.Next;
+        if (isPlausible && found.Count > 0)
             last = found[^1].Index;
-        return isCredible;
+        return isPlausible;
     }
 
-    /// <param name="items">Receives hard states, entries, marks, and the kind and index of each log position.</param>
+    /// <summary>Parses the items in a record's payload.</summary>
+    /// <param name="items">
+    /// The list that receives the parsed hard states, entries, recovery markers and log positions. A log position is
+    /// added as a tuple of its item kind and index.
+    /// </param>
     static void Parse(ReadOnlyMemory<byte> payload, List<object> items)
     {
         for (var reader = new FrameReader(payload); !reader.AtEnd; )
@@ -199,15 +219,15 @@ sealed class WalSalvage(List<FileDamage> damage)
                 case var kind:
                     throw new StorageException(
                         ExitCode.DataIncompatible,
-                        $"the log contains the unknown item {(int)kind}; use the version of the program that wrote it"
+                        $"the WAL contains unknown item type {(int)kind}; use the version that wrote this WAL"
                     );
             }
         }
     }
 
     /// <summary>
-    /// Replaces the salt of a lost segment header. A CRC can be run backwards, so each record header yields an
-    /// equivalent salt. The checksum of the record's body confirms it.
+    /// Recovers the salt of a segment whose header is lost. Running the CRC of a record header in reverse yields a
+    /// value that is equivalent to the salt. That value is then verified against the checksum of the record's body.
     /// </summary>
     static ulong FindSalt(byte[] segment)
     {
@@ -225,7 +245,7 @@ sealed class WalSalvage(List<FileDamage> damage)
                 crc ^= i >= sizeof(ulong) ? rest[i] : 0u;
             }
             ulong salt = crc ^ Crc32C.Start;
-            if (Frame.Read(rest, BinaryPrimitives.ReadUInt64LittleEndian(rest[8..]), salt).State == FrameState.Whole)
+            if (Frame.Read(rest, BinaryPrimitives.ReadUInt64LittleEndian(rest[8..]), salt).State == FrameState.Intact)
                 return salt;
         }
         return 0;

@@ -3,23 +3,28 @@ using Store.Raft;
 
 namespace Store.Storage;
 
-/// <summary>A checkpoint of the state that can be sent any number of times (<see cref="SnapshotSender"/>). Dispose it
-/// when the last transfer is over: it holds disk space.</summary>
+/// <summary>
+/// Represents a checkpoint of the state that a <see cref="SnapshotSender"/> can send any number of times. Dispose it
+/// after the last transfer to release its disk space.
+/// </summary>
 public sealed class OutgoingSnapshot : IDisposable
 {
     readonly EngineCorruption source;
 
-    /// <summary>Only files that can be verified are sent. RocksDB recreates the others, such as OPTIONS.</summary>
+    /// <summary>
+    /// Selects the files to send. Only files that can be verified are sent. RocksDB recreates the other files, such as
+    /// OPTIONS.
+    /// </summary>
     /// <param name="written">The files of the checkpoint, according to its MANIFEST.</param>
-    /// <param name="source">Of the engine that the checkpoint shares its files with.</param>
+    /// <param name="source">The corruption tracker of the engine that shares its files with the checkpoint.</param>
     internal OutgoingSnapshot(
-        string folder,
+        string directory,
         SnapshotMetadata metadata,
         List<StateFile> written,
         EngineCorruption source
     )
     {
-        (Folder, Metadata, this.source) = (folder, metadata, source);
+        (DirectoryPath, Metadata, this.source) = (directory, metadata, source);
         var manifest = written.Single(file => file.IsManifest).Name;
         Verify(manifest, () => VerifyFile(manifest, file => StateFileChecks.Manifest(file, file.Length)));
         Tables = written.Where(file => file.IsTable).ToDictionary(file => file.Name, StringComparer.Ordinal);
@@ -29,7 +34,7 @@ public sealed class OutgoingSnapshot : IDisposable
             var name in Tables.Keys.Concat([manifest, StateFile.CurrentName, .. index]).Order(StringComparer.Ordinal)
         )
         {
-            var file = new FileInfo(Path.Combine(folder, name));
+            var file = new FileInfo(Path.Combine(directory, name));
             Verify(name, () => files.Add(new(name, file.Length, file.LastWriteTimeUtc)));
         }
         Files = files;
@@ -37,16 +42,19 @@ public sealed class OutgoingSnapshot : IDisposable
 
     public SnapshotMetadata Metadata { get; }
 
-    internal string Folder { get; }
+    internal string DirectoryPath { get; }
 
     internal IReadOnlyList<CheckpointFile> Files { get; }
 
-    /// <summary>The SST files as they were written. They are verified while they are sent.</summary>
+    /// <summary>
+    /// The recorded sizes and checksums of the SST files, which are verified while the files are sent.
+    /// </summary>
     internal IReadOnlyDictionary<string, StateFile> Tables { get; }
 
     /// <summary>Runs an operation that reads or checks a file. Corruption is reported to the source engine.</summary>
     /// <exception cref="StorageException">The operation failed.</exception>
-    internal void Verify(string name, Action operation) => Disk.Try(Path.Combine(Folder, name), "cannot be read", () =>
+    internal void Verify(string name, Action operation) =>
+        Disk.Try(Path.Combine(DirectoryPath, name), "cannot be read", () =>
         {
             try
             {
@@ -54,13 +62,16 @@ public sealed class OutgoingSnapshot : IDisposable
             }
             catch (Exception e) when (StorageFaults.IsUnreadable(e))
             {
-                var problem = $"file {name} of the state cannot be sent: {e.Message}";
+                var problem = $"database file {name} cannot be sent: {e.Message}";
                 source.Report(problem);
                 throw new StorageException(ExitCode.DataCorrupt, problem, e) { IsCorruption = true };
             }
         });
 
-    /// <summary>The saved index only speeds up loading, so a corrupt one is left out.</summary>
+    /// <summary>
+    /// Returns whether the saved index is intact. The index only speeds up loading, so a corrupt index is omitted from
+    /// the snapshot.
+    /// </summary>
     bool HasIntactIndex()
     {
         try
@@ -76,12 +87,14 @@ public sealed class OutgoingSnapshot : IDisposable
 
     void VerifyFile(string name, Action<Stream> verify)
     {
-        using var file = File.OpenRead(Path.Combine(Folder, name));
+        using var file = File.OpenRead(Path.Combine(DirectoryPath, name));
         verify(file);
     }
 
-    public void Dispose() => StateDirectories.Remove(Folder);
+    public void Dispose() => StateDirectories.Remove(DirectoryPath);
 }
 
-/// <summary>Two checkpoints have an equal one where both have a hard link to the same file.</summary>
+/// <summary>
+/// Identifies a checkpoint file. Two values are equal when two checkpoints have hard links to the same file.
+/// </summary>
 readonly record struct CheckpointFile(string Name, long SizeBytes, DateTime Written);

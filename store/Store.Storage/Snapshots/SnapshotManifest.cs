@@ -2,12 +2,12 @@ using Store.Raft;
 
 namespace Store.Storage;
 
-/// <summary>One file of a snapshot.</summary>
+/// <summary>Describes one file of a snapshot.</summary>
 readonly record struct SnapshotPart(string Name, long SizeBytes, uint Crc);
 
 /// <summary>
-/// The file "snapshot" in an engine folder that was received: what it stands for, and its parts. It is written last: a
-/// folder that has it is complete.
+/// Represents the "snapshot" file in a received engine directory, which records the snapshot's Raft metadata and its
+/// files. The manifest is written last, so a directory that contains it is complete.
 /// <code>
 /// format 1
 /// index 500
@@ -23,12 +23,12 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
     internal const ulong Format = 1;
     internal const string Name = "snapshot";
 
-    internal void Write(string folder) => ChecksummedText.Write(Path.Combine(folder, Name), Lines());
+    internal void Write(string directory) => ChecksummedText.Write(Path.Combine(directory, Name), Lines());
 
-    /// <summary>Null when the folder has none.</summary>
-    internal static SnapshotManifest? Read(string folder)
+    /// <summary>Reads the manifest, or returns <c>null</c> if the directory does not contain one.</summary>
+    internal static SnapshotManifest? Read(string directory)
     {
-        var path = Path.Combine(folder, Name);
+        var path = Path.Combine(directory, Name);
         if (ChecksummedText.Read(path) is not { } lines)
             return null;
         lines.RequireFormat(Format);
@@ -36,13 +36,15 @@ sealed record SnapshotManifest(SnapshotMetadata Metadata, IReadOnlyList<Snapshot
         return new(ReadMetadata(lines), parts);
     }
 
-    /// <summary>Whether the directory holds every file of the snapshot for this point, at its full size. False for what
-    /// an interrupted deletion or corruption has left.</summary>
-    internal static bool IsComplete(string folder, LogIndex index, Term term) =>
-        Disk.UnlessCorrupt(() => Read(folder)) is { } manifest
+    /// <summary>
+    /// Returns whether the directory contains the complete snapshot with the given index and term. Every file must be
+    /// present and have its full size. Returns <c>false</c> if the directory is corrupt or partially deleted.
+    /// </summary>
+    internal static bool IsComplete(string directory, LogIndex index, Term term) =>
+        Disk.ReadOrDefaultIfCorrupt(() => Read(directory)) is { } manifest
         && (manifest.Metadata.Index, manifest.Metadata.Term) == (index, term)
         && manifest.Parts.All(part =>
-            new FileInfo(Path.Combine(folder, part.Name)) is { Exists: true } file && file.Length == part.SizeBytes
+            new FileInfo(Path.Combine(directory, part.Name)) is { Exists: true } file && file.Length == part.SizeBytes
         );
 
     internal static IEnumerable<(string, string)> MetadataLines(SnapshotMetadata metadata) =>

@@ -7,72 +7,82 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Takes the pieces of one snapshot and writes them to a folder. Nothing is believed: order, names, sizes and
-/// checksums are verified.</summary>
-/// <param name="freeBytes">How many more bytes may be written. Null for no limit.</param>
-sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDisposable
+/// <summary>
+/// Receives the chunks of one snapshot and writes its files to a directory. The input is untrusted, so the order, file
+/// names, sizes and checksums are all verified.
+/// </summary>
+/// <param name="freeBytes">
+/// Returns the number of bytes that may still be written. If <c>null</c>, there is no limit.
+/// </param>
+sealed class SnapshotReceiver(string directory, Func<long>? freeBytes = null) : IDisposable
 {
-    /// <summary>Synced as it comes in, so that the log's syncs do not have to wait for a pile of somebody else's
-    /// pages.</summary>
-    const long UnsyncedBytesMax = 4 << 20;
+    /// <summary>
+    /// The number of bytes written between syncs. Frequent syncs prevent a backlog of dirty pages from delaying WAL
+    /// syncs.
+    /// </summary>
+    const long MaxUnsyncedBytes = 4 << 20;
 
     readonly List<SnapshotPart> expected = [];
     readonly List<SnapshotPart> received = [];
 
-    /// <summary>The files of the round before, by their names.</summary>
-    Dictionary<string, SnapshotPart> kept = [];
+    /// <summary>The files received in the previous round, keyed by name.</summary>
+    Dictionary<string, SnapshotPart> previousRound = [];
     SnapshotMetadata? metadata;
     SafeFileHandle? file;
-    uint pieces;
+    uint chunkNumber;
     uint crc;
     long offset;
     long synced;
 
-    /// <summary>Set when everything has arrived and is durable.</summary>
+    /// <summary>
+    /// The snapshot's metadata once all files have been received and are durable; otherwise <c>null</c>.
+    /// </summary>
     internal SnapshotMetadata? Completed { get; private set; }
 
-    /// <summary>The folder has an owner from here on.</summary>
-    internal bool IsHandedOver { get; set; }
+    /// <summary>
+    /// Whether ownership of the directory has been transferred, in which case disposal does not delete it.
+    /// </summary>
+    internal bool IsOwnershipTransferred { get; set; }
 
     bool HasAllParts => received.Count == expected.Count;
 
-    internal void Take(ReadOnlySpan<byte> piece)
+    internal void Receive(ReadOnlySpan<byte> chunk)
     {
-        var kind = SnapshotPiece.Check(piece, pieces);
+        var kind = SnapshotChunk.Validate(chunk, chunkNumber);
         if (kind is null)
-            throw Broken("is damaged, missing or out of order");
-        if (Completed is not null || (kind == SnapshotPieceKind.Begin ? !HasAllParts : metadata is null))
-            throw Broken("does not belong here");
-        var content = piece[SnapshotPiece.HeaderBytes..];
+            throw InvalidChunk("is corrupt, missing or out of order");
+        if (Completed is not null || (kind == SnapshotChunkKind.Begin ? !HasAllParts : metadata is null))
+            throw InvalidChunk("is unexpected at this point in the transfer");
+        var content = chunk[SnapshotChunk.HeaderBytes..];
         switch (kind)
         {
-            case SnapshotPieceKind.Begin:
+            case SnapshotChunkKind.Begin:
                 Begin(content);
                 break;
-            case SnapshotPieceKind.Data:
+            case SnapshotChunkKind.Data:
                 Append(content);
                 break;
-            case SnapshotPieceKind.PartEnd:
+            case SnapshotChunkKind.PartEnd:
                 EndPart(content);
                 break;
-            case SnapshotPieceKind.PartKept:
-                KeepPart(content);
+            case SnapshotChunkKind.PartUnchanged:
+                ReusePart(content);
                 break;
-            case SnapshotPieceKind.End:
+            case SnapshotChunkKind.End:
                 Complete();
                 break;
             default:
-                throw Broken($"is of the unknown kind {(int)kind}; the sender's version is newer");
+                throw InvalidChunk($"has unknown kind {(int)kind}, so the sender runs a newer version");
         }
-        pieces++;
+        chunkNumber++;
     }
 
     void Begin(ReadOnlySpan<byte> content)
     {
-        var lines = ChecksummedText.Parse("the snapshot's header", Encoding.UTF8.GetString(content));
+        var lines = ChecksummedText.Parse("snapshot header", Encoding.UTF8.GetString(content));
         lines.RequireFormat(SnapshotManifest.Format);
         metadata = SnapshotManifest.ReadMetadata(lines);
-        kept = received.ToDictionary(part => part.Name, StringComparer.Ordinal);
+        previousRound = received.ToDictionary(part => part.Name, StringComparer.Ordinal);
         expected.Clear();
         received.Clear();
         var names = new HashSet<string>(StringComparer.Ordinal);
@@ -85,24 +95,33 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
                 || words[2] == SnapshotManifest.Name
                 || !names.Add(words[2])
             )
-                throw Broken($"names the file '{words[^1]}'");
+                throw InvalidChunk($"lists an invalid or duplicate file '{words[^1]}'");
             expected.Add(new(words[2], (long)lines.Parse(words[1]), 0));
         }
-        Disk.CreateFolder(folder);
-        foreach (var path in kept.Keys.Where(name => !names.Contains(name)).Select(name => Path.Combine(folder, name)))
+        Disk.CreateDirectory(directory);
+        foreach (
+            var path in previousRound
+                .Keys.Where(name => !names.Contains(name))
+                .Select(name => Path.Combine(directory, name))
+        )
             Disk.Try(path, "cannot be deleted", () => File.Delete(path));
         RequireSpace();
     }
 
-    /// <summary>Writing until the disk is full would take the space that the log and the current state need.</summary>
+    /// <summary>
+    /// Rejects a snapshot that does not fit on the disk. Filling the disk would use up the space that the WAL and the
+    /// current state need.
+    /// </summary>
     void RequireSpace()
     {
-        var needed = expected.Sum(part => (decimal)part.SizeBytes - kept.GetValueOrDefault(part.Name).SizeBytes);
+        var needed = expected.Sum(part =>
+            (decimal)part.SizeBytes - previousRound.GetValueOrDefault(part.Name).SizeBytes
+        );
         if (freeBytes?.Invoke() is { } free && needed > free)
             throw new StorageException(
                 ExitCode.DiskFull,
-                $"{folder}: the snapshot does not fit on the disk: it needs {needed} bytes, and {free} are available;"
-                    + " free space or grow the volume"
+                $"{directory}: the snapshot does not fit on the disk: it needs {needed} bytes, but only {free} are"
+                    + $" available; free disk space or expand the volume"
             );
     }
 
@@ -111,7 +130,7 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
         if (file is not null)
             return file;
         if (HasAllParts)
-            throw Broken("has more files than were announced");
+            throw InvalidChunk("starts a file that the header does not list");
         var path = PartPath;
         (crc, offset, synced) = (Crc32C.Start, 0, 0);
         return file = Disk.Try(path, "cannot be created", () =>
@@ -119,13 +138,13 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
         );
     }
 
-    string PartPath => Path.Combine(folder, expected[received.Count].Name);
+    string PartPath => Path.Combine(directory, expected[received.Count].Name);
 
     void Append(ReadOnlySpan<byte> content)
     {
         var part = OpenPart();
         if (content.Length > expected[received.Count].SizeBytes - offset)
-            throw Broken("has more bytes than were announced");
+            throw InvalidChunk("exceeds the file size declared in the header");
         try
         {
             RandomAccess.Write(part, content, offset);
@@ -136,7 +155,7 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
         }
         crc = Crc32C.Add(crc, content);
         offset += content.Length;
-        if (offset - synced < UnsyncedBytesMax)
+        if (offset - synced < MaxUnsyncedBytes)
             return;
         Disk.DataSync(part, PartPath);
         synced = offset;
@@ -146,48 +165,55 @@ sealed class SnapshotReceiver(string folder, Func<long>? freeBytes = null) : IDi
     {
         var part = OpenPart();
         if (offset != expected[received.Count].SizeBytes)
-            throw Broken($"ends a file after {offset} bytes");
+            throw InvalidChunk($"ends a file prematurely after {offset} bytes");
         if (ChecksumIn(content) != Crc32C.Finish(crc))
-            throw Broken("ends a file with another checksum");
+            throw InvalidChunk("ends a file with a checksum mismatch");
         Disk.DataSync(part, PartPath);
         part.Dispose();
         file = null;
         received.Add(expected[received.Count] with { Crc = Crc32C.Finish(crc) });
     }
 
-    void KeepPart(ReadOnlySpan<byte> content)
+    void ReusePart(ReadOnlySpan<byte> content)
     {
         if (file is not null || HasAllParts)
-            throw Broken("does not belong here");
+            throw InvalidChunk("is unexpected at this point in the transfer");
         var part = expected[received.Count] with { Crc = ChecksumIn(content) };
-        if (kept.GetValueOrDefault(part.Name) != part)
-            throw Broken($"keeps the file '{part.Name}', which is not here like that");
+        if (previousRound.GetValueOrDefault(part.Name) != part)
+            throw InvalidChunk(
+                $"marks file '{part.Name}' as unchanged, but no matching file was received in the previous transfer"
+                    + $" round"
+            );
         received.Add(part);
     }
 
     uint ChecksumIn(ReadOnlySpan<byte> content) =>
         content.Length == sizeof(uint)
             ? BinaryPrimitives.ReadUInt32LittleEndian(content)
-            : throw Broken("is cut short");
+            : throw InvalidChunk("is truncated");
 
-    /// <summary>The file "snapshot" comes last, durably, behind the names of all parts: a folder that has it is
-    /// complete.</summary>
+    /// <summary>
+    /// Syncs the directory entries of all files and then durably writes the manifest, so that a directory with a
+    /// manifest is always complete.
+    /// </summary>
     void Complete()
     {
         if (!HasAllParts)
-            throw Broken("ends the snapshot before its last file");
-        Disk.SyncFolder(folder);
-        new SnapshotManifest(metadata!, received).Write(folder);
+            throw InvalidChunk("ends the snapshot before its last file");
+        Disk.SyncDirectory(directory);
+        new SnapshotManifest(metadata!, received).Write(directory);
         Completed = metadata;
     }
 
-    StorageException Broken(string what) =>
-        new($"the received snapshot cannot be used: piece {pieces} {what}; the leader sends it again");
+    StorageException InvalidChunk(string problem) =>
+        new(
+            $"the received snapshot cannot be used: chunk {chunkNumber} {problem}; the leader will resend the snapshot"
+        );
 
     public void Dispose()
     {
         file?.Dispose();
-        if (!IsHandedOver && Directory.Exists(folder))
-            StateDirectories.Remove(folder);
+        if (!IsOwnershipTransferred && Directory.Exists(directory))
+            StateDirectories.Remove(directory);
     }
 }

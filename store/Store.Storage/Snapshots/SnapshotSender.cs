@@ -5,80 +5,90 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// Cuts the state into pieces for one receiver, in rounds. Each round is a whole checkpoint, but has the content only
-/// of files that the round before did not have. RocksDB never changes a table's file, so a round has what was written
-/// during the one before, and what RocksDB has compacted meanwhile. The log has to be kept for the last round alone.
+/// Streams the state to one receiver in one or more rounds of chunks. Each round describes a complete checkpoint but
+/// transfers only the files that the previous round did not include. Because SST files are immutable, a round carries
+/// only the data that was written or compacted during the previous round. The sender needs to retain the Raft log only
+/// from the checkpoint of the last round onward.
 /// </summary>
-/// <remarks>Each piece is to be sent as a message of its own, and given to <see cref="SnapshotStore.ReceiveAsync"/> on
-/// the other side as it is. Its memory is used again for the next one.</remarks>
-/// <param name="lastRoundBytes">A round that is no larger is the last.</param>
+/// <remarks>
+/// Send each chunk as a separate message and pass it unchanged to <see cref="SnapshotStore.ReceiveAsync"/> on the
+/// receiver. The memory of a chunk is reused for the next chunk.
+/// </remarks>
+/// <param name="lastRoundBytes">
+/// The size threshold in bytes. A round that does not exceed this size is the last round.
+/// </param>
 public sealed class SnapshotSender(long lastRoundBytes)
 {
-    const int PieceBytes = 64 << 10;
+    const int ChunkBytes = 64 << 10;
 
-    /// <summary>A smaller file is sent in each round: RocksDB writes some anew under the same name, and the times of
-    /// files are coarse.</summary>
-    const long KeptBytesMin = 64 << 10;
+    /// <summary>
+    /// The minimum size of a file that a later round can reuse. Smaller files are sent in every round, because RocksDB
+    /// rewrites some of them under the same name and file timestamps are coarse.
+    /// </summary>
+    const long MinReusableFileBytes = 64 << 10;
 
-    /// <summary>After so many rounds that were not smaller by a quarter, the next is the last whatever its size. One or
-    /// two may be large because RocksDB has compacted.</summary>
-    const int VainRoundsMax = 3;
+    /// <summary>
+    /// The maximum number of stalled rounds. A round is stalled if it is not at least 25% smaller than the smallest
+    /// earlier round. Once the limit is reached, the next round is the last, regardless of its size. The limit allows
+    /// for one or two large rounds caused by a RocksDB compaction.
+    /// </summary>
+    const int MaxStalledRounds = 3;
 
-    readonly byte[] piece = new byte[PieceBytes];
+    readonly byte[] chunk = new byte[ChunkBytes];
 
-    /// <summary>What the receiver has, with the checksums.</summary>
+    /// <summary>The files that the receiver already has, with their checksums.</summary>
     Dictionary<CheckpointFile, uint> sent = [];
     long smallestRound = long.MaxValue;
-    int vainRounds;
+    int stalledRounds;
     uint number;
 
-    /// <summary>The bytes of files in all rounds so far.</summary>
+    /// <summary>The total number of file bytes sent in all rounds.</summary>
     public long SentBytes { get; private set; }
 
     public bool IsSmallRound(OutgoingSnapshot snapshot) => UnsentBytes(snapshot) <= lastRoundBytes;
 
-    public bool IsLastRound(OutgoingSnapshot snapshot) => IsSmallRound(snapshot) || vainRounds == VainRoundsMax;
+    public bool IsLastRound(OutgoingSnapshot snapshot) => IsSmallRound(snapshot) || stalledRounds == MaxStalledRounds;
 
-    /// <summary>The pieces of one round, in order. Blocks for the disk.</summary>
+    /// <summary>Returns the chunks of one round in order. Enumeration blocks on disk I/O.</summary>
     /// <exception cref="StorageException">A file cannot be read, or differs from what was written.</exception>
     public IEnumerable<ReadOnlyMemory<byte>> Round(OutgoingSnapshot snapshot)
     {
         var bytes = UnsentBytes(snapshot);
-        vainRounds += bytes > smallestRound / 4 * 3 ? 1 : 0;
+        stalledRounds += bytes > smallestRound / 4 * 3 ? 1 : 0;
         smallestRound = Math.Min(smallestRound, bytes);
         var before = sent;
         sent = [];
-        yield return SnapshotPiece.Make(SnapshotPieceKind.Begin, number++, Begin(snapshot));
+        yield return SnapshotChunk.Create(SnapshotChunkKind.Begin, number++, Begin(snapshot));
         foreach (var file in snapshot.Files)
         {
             if (before.TryGetValue(file, out var crc))
             {
                 sent[file] = crc;
-                yield return Checksum(SnapshotPieceKind.PartKept, crc);
+                yield return Checksum(SnapshotChunkKind.PartUnchanged, crc);
                 continue;
             }
-            foreach (var next in PiecesOf(snapshot, file))
+            foreach (var next in ReadChunks(snapshot, file))
                 yield return next;
         }
     }
 
-    /// <summary>The last piece: the round before it is the snapshot.</summary>
-    public ReadOnlyMemory<byte> End() => SnapshotPiece.Make(SnapshotPieceKind.End, number++, []);
+    /// <summary>Returns the final chunk, which instructs the receiver to use the last round as the snapshot.</summary>
+    public ReadOnlyMemory<byte> End() => SnapshotChunk.Create(SnapshotChunkKind.End, number++, []);
 
     long UnsentBytes(OutgoingSnapshot snapshot) =>
         snapshot.Files.Where(file => !sent.ContainsKey(file)).Sum(file => file.SizeBytes);
 
-    IEnumerable<ReadOnlyMemory<byte>> PiecesOf(OutgoingSnapshot snapshot, CheckpointFile file)
+    IEnumerable<ReadOnlyMemory<byte>> ReadChunks(OutgoingSnapshot snapshot, CheckpointFile file)
     {
-        var path = Path.Combine(snapshot.Folder, file.Name);
+        var path = Path.Combine(snapshot.DirectoryPath, file.Name);
         using var handle = Disk.Try(path, "cannot be opened", () =>
             File.OpenHandle(path, options: FileOptions.SequentialScan)
         );
         var crc = Crc32C.Start;
         for (long at = 0; at < file.SizeBytes; )
         {
-            var length = (int)Math.Min(PieceBytes - SnapshotPiece.HeaderBytes, file.SizeBytes - at);
-            var content = piece.AsMemory(SnapshotPiece.HeaderBytes, length);
+            var length = (int)Math.Min(ChunkBytes - SnapshotChunk.HeaderBytes, file.SizeBytes - at);
+            var content = chunk.AsMemory(SnapshotChunk.HeaderBytes, length);
             snapshot.Verify(file.Name, () =>
             {
                 if (RandomAccess.Read(handle, content.Span, at) != length)
@@ -87,23 +97,23 @@ public sealed class SnapshotSender(long lastRoundBytes)
             crc = Crc32C.Add(crc, content.Span);
             at += length;
             SentBytes += length;
-            var filled = piece.AsMemory(0, SnapshotPiece.HeaderBytes + length);
-            SnapshotPiece.Finish(filled.Span, SnapshotPieceKind.Data, number++);
+            var filled = chunk.AsMemory(0, SnapshotChunk.HeaderBytes + length);
+            SnapshotChunk.WriteHeader(filled.Span, SnapshotChunkKind.Data, number++);
             yield return filled;
         }
-        // The receiver does not accept a file before its end piece.
+        // Verify the file before sending its end chunk, because the receiver accepts the file only after that chunk.
         if (snapshot.Tables.TryGetValue(file.Name, out var table))
             snapshot.Verify(file.Name, () => StateFileChecks.Table(file.SizeBytes, Crc32C.Finish(crc), table));
-        if (file.SizeBytes >= KeptBytesMin)
+        if (file.SizeBytes >= MinReusableFileBytes)
             sent[file] = Crc32C.Finish(crc);
-        yield return Checksum(SnapshotPieceKind.PartEnd, Crc32C.Finish(crc));
+        yield return Checksum(SnapshotChunkKind.PartEnd, Crc32C.Finish(crc));
     }
 
-    byte[] Checksum(SnapshotPieceKind kind, uint crc)
+    byte[] Checksum(SnapshotChunkKind kind, uint crc)
     {
         Span<byte> bytes = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, crc);
-        return SnapshotPiece.Make(kind, number++, bytes);
+        return SnapshotChunk.Create(kind, number++, bytes);
     }
 
     static byte[] Begin(OutgoingSnapshot snapshot)

@@ -3,115 +3,136 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>A snapshot that has arrived whole and is durable, but not in use. Tell the core;
-/// <see cref="SnapshotStore.Install"/> it when the core accepts, else dispose.</summary>
-public sealed class ReceivedSnapshot(string folder, SnapshotMetadata metadata) : IDisposable
+/// <summary>
+/// Represents a snapshot that has been fully received and is durable, but is not installed yet. The caller must report
+/// the snapshot to the Raft core. If the core accepts it, call <see cref="SnapshotStore.Install"/>. Otherwise, dispose
+/// this object.
+/// </summary>
+public sealed class ReceivedSnapshot(string directory, SnapshotMetadata metadata) : IDisposable
 {
     public SnapshotMetadata Metadata => metadata;
 
-    internal string Folder => folder;
+    internal string DirectoryPath => directory;
 
     internal bool IsInstalled { get; set; }
 
-    /// <summary>Removes it unless it was to be installed.</summary>
+    /// <summary>Deletes the snapshot unless its installation has started.</summary>
     public void Dispose()
     {
-        if (!IsInstalled && Directory.Exists(Folder))
-            StateDirectories.Remove(Folder);
+        if (!IsInstalled && Directory.Exists(DirectoryPath))
+            StateDirectories.Remove(DirectoryPath);
     }
 }
 
-/// <summary>Snapshots of the whole state between members. Safe for several at a time.</summary>
+/// <summary>
+/// Creates, receives and installs the full-state snapshots that members exchange. Concurrent transfers are safe.
+/// </summary>
 public sealed class SnapshotStore
 {
-    internal static readonly RocksOptions ForALook = new() { MemtableBytes = 1 << 20, BlockCacheBytes = 1 << 20 };
+    internal static readonly RocksOptions InspectionOptions = new()
+    {
+        MemtableBytes = 1 << 20,
+        BlockCacheBytes = 1 << 20,
+    };
 
-    readonly StateDirectories folders;
+    readonly StateDirectories directories;
     readonly DiskReserve? reserve;
 
-    internal SnapshotStore(StateDirectories folders, DiskReserve? reserve = null) =>
-        (this.folders, this.reserve) = (folders, reserve);
+    internal SnapshotStore(StateDirectories directories, DiskReserve? reserve = null) =>
+        (this.directories, this.reserve) = (directories, reserve);
 
     /// <summary>
-    /// Makes a checkpoint to send. Blocks for a flush, and while the index of keys is being saved; safe beside writers.
-    /// What it stands for is read from the checkpoint itself, whatever was written meanwhile.
+    /// Creates a checkpoint to send. Blocks during a flush and while the key index is being saved. Concurrent writes
+    /// are safe, because the snapshot's metadata is read from the checkpoint itself.
     /// </summary>
-    /// <param name="describe">Reads index, term and config from the rows of the state.</param>
+    /// <param name="describe">Reads the index, term and cluster configuration from the state.</param>
     public OutgoingSnapshot Create(RocksEngine engine, Func<IKeyValueEngine, SnapshotMetadata> describe)
     {
-        var folder = folders.NewOutgoing();
-        engine.Checkpoint(folder);
+        var directory = directories.NewOutgoing();
+        engine.Checkpoint(directory);
         try
         {
-            // Opened for writing it would begin to compact, and replace files that the next checkpoint has, too.
-            using var copy = RocksEngine.OpenReadOnly(folder, ForALook);
-            return new(folder, describe(copy), copy.Files(), engine.Corruption);
+            // Open the checkpoint read-only. Otherwise RocksDB would start compacting it and replace files that the
+            // next round could have reused.
+            using var copy = RocksEngine.OpenReadOnly(directory, InspectionOptions);
+            return new(directory, describe(copy), copy.Files(), engine.Corruption);
         }
         catch (Exception e)
         {
             if (e is StorageException { IsCorruption: true, InnerException: { } cause })
-                engine.Corruption.Report($"a snapshot of the state cannot be read: {cause.Message.TrimEnd()}");
-            StateDirectories.Remove(folder);
+                engine.Corruption.Report($"a database snapshot cannot be read: {cause.Message.TrimEnd()}");
+            StateDirectories.Remove(directory);
             throw;
         }
     }
 
     /// <summary>
-    /// Writes the pieces of a <see cref="SnapshotSender"/> to disk. Throws <see cref="StorageException"/> when they are
-    /// not all there and intact, or do not fit on the disk; nothing is left behind then.
+    /// Writes the chunks from a <see cref="SnapshotSender"/> to disk. If the transfer fails, its files are deleted.
     /// </summary>
+    /// <exception cref="StorageException">
+    /// A chunk is missing or corrupt, or the snapshot does not fit on the disk.
+    /// </exception>
     public async Task<ReceivedSnapshot> ReceiveAsync(
-        IAsyncEnumerable<ReadOnlyMemory<byte>> pieces,
+        IAsyncEnumerable<ReadOnlyMemory<byte>> chunks,
         CancellationToken cancellationToken
     )
     {
-        var folder = folders.NewEngine();
-        using var receiver = new SnapshotReceiver(folder, FreeBytes);
-        await foreach (var piece in pieces.WithCancellation(cancellationToken))
-            receiver.Take(piece.Span);
+        var directory = directories.NewEngine();
+        using var receiver = new SnapshotReceiver(directory, FreeBytes);
+        await foreach (var chunk in chunks.WithCancellation(cancellationToken))
+            receiver.Receive(chunk.Span);
         if (receiver.Completed is not { } metadata)
             throw new StorageException(
-                "the received snapshot cannot be used: it ended too early; the leader sends it again"
+                "the received snapshot cannot be used: the transfer ended prematurely; the leader will resend the"
+                    + " snapshot"
             );
-        receiver.IsHandedOver = true;
-        return new(folder, metadata);
+        receiver.IsOwnershipTransferred = true;
+        return new(directory, metadata);
     }
 
-    /// <summary>The reserve is not for snapshots, except for one that is no larger than what a start writes.</summary>
+    /// <summary>
+    /// Returns the number of bytes available for a snapshot. The disk reserve is excluded, except that a snapshot of up
+    /// to <see cref="DiskReserve.StartupBytes"/> is always allowed.
+    /// </summary>
     long FreeBytes() => Math.Max(reserve?.Measure().Bytes ?? long.MaxValue, DiskReserve.StartupBytes);
 
     /// <summary>
-    /// Verifies every file of a received state against the checksums that were computed when it was first written, and
-    /// that the state opens. Changes nothing.
+    /// Verifies that a received state can be opened and that every file matches the checksum computed when the file was
+    /// first written. Does not modify the snapshot.
     /// </summary>
-    /// <param name="describe">Reads what a start reads, as far as that is soon done, and tells what the state stands
-    /// for.</param>
-    /// <exception cref="StorageException">It cannot be used, or is not what its sender says.</exception>
+    /// <param name="describe">
+    /// Performs the inexpensive reads that startup performs, and returns the state's metadata.
+    /// </param>
+    /// <exception cref="StorageException">The snapshot is unusable or does not match the sender's metadata.</exception>
     public static void Check(ReceivedSnapshot received, Func<IKeyValueEngine, SnapshotMetadata> describe)
     {
         SnapshotMetadata found;
         try
         {
-            using var copy = RocksEngine.OpenReadOnly(received.Folder, ForALook);
-            VerifyFiles(received.Folder, copy.Files());
+            using var copy = RocksEngine.OpenReadOnly(received.DirectoryPath, InspectionOptions);
+            VerifyFiles(received.DirectoryPath, copy.Files());
             found = describe(copy);
         }
-        // Whatever its reader did not expect.
+        // Malformed data can cause any exception in the code that reads it.
         catch (Exception e)
         {
             throw new StorageException($"the received snapshot cannot be used: {e.Message}", e);
         }
         if (found != received.Metadata)
             throw new StorageException(
-                $"the received snapshot cannot be used: it holds the state at entry {found.Index} of term"
-                    + $" {found.Term}, and is said to be that at {received.Metadata.Index} of {received.Metadata.Term}"
+                $"the received snapshot cannot be used: it contains the state at index {found.Index}, term"
+                    + $" {found.Term}, but the sender declared index {received.Metadata.Index}, term"
+                    + $" {received.Metadata.Term}"
             );
     }
 
-    /// <summary>SST files are not read again: the receiver computed their checksums while it wrote them.</summary>
-    static void VerifyFiles(string folder, List<StateFile> written)
+    /// <summary>
+    /// Verifies the received files. SST files are not read again, because the receiver computed their checksums while
+    /// writing them.
+    /// </summary>
+    static void VerifyFiles(string directory, List<StateFile> written)
     {
-        var parts = SnapshotManifest.Read(folder)!.Parts.ToDictionary(part => part.Name, StringComparer.Ordinal);
+        var parts = SnapshotManifest.Read(directory)!.Parts.ToDictionary(part => part.Name, StringComparer.Ordinal);
         var reader = new ScrubReader(pace: _ => { });
         foreach (var table in written.Where(file => file.IsTable))
         {
@@ -119,25 +140,26 @@ public sealed class SnapshotStore
             if ((part.SizeBytes, part.Crc) != (table.SizeBytes, table.Crc ?? part.Crc))
                 throw new InvalidDataException($"file {table.Name} does not match the checksum in the MANIFEST");
         }
-        var manifest = Path.Combine(folder, written.Single(file => file.IsManifest).Name);
+        var manifest = Path.Combine(directory, written.Single(file => file.IsManifest).Name);
         var problem = reader.FindCorruption(manifest, file => StateFileChecks.Manifest(file, file.Length));
         if (parts.ContainsKey(ChunkFile.FileName))
-            problem ??= reader.FindCorruption(Path.Combine(folder, ChunkFile.FileName), StateFileChecks.SavedIndex);
+            problem ??= reader.FindCorruption(Path.Combine(directory, ChunkFile.FileName), StateFileChecks.SavedIndex);
         if (problem is not null)
             throw new InvalidDataException(problem);
     }
 
     /// <summary>
-    /// Puts the received state in the place of the current one, in one durable step, and opens it. The old engine goes
-    /// on answering until it is discarded (<see cref="RocksEngine.Discard"/>). The log may be restarted after the new
-    /// state before or after (<see cref="BootRule"/>).
+    /// Replaces the current state with the received state in one durable step, and opens it. The old engine continues
+    /// to serve reads until <see cref="RocksEngine.Discard"/> is called. The WAL may be reset to the snapshot's index
+    /// either before or after this call (see <see cref="BootRule"/>).
     /// </summary>
     public RocksEngine Install(ReceivedSnapshot received, RocksOptions options)
     {
         Invariant.Require(!received.IsInstalled);
-        // First: the log may begin behind this snapshot already. If this fails, the next start puts it in use.
+        // Set the flag first so that the snapshot is not deleted on failure, because the WAL may already have been
+        // reset to it. If the installation fails, the next startup completes it.
         received.IsInstalled = true;
-        folders.Use(received.Folder, new(received.Metadata.Index, received.Metadata.Term));
-        return RocksEngine.Open(received.Folder, options with { Reserve = reserve });
+        directories.Activate(received.DirectoryPath, new(received.Metadata.Index, received.Metadata.Term));
+        return RocksEngine.Open(received.DirectoryPath, options with { Reserve = reserve });
     }
 }

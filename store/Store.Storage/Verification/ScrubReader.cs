@@ -8,9 +8,15 @@ public sealed class ScrubReader(Action<int> pace)
 
     internal void Pace(int bytes) => pace(bytes);
 
-    /// <summary>Returns the path and what is wrong with the file, or null if it is intact.</summary>
-    /// <param name="verify">Throws <see cref="InvalidDataException"/> for wrong content.</param>
-    /// <exception cref="StorageException">The file could not be checked, for example if access is denied.</exception>
+    /// <summary>
+    /// Returns a description of the corruption that includes the path, or <c>null</c> if the file is intact.
+    /// </summary>
+    /// <param name="verify">
+    /// Reads the file and throws <see cref="InvalidDataException"/> if the content is invalid.
+    /// </param>
+    /// <exception cref="StorageException">
+    /// The file could not be checked, for example because access is denied.
+    /// </exception>
     internal string? FindCorruption(string path, Action<Stream> verify) => Disk.Try(path, "cannot be verified", () =>
         {
             try

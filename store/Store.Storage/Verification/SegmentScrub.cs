@@ -3,20 +3,25 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>A segment of an open log.</summary>
-/// <param name="WrittenBytes">Where the records end in the segment that is being written. Null for older ones.</param>
+/// <summary>Describes one segment of an open WAL.</summary>
+/// <param name="WrittenBytes">
+/// The end offset of the records in the active segment, or <c>null</c> for older segments.
+/// </param>
 public readonly record struct SegmentExtent(string Path, long? WrittenBytes);
 
-/// <summary>Verifies the segments of an open log sector by sector, beside its writer.</summary>
+/// <summary>Verifies the segments of an open WAL sector by sector, concurrently with the WAL writer.</summary>
 /// <param name="segments">Returns the current segments, oldest first.</param>
 public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentExtent>> segments)
 {
     readonly byte[] sector = new byte[Frame.Sector];
 
-    /// <summary>The sequence number of the next record. Null before the first segment.</summary>
+    /// <summary>The expected sequence number of the next record, or <c>null</c> before the first segment.</summary>
     ulong? sequence;
 
-    /// <summary>Returns what is wrong with the first corrupt segment, or null. Blocks.</summary>
+    /// <summary>
+    /// Returns a description of the first corrupt segment, or <c>null</c> if all segments are intact. Blocks on disk
+    /// I/O.
+    /// </summary>
     /// <exception cref="StorageException">A segment could not be checked.</exception>
     public string? FindCorruption()
     {
@@ -27,7 +32,7 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
                 continue;
             if (segments().Any(current => current.Path == segment.Path))
                 return problem;
-            // The log was cut meanwhile.
+            // The segment was removed by a concurrent WAL truncation.
             sequence = null;
         }
         return null;
@@ -52,7 +57,7 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
             return;
         content.ReadExactly(sector);
         if (!Frame.IsBlank(sector) && !Segment.IsSealed(sector, header) && !HasGrown(segment, sealOffset))
-            throw Corrupt(content, "the seal is corrupt");
+            throw Corrupt(content, "the end-of-segment marker is corrupt");
     }
 
     SegmentHeader ReadHeader(Stream content, string path)
@@ -68,7 +73,7 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
         }
     }
 
-    /// <summary>The record whose first sector was just read.</summary>
+    /// <summary>Verifies the record whose first sector was just read.</summary>
     void VerifyRecord(Stream content, ulong salt)
     {
         if (!Frame.TryReadHeader(sector, salt, out var found, out var payloadBytes) || found != sequence)
@@ -80,8 +85,14 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
         sequence++;
     }
 
-    /// <summary>Recovery would take anything but zeros after the last record for a corrupt record.</summary>
-    /// <returns>False if the writer has reached this part meanwhile. The next pass verifies it.</returns>
+    /// <summary>
+    /// Verifies that the unused part of a segment contains only zeros. WAL recovery would treat any other bytes as a
+    /// corrupt record.
+    /// </summary>
+    /// <returns>
+    /// <c>false</c> if the WAL writer has appended records to this part in the meantime. The next scrub verifies those
+    /// records.
+    /// </returns>
     bool VerifyBlank(Stream content, long end, SegmentExtent segment)
     {
         while (content.Position < end)
@@ -91,7 +102,7 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
                 continue;
             if (HasGrown(segment, content.Position - Frame.Sector))
                 return false;
-            throw Corrupt(content, "the unused part is not blank");
+            throw Corrupt(content, "the unused part of the segment is not blank");
         }
         return true;
     }
@@ -101,6 +112,6 @@ public sealed class SegmentScrub(ScrubReader reader, Func<IReadOnlyList<SegmentE
         && segments()[^1] is var active
         && (active.Path != segment.Path || active.WrittenBytes > offset);
 
-    static InvalidDataException Corrupt(Stream content, string what) =>
-        new($"offset {content.Position - Frame.Sector}: {what}");
+    static InvalidDataException Corrupt(Stream content, string problem) =>
+        new($"offset {content.Position - Frame.Sector}: {problem}");
 }

@@ -4,14 +4,16 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Verifies the files of a state against the checksums that were computed when they were written. Each method
-/// throws <see cref="InvalidDataException"/> or <see cref="EndOfStreamException"/> for a corrupt file.</summary>
+/// <summary>
+/// Verifies state files against the checksums that were computed when they were written. Each method throws
+/// <see cref="InvalidDataException"/> or <see cref="EndOfStreamException"/> for a corrupt file.
+/// </summary>
 static class StateFileChecks
 {
     const int ManifestBlockBytes = 32 << 10;
     const int ManifestHeaderBytes = 7;
 
-    /// <summary>An SST file, against the size and whole-file checksum in the MANIFEST.</summary>
+    /// <summary>Verifies an SST file against the size and whole-file checksum recorded in the MANIFEST.</summary>
     internal static void Table(Stream content, StateFile file)
     {
         var size = content.Length;
@@ -27,8 +29,9 @@ static class StateFileChecks
     }
 
     /// <summary>
-    /// The first bytes of a MANIFEST, which must be whole records of RocksDB's log format. Opening the database is not
-    /// enough: RocksDB takes a corrupt last record for an interrupted write, and silently uses an older state.
+    /// Verifies that the first <paramref name="sizeBytes"/> bytes of a MANIFEST are complete records in RocksDB's log
+    /// format. Opening the database is not enough, because RocksDB treats a corrupt last record as an interrupted write
+    /// and silently falls back to an older state.
     /// </summary>
     internal static void Manifest(Stream content, long sizeBytes)
     {
@@ -39,7 +42,7 @@ static class StateFileChecks
             content.ReadExactly(header[..Math.Min(leftInBlock, header.Length)]);
             if (leftInBlock < header.Length)
                 continue;
-            // The checksum covers the type, which is the header's last byte, and the payload.
+            // The checksum covers the record type (the last byte of the header) and the payload.
             var length = BinaryPrimitives.ReadUInt16LittleEndian(header[4..]);
             var crc = Crc32C.Finish(AddCrc(Crc32C.Add(Crc32C.Start, header[6..]), content, length));
             if (BitOperations.RotateRight(crc, 15) + 0xa282ead8 != BinaryPrimitives.ReadUInt32LittleEndian(header))
@@ -47,7 +50,7 @@ static class StateFileChecks
         }
     }
 
-    /// <summary>The file of <see cref="ChunkFile"/>.</summary>
+    /// <summary>Verifies a saved key index in the <see cref="ChunkFile"/> format.</summary>
     internal static void SavedIndex(Stream content)
     {
         Span<byte> header = stackalloc byte[ChunkFile.HeaderBytes];
@@ -62,7 +65,7 @@ static class StateFileChecks
         }
     }
 
-    /// <summary>A small file whose content is known.</summary>
+    /// <summary>Verifies that a small file has exactly the expected content.</summary>
     internal static void Equal(Stream content, ReadOnlySpan<byte> expected)
     {
         var found = new byte[expected.Length + 1];
@@ -71,7 +74,7 @@ static class StateFileChecks
             throw new InvalidDataException("the content differs from what was written");
     }
 
-    /// <summary>Continues a CRC-32C over the next bytes of the stream.</summary>
+    /// <summary>Updates a running CRC-32C with the next <paramref name="count"/> bytes of the stream.</summary>
     internal static uint AddCrc(uint crc, Stream content, long count)
     {
         Span<byte> chunk = stackalloc byte[4096];

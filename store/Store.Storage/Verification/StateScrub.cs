@@ -2,21 +2,27 @@ using System.Text;
 
 namespace Store.Storage;
 
-/// <summary>One verification pass over the files of an open engine. Corrupt SST files are reported to the engine. The
-/// other files are derived from what is in memory, and are repaired in place.</summary>
-/// <param name="repaired">Receives what was wrong with each file that was repaired.</param>
+/// <summary>
+/// Performs one scrub of the files of an open engine. Corrupt SST files are reported to the engine. The other files can
+/// be regenerated from memory and are repaired in place.
+/// </summary>
+/// <param name="repaired">Called with a description of the corruption for each repaired file.</param>
 public sealed class StateScrub(RocksEngine engine, ScrubReader reader, Action<string> repaired)
 {
-    /// <summary>The saved index was corrupt and is deleted. The caller should save a new one.</summary>
+    /// <summary>
+    /// Whether the saved index was corrupt and has been deleted. If so, the caller should save a new index.
+    /// </summary>
     public bool DeletedIndex { get; private set; }
 
-    /// <summary>Blocks. A pass that finds everything intact withdraws an earlier finding, which a transient read error
-    /// may have caused.</summary>
+    /// <summary>
+    /// Runs the scrub synchronously. If all files are intact, earlier corruption reports are cleared, because a
+    /// transient read error may have caused them.
+    /// </summary>
     /// <exception cref="StorageException">A file could not be checked or repaired.</exception>
     /// <exception cref="ObjectDisposedException">The engine was closed.</exception>
     public void Run()
     {
-        var findings = engine.Corruption.Findings;
+        var findings = engine.Corruption.ReportCount;
         RepairManifest();
         RepairIndex();
         foreach (var table in engine.Files().Where(file => file.IsTable))
@@ -28,7 +34,7 @@ public sealed class StateScrub(RocksEngine engine, ScrubReader reader, Action<st
             engine.Corruption.Report(problem);
             return;
         }
-        engine.Corruption.Withdraw(findings);
+        engine.Corruption.Clear(findings);
     }
 
     void RepairManifest()

@@ -4,8 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Store.Storage;
 
 /// <summary>
-/// Reads a file sequentially from the device (O_DIRECT). The page cache would hide corruption on the disk until the
-/// next reboot, and filling it would evict what requests need. File systems without direct I/O are read normally.
+/// Reads a file sequentially with direct I/O (O_DIRECT). Reading through the page cache would hide on-disk corruption
+/// until the next reboot, and would evict cached data that client requests need. Falls back to buffered reads on file
+/// systems without direct I/O.
 /// </summary>
 sealed class UncachedFileStream : Stream
 {
@@ -28,12 +29,12 @@ sealed class UncachedFileStream : Stream
         file = new(descriptor, ownsHandle: true);
     }
 
-    /// <summary>A buffer with the alignment that direct I/O requires.</summary>
+    /// <summary>Allocates a buffer with the alignment that direct I/O requires.</summary>
     internal static Memory<byte> NewBuffer()
     {
-        var pinned = GC.AllocateUninitializedArray<byte>(Disk.CallBytesMax + Alignment, pinned: true);
+        var pinned = GC.AllocateUninitializedArray<byte>(Disk.MaxCallBytes + Alignment, pinned: true);
         var offset = (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(pinned, 0) & (Alignment - 1));
-        return pinned.AsMemory(offset, Disk.CallBytesMax);
+        return pinned.AsMemory(offset, Disk.MaxCallBytes);
     }
 
     public override bool CanRead => true;
@@ -63,7 +64,7 @@ sealed class UncachedFileStream : Stream
     void Fetch()
     {
         var count = RandomAccess.Read(file, reader.Buffer.Span, fetched);
-        // Only the end of the file is unaligned.
+        // A read returns an unaligned number of bytes only at the end of the file.
         (buffered, fetched, ended) = (reader.Buffer[..count], fetched + count, count == 0 || count % Alignment != 0);
         reader.Pace(count);
     }

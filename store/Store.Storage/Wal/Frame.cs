@@ -5,21 +5,21 @@ using Store.State;
 namespace Store.Storage;
 
 /// <summary>
-/// The record of the log: everything that one sync made durable, or nothing of it. It starts on a sector of its own, so
-/// that writing it touches no byte that was synced before. All numbers are little-endian.
+/// Defines the format of a WAL record, the atomic unit that one sync makes durable. Each record starts at a sector
+/// boundary, so writing it never modifies previously synced bytes. All integers are little-endian.
 /// <code>
-///   0 magic       u32
-///   4 header CRC  u32   CRC-32C of the segment's salt and bytes 8..32
-///   8 sequence    u64   rises by one from record to record, across segments
-///  16 length      u32   of the payload
-///  20 blank       u32   how many of the record's sectors hold nothing but zeros
-///  24 body CRC    u32   CRC-32C of the segment's salt, the payload and the filler
-///  28 reserved    u32   zero
-///  32 payload: items, see <see cref="FrameWriter"/>; then filler to the end of the sector
+///    0 magic       u32
+///    4 header CRC  u32   CRC-32C of the segment's salt and bytes 8..32
+///    8 sequence    u64   increases by one per record, across segments
+///   16 length      u32   payload length in bytes
+///   20 blank       u32   number of all-zero sectors in the record
+///   24 body CRC    u32   CRC-32C of the segment's salt, the payload and the padding
+///   28 reserved    u32   zero
+///   32 payload: items (see <see cref="FrameWriter"/>), padded to the end of the sector
 /// </code>
-/// The salt is random for each segment: bytes that only look like a record, in a client's value or from an older life
-/// of the file, do not pass for one. "blank" tells a write that the crash cut short (more zero sectors than were
-/// written) from damage (all written, CRC wrong).
+/// Each segment has a random salt, so bytes that merely resemble a record, such as a client's value or stale file
+/// content, fail the checksum. The blank count distinguishes a torn write (more zero sectors than were written) from
+/// corruption (all sectors are present but the CRC does not match).
 /// </summary>
 static class Frame
 {
@@ -27,8 +27,8 @@ static class Frame
     internal const int Sector = 512;
     internal const int HeaderBytes = 32;
 
-    /// <summary>Not zero, so that a sector with a short end of a payload is never blank.</summary>
-    internal const byte Filler = 0xA5;
+    /// <summary>The padding byte. It is nonzero so that the last sector of a record is never all zeros.</summary>
+    internal const byte Padding = 0xA5;
 
     internal static int RoundUp(int bytes) => (bytes + Sector - 1) & ~(Sector - 1);
 
@@ -45,11 +45,13 @@ static class Frame
         return blank;
     }
 
-    /// <summary>Fills in header and filler; <paramref name="frame"/> is whole sectors, its payload already in
-    /// place.</summary>
+    /// <summary>
+    /// Writes the header and padding. <paramref name="frame"/> must consist of whole sectors and already contain the
+    /// payload.
+    /// </summary>
     internal static void Seal(Span<byte> frame, int payloadBytes, ulong sequence, ulong salt)
     {
-        frame[(HeaderBytes + payloadBytes)..].Fill(Filler);
+        frame[(HeaderBytes + payloadBytes)..].Fill(Padding);
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Magic);
         BinaryPrimitives.WriteUInt64LittleEndian(frame[8..], sequence);
         BinaryPrimitives.WriteInt32LittleEndian(frame[16..], payloadBytes);
@@ -59,27 +61,27 @@ static class Frame
         BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], Crc32C.Compute(salt, frame[8..HeaderBytes]));
     }
 
-    /// <summary>Judges what stands at a record's place.</summary>
-    /// <param name="rest">The segment from there up to its seal.</param>
-    internal static FrameReading Read(ReadOnlySpan<byte> rest, ulong sequence, ulong salt)
+    /// <summary>Reads and validates the record that is expected at a position.</summary>
+    /// <param name="rest">The segment's bytes from that position up to the seal.</param>
+    internal static FrameReadResult Read(ReadOnlySpan<byte> rest, ulong sequence, ulong salt)
     {
         if (rest.IsEmpty || IsBlank(rest[..Sector]))
             return new(FrameState.Absent, default, 0);
         if (!TryReadHeader(rest, salt, out var found, out var payloadBytes))
-            return new(FrameState.HeaderDamaged, default, 0);
+            return new(FrameState.HeaderCorrupt, default, 0);
         if (found != sequence)
             return new(FrameState.OutOfSequence, default, 0);
 
         var size = RoundUp(HeaderBytes + payloadBytes);
         if (size > rest.Length)
-            return new(FrameState.BodyDamaged, default, 0);
+            return new(FrameState.BodyCorrupt, default, 0);
         var body = rest[HeaderBytes..size];
         if (Crc32C.Compute(salt, body) == BinaryPrimitives.ReadUInt32LittleEndian(rest[24..]))
-            return new(FrameState.Whole, body[..payloadBytes], size);
+            return new(FrameState.Intact, body[..payloadBytes], size);
 
         var blankWhenWritten = BinaryPrimitives.ReadInt32LittleEndian(rest[20..]);
         return new(
-            CountBlankSectors(rest[..size]) > blankWhenWritten ? FrameState.Torn : FrameState.BodyDamaged,
+            CountBlankSectors(rest[..size]) > blankWhenWritten ? FrameState.Torn : FrameState.BodyCorrupt,
             default,
             size
         );
@@ -97,53 +99,63 @@ static class Frame
 
 enum FrameState
 {
-    Whole,
+    Intact,
 
-    /// <summary>The first sector is as it was prepared: the log ends here, or the record's first sector did not make
-    /// it.</summary>
+    /// <summary>
+    /// The first sector is still zeroed. Either the WAL ends here, or the record's first sector was never written.
+    /// </summary>
     Absent,
 
-    /// <summary>Some sectors were not written: what a crash before the sync leaves.</summary>
+    /// <summary>Some sectors of the record were not written, because a crash occurred before the sync.</summary>
     Torn,
-    HeaderDamaged,
-    BodyDamaged,
+    HeaderCorrupt,
+    BodyCorrupt,
     OutOfSequence,
 }
 
-readonly ref struct FrameReading(FrameState state, ReadOnlySpan<byte> payload, int size)
+readonly ref struct FrameReadResult(FrameState state, ReadOnlySpan<byte> payload, int size)
 {
     internal readonly FrameState State = state;
     internal readonly ReadOnlySpan<byte> Payload = payload;
 
-    /// <summary>In bytes, whole sectors.</summary>
+    /// <summary>The size of the record in bytes, which is a multiple of the sector size.</summary>
     internal readonly int Size = size;
 }
 
-/// <summary>What a payload is made of: one byte of kind, then the item.</summary>
+/// <summary>The types of item in a record's payload. Each item starts with one byte that identifies its type.</summary>
 enum FrameItem : byte
 {
-    /// <summary>term u64, vote u64, commit u64.</summary>
+    /// <summary>A hard state, encoded as term u64, vote u64 and commit u64.</summary>
     HardState = 1,
 
-    /// <summary>first index u64, count u32, then for each: term u64, kind u8, length u32, data. Cuts the log before the
-    /// first index.</summary>
+    /// <summary>
+    /// Log entries, encoded as first index u64 and count u32, followed by term u64, kind u8, length u32 and data for
+    /// each entry. Existing entries at or after the first index are truncated.
+    /// </summary>
     Entries = 2,
 
-    /// <summary>index u64, term u64, config: the log starts anew after this point.</summary>
+    /// <summary>
+    /// Resets the log so that it starts after the given position. The position is encoded as index u64, term u64 and
+    /// the membership configuration.
+    /// </summary>
     Start = 3,
 
-    /// <summary>Like Start, but only repeats where the log stands: the first item of each segment, so that the segments
-    /// before it can go.</summary>
+    /// <summary>
+    /// Records the current log position, encoded like <see cref="Start"/>. It is the first item in each segment, which
+    /// allows earlier segments to be deleted.
+    /// </summary>
     Opening = 4,
 
-    /// <summary>No content: sets <see cref="Raft.HardState.Recovering"/> in the hard state before it.</summary>
+    /// <summary>
+    /// A marker that sets <see cref="Raft.HardState.Recovering"/> in the preceding hard state. It has no content.
+    /// </summary>
     Recovering = 5,
 }
 
-/// <summary>Builds one record in a buffer that is used again and again.</summary>
+/// <summary>Builds one record at a time in a reusable buffer.</summary>
 sealed class FrameWriter
 {
-    const int KeptBytesMax = 2 << 20;
+    const int MaxRetainedBufferBytes = 2 << 20;
 
     byte[] buffer = new byte[64 << 10];
     int length = Frame.HeaderBytes;
@@ -157,7 +169,7 @@ sealed class FrameWriter
     internal void Clear()
     {
         length = Frame.HeaderBytes;
-        if (buffer.Length > KeptBytesMax)
+        if (buffer.Length > MaxRetainedBufferBytes)
             buffer = new byte[64 << 10];
     }
 
@@ -184,7 +196,7 @@ sealed class FrameWriter
             UInt64(learner.Value);
     }
 
-    /// <summary>Entries [from, to) of the list.</summary>
+    /// <summary>Adds the entries in the range [from, to) of the list.</summary>
     internal void Add(IReadOnlyList<Entry> entries, int from, int to)
     {
         Byte((byte)FrameItem.Entries);
@@ -197,11 +209,11 @@ sealed class FrameWriter
             UInt64(entry.Term.Value);
             Byte((byte)entry.Kind);
             UInt32(entry.Data.Length);
-            entry.Data.Span.CopyTo(Take(entry.Data.Length));
+            entry.Data.Span.CopyTo(Allocate(entry.Data.Length));
         }
     }
 
-    /// <summary>The finished record, in whole sectors.</summary>
+    /// <summary>Completes the record and returns it, padded to whole sectors.</summary>
     internal ReadOnlySpan<byte> Finish(ulong sequence, ulong salt)
     {
         Reserve(SizeBytes - length);
@@ -210,18 +222,18 @@ sealed class FrameWriter
         return frame;
     }
 
-    void Byte(byte value) => Take(1)[0] = value;
+    void Byte(byte value) => Allocate(1)[0] = value;
 
-    void UInt32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Take(4), value);
+    void UInt32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Allocate(4), value);
 
-    void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+    void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Allocate(8), value);
 
-    Span<byte> Take(int bytes)
+    Span<byte> Allocate(int bytes)
     {
         Reserve(bytes);
-        var taken = buffer.AsSpan(length, bytes);
+        var span = buffer.AsSpan(length, bytes);
         length += bytes;
-        return taken;
+        return span;
     }
 
     void Reserve(int bytes)

@@ -4,8 +4,10 @@ using Store.Raft;
 
 namespace Store.Storage;
 
-/// <summary>Reads the items of one payload. The bytes are owned by the reader: entries are handed out as slices of
-/// them.</summary>
+/// <summary>
+/// Reads the items in one record's payload. The reader takes ownership of the bytes, because the returned entries are
+/// slices of them.
+/// </summary>
 ref struct FrameReader(ReadOnlyMemory<byte> payload)
 {
     ReadOnlySpan<byte> rest = payload.Span;
@@ -38,16 +40,16 @@ ref struct FrameReader(ReadOnlyMemory<byte> payload)
         return nodes.ToImmutable();
     }
 
-    byte Byte() => Take(1)[0];
+    byte Byte() => ReadBytes(1)[0];
 
-    int Int32() => BinaryPrimitives.ReadInt32LittleEndian(Take(4));
+    int Int32() => BinaryPrimitives.ReadInt32LittleEndian(ReadBytes(4));
 
-    ulong UInt64() => BinaryPrimitives.ReadUInt64LittleEndian(Take(8));
+    ulong UInt64() => BinaryPrimitives.ReadUInt64LittleEndian(ReadBytes(8));
 
-    ReadOnlySpan<byte> Take(int bytes)
+    ReadOnlySpan<byte> ReadBytes(int bytes)
     {
-        var taken = rest[..bytes];
+        var span = rest[..bytes];
         rest = rest[bytes..];
-        return taken;
+        return span;
     }
 }

@@ -8,14 +8,21 @@ using Store.State;
 
 namespace Store.Storage;
 
-/// <summary>Whose log it is; all zero: not checked.</summary>
+/// <summary>Identifies the cluster and member that own a WAL. If both IDs are zero, ownership is not checked.</summary>
 public readonly record struct WalIdentity(ulong ClusterId, ulong MemberId);
 
 /// <summary>
-/// The first sector of a segment.
+/// The header in the first sector of a segment.
 /// <code>
-///   0 magic "STOREWAL"   8 format version u32   12 CRC-32C of version and rest u32   16 number u64   24 salt u64
-///  32 size of the file u64   40 sequence of the first record u64   48 cluster id u64   56 member id u64
+///    0 magic "STOREWAL"
+///    8 format version             u32
+///   12 CRC                        u32   CRC-32C of the version and the rest of the sector
+///   16 segment number             u64
+///   24 salt                       u64
+///   32 file size                  u64
+///   40 sequence of first record   u64
+///   48 cluster ID                 u64
+///   56 member ID                  u64
 /// </code>
 /// </summary>
 readonly record struct SegmentHeader(
@@ -53,7 +60,7 @@ readonly record struct SegmentHeader(
     internal static SegmentHeader Read(ReadOnlySpan<byte> sector, string path)
     {
         if (sector.Length < Frame.Sector || !sector[..8].SequenceEqual(Magic))
-            throw WalDamage.At(path, 0, "this is not a segment of the write-ahead log, or its header is damaged");
+            throw WalCorruption.At(path, 0, "the file is not a WAL segment, or its header is corrupt");
         var version = BinaryPrimitives.ReadUInt32LittleEndian(sector[8..]);
         var intact =
             BinaryPrimitives.ReadUInt32LittleEndian(sector[12..]) == Crc32C.Compute(version, sector[16..Frame.Sector]);
@@ -61,12 +68,12 @@ readonly record struct SegmentHeader(
         {
             throw new StorageException(
                 ExitCode.DataIncompatible,
-                $"{path}: offset 8: the log has format version {version}, this program knows only"
-                    + $" {FormatVersion}; start the version of the program that wrote it"
+                $"{path}: offset 8: the WAL has format version {version}, but only version {FormatVersion} is"
+                    + $" supported; run the release that wrote this WAL"
             );
         }
         if (version != FormatVersion || !intact)
-            throw WalDamage.At(path, 0, "the header of the segment is damaged (CRC)");
+            throw WalCorruption.At(path, 0, "the segment header is corrupt (CRC mismatch)");
         return new(
             BinaryPrimitives.ReadUInt64LittleEndian(sector[16..]),
             BinaryPrimitives.ReadUInt64LittleEndian(sector[24..]),
@@ -80,16 +87,17 @@ readonly record struct SegmentHeader(
     }
 }
 
-/// <summary>How all damage of the log is told.</summary>
-static class WalDamage
+/// <summary>Creates the exceptions that report WAL corruption.</summary>
+static class WalCorruption
 {
-    internal static StorageException At(string path, long offset, string what) =>
-        new(ExitCode.DataCorrupt, $"{path}: offset {offset}: {what}");
+    internal static StorageException At(string path, long offset, string problem) =>
+        new(ExitCode.DataCorrupt, $"{path}: offset {offset}: {problem}");
 }
 
 /// <summary>
-/// One file of the log, open for appending: header, records from the second sector on, zeros, and in the last sector
-/// the seal: written once the next segment is in place, so that a missing next segment is noticed.
+/// A WAL segment file that is open for appending. It consists of a header sector, the records, zeroed free space, and a
+/// seal in the last sector. The seal is written once the next segment exists, so that a missing next segment can be
+/// detected.
 /// </summary>
 sealed class Segment : IDisposable
 {
@@ -113,23 +121,25 @@ sealed class Segment : IDisposable
 
     internal long UsedBytes => end;
 
-    internal bool HasRoomFor(int frameBytes) => end + frameBytes <= SealOffset(Header.SegmentBytes);
+    internal bool HasSpaceFor(int frameBytes) => end + frameBytes <= SealOffset(Header.SegmentBytes);
 
     internal static long SealOffset(long segmentBytes) => segmentBytes - Frame.Sector;
 
-    /// <summary>What a segment needs besides its records: header, seal, and room for its opening.</summary>
+    /// <summary>
+    /// Returns the segment size needed for one record, including the header, the opening record and the seal.
+    /// </summary>
     internal static long BytesFor(int frameBytes, int openingBytes) => frameBytes + openingBytes + (2 * Frame.Sector);
 
-    internal static string PathOf(string folder, ulong number) =>
-        System.IO.Path.Combine(folder, number.ToString("x16", CultureInfo.InvariantCulture) + Extension);
+    internal static string PathOf(string directory, ulong number) =>
+        System.IO.Path.Combine(directory, number.ToString("x16", CultureInfo.InvariantCulture) + Extension);
 
-    /// <summary>The segments of the folder, oldest first.</summary>
-    internal static List<(ulong Number, string Path)> List(string folder)
+    /// <summary>Lists the segments in the directory, oldest first.</summary>
+    internal static List<(ulong Number, string Path)> List(string directory)
     {
         var found = new List<(ulong, string)>();
-        foreach (var path in Directory.EnumerateFiles(folder, "*" + Extension))
+        foreach (var path in Directory.EnumerateFiles(directory, "*" + Extension))
         {
-            if (WalFiles.IsOfEtcd(path))
+            if (WalFiles.IsEtcdFile(path))
                 continue;
             var name = System.IO.Path.GetFileNameWithoutExtension(path);
             if (
@@ -138,7 +148,7 @@ sealed class Segment : IDisposable
             )
                 throw new StorageException(
                     ExitCode.DataIncompatible,
-                    $"{path}: this file does not belong to the write-ahead log; move it out of the folder"
+                    $"{path}: this file is not part of the WAL; move it out of the WAL directory"
                 );
             found.Add((number, path));
         }
@@ -155,10 +165,10 @@ sealed class Segment : IDisposable
             end
         );
 
-    /// <summary>Appends whole sectors. Not durable before <see cref="Sync"/>.</summary>
+    /// <summary>Appends whole sectors. The data is not durable until <see cref="Sync"/> is called.</summary>
     internal void Append(ReadOnlySpan<byte> frame)
     {
-        Invariant.Require(HasRoomFor(frame.Length) && frame.Length % Frame.Sector == 0);
+        Invariant.Require(HasSpaceFor(frame.Length) && frame.Length % Frame.Sector == 0);
         Write(frame, end);
         end += frame.Length;
     }
@@ -174,10 +184,11 @@ sealed class Segment : IDisposable
     internal void Sync() => Disk.DataSync(file, Path);
 
     /// <summary>
-    /// Writes the last record once more, durably. A sync alone proves nothing: after one that failed the kernel takes
-    /// the pages for written. The file keeps its time, for nothing new was written.
+    /// Rewrites and syncs the last record. Syncing alone is not sufficient, because the kernel marks pages as clean
+    /// after a failed sync even though they were not written. The file's modification time is preserved, because no new
+    /// data is written.
     /// </summary>
-    internal void Renew(ReadOnlySpan<byte> frame)
+    internal void RewriteLastRecord(ReadOnlySpan<byte> frame)
     {
         var written = File.GetLastWriteTimeUtc(file);
         Write(frame, end - frame.Length);
@@ -188,15 +199,15 @@ sealed class Segment : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Whoever may write to somebody else's file may not set its time.
+            // Only the file's owner can set its modification time; write permission is not sufficient.
         }
     }
 
-    /// <summary>Says, durably, that the log goes on in the next segment.</summary>
+    /// <summary>Writes the seal, which durably records that the WAL continues in the next segment.</summary>
     internal void WriteSeal(bool sync)
     {
         Span<byte> sector = stackalloc byte[Frame.Sector];
-        sector.Fill(Frame.Filler);
+        sector.Fill(Frame.Padding);
         SealMagic.CopyTo(sector);
         BinaryPrimitives.WriteUInt64LittleEndian(sector[16..], Header.Number + 1);
         BinaryPrimitives.WriteUInt32LittleEndian(sector[8..], Crc32C.Compute(Header.Salt, sector[16..]));
@@ -209,9 +220,10 @@ sealed class Segment : IDisposable
         sector[..8].SequenceEqual(SealMagic)
         && BinaryPrimitives.ReadUInt32LittleEndian(sector[8..]) == Crc32C.Compute(header.Salt, sector[16..]);
 
-    /// <summary>Brings [from, to) back to the prepared state, durably, so that the remains of a torn write never come
-    /// back to life.</summary>
-    internal void Blank(long from, long to)
+    /// <summary>
+    /// Zeroes and syncs the range [from, to), so that the remains of a torn write can never be read as a record.
+    /// </summary>
+    internal void ZeroRange(long from, long to)
     {
         var zeros = new byte[1 << 20];
         for (var at = from; at < to; at += zeros.Length)

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace Store.Storage;
 
 /// <summary>
-/// A segment read into memory outside of the managed heap, so that starting leaves nothing behind. Of the newest
-/// segment most is blank: that part is looked at and never written to memory, which took more time than the rest of a
-/// member's start.
+/// A WAL segment loaded into native memory, so that startup leaves no garbage on the managed heap. The newest segment
+/// consists mostly of zeros. The zeroed regions are scanned but not copied, because copying them would take longer than
+/// the rest of a member's startup.
 /// </summary>
 sealed unsafe class SegmentImage : IDisposable
 {
-    const int PieceBytes = 64 << 10;
+    const int ChunkBytes = 64 << 10;
 
     readonly byte* memory;
     readonly int length;
@@ -28,12 +28,12 @@ sealed unsafe class SegmentImage : IDisposable
 
     ReadOnlySpan<byte> Bytes => new(memory, length);
 
-    /// <summary>The part that records may use.</summary>
+    /// <summary>The part of the segment that can contain records.</summary>
     internal ReadOnlySpan<byte> Records => Bytes[..(int)Segment.SealOffset(length)];
 
     internal bool IsSealed => Segment.IsSealed(Bytes[(int)Segment.SealOffset(length)..], Header);
 
-    /// <summary>The offset after the last byte that is not zero, rounded up to a sector.</summary>
+    /// <summary>The offset after the last nonzero byte, rounded up to a sector boundary.</summary>
     internal long UsedBytes { get; private set; }
 
     internal static SegmentImage Read(string path, SegmentHeader header)
@@ -53,16 +53,20 @@ sealed unsafe class SegmentImage : IDisposable
     SegmentImage Fill()
     {
         using var file = File.OpenHandle(Path);
-        var piece = new byte[PieceBytes];
+        var chunk = new byte[ChunkBytes];
         for (var at = 0; at < length; )
         {
-            var read = RandomAccess.Read(file, piece.AsSpan(0, Math.Min(piece.Length, length - at)), at);
+            var read = RandomAccess.Read(file, chunk.AsSpan(0, Math.Min(chunk.Length, length - at)), at);
             if (read == 0)
-                throw WalDamage.At(Path, at, $"the segment was cut short: it has {at} bytes, {length} were prepared");
-            var used = piece.AsSpan(0, read).LastIndexOfAnyExcept((byte)0) + 1;
+                throw WalCorruption.At(
+                    Path,
+                    at,
+                    $"the segment is truncated: its size is {at} bytes, expected {length}"
+                );
+            var used = chunk.AsSpan(0, read).LastIndexOfAnyExcept((byte)0) + 1;
             if (used > 0)
             {
-                piece.AsSpan(0, used).CopyTo(new(memory + at, used));
+                chunk.AsSpan(0, used).CopyTo(new(memory + at, used));
                 UsedBytes = Frame.RoundUp(at + used);
             }
             at += read;
@@ -79,9 +83,13 @@ sealed unsafe class SegmentImage : IDisposable
             return (RandomAccess.Read(file, sector, 0), RandomAccess.GetLength(file));
         });
         var header = SegmentHeader.Read(sector.AsSpan(0, read), path);
-        // A segment never grows, so bytes that were appended to the file are not part of the log.
+        // A segment never grows, so any bytes appended to the file are not part of the WAL.
         if (size < header.SegmentBytes)
-            throw WalDamage.At(path, size, $"the segment has {size} bytes, {header.SegmentBytes} were prepared");
+            throw WalCorruption.At(
+                path,
+                size,
+                $"the segment is truncated: its size is {size} bytes, expected {header.SegmentBytes}"
+            );
         return header;
     }
 

@@ -3,51 +3,54 @@ using Microsoft.Win32.SafeHandles;
 namespace Store.Storage;
 
 /// <summary>
-/// Makes the next segment's file ahead of time: full size, zeroed, synced, so that appending changes no metadata and
-/// fdatasync has only data to write. It works in small synced steps with pauses, so that it does not get in the way of
-/// the log's own syncs, and without pauses once the log waits.
+/// Creates the next segment file in advance by filling it with zeros and syncing it. Appends then do not change file
+/// metadata, so fdatasync only has to write data. The file is written in small steps, with a sync and a pause after
+/// each step, to avoid delaying the WAL's own syncs. The pauses are skipped once the WAL is waiting for the file.
 /// </summary>
-sealed class SegmentPreparer(string folder, DiskReserve? reserve = null) : IDisposable
+sealed class SegmentPreparer(string directory, DiskReserve? reserve = null) : IDisposable
 {
     const int StepBytes = 1 << 20;
     const int CallBytes = 64 << 10;
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    readonly ManualResetEventSlim hurry = new();
+    readonly ManualResetEventSlim skipPauses = new();
     readonly CancellationTokenSource stopping = new();
     Task<SafeFileHandle>? next;
     long nextBytes;
 
-    internal string DraftPath { get; } = DraftIn(folder);
+    internal string TemporaryPath { get; } = TemporaryPathIn(directory);
 
-    internal static string DraftIn(string folder) => Path.Combine(folder, "next.tmp");
+    internal static string TemporaryPathIn(string directory) => Path.Combine(directory, "next.tmp");
 
     internal bool IsIdle => next is null;
 
-    /// <summary>Begins to prepare in the background.</summary>
+    /// <summary>Starts preparing a segment file in the background.</summary>
     internal void Begin(long segmentBytes)
     {
         Store.Raft.Invariant.Require(next is null);
-        hurry.Reset();
+        skipPauses.Reset();
         nextBytes = segmentBytes;
         next = Task.Factory.StartNew(
-            () => Create(segmentBytes, () => !hurry.Wait(Pause)),
+            () => Create(segmentBytes, () => !skipPauses.Wait(Pause)),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
         );
     }
 
-    /// <summary>The prepared file under its draft name, of at least the size. Waits for it, or makes it now.</summary>
+    /// <summary>
+    /// Returns a prepared file of at least the given size, still under its temporary name. Waits for the background
+    /// task, or creates the file synchronously.
+    /// </summary>
     internal SafeFileHandle Take(long segmentBytes, out long actualBytes)
     {
         if (next is { } prepared)
         {
             next = null;
-            hurry.Set();
-            // What the background could not do (a full disk) may work by now: on failure it is tried once more below,
-            // and that error is told.
-            if (Finished(prepared) is { } file)
+            skipPauses.Set();
+            // A background failure, such as a full disk, may have been transient. The file is created again below, and
+            // only the error from that attempt is reported.
+            if (WaitForResult(prepared) is { } file)
             {
                 actualBytes = nextBytes;
                 if (nextBytes >= segmentBytes)
@@ -59,7 +62,7 @@ sealed class SegmentPreparer(string folder, DiskReserve? reserve = null) : IDisp
         return Create(segmentBytes, static () => false);
     }
 
-    static SafeFileHandle? Finished(Task<SafeFileHandle> prepared)
+    static SafeFileHandle? WaitForResult(Task<SafeFileHandle> prepared)
     {
         try
         {
@@ -71,38 +74,40 @@ sealed class SegmentPreparer(string folder, DiskReserve? reserve = null) : IDisp
         }
     }
 
-    /// <param name="pause">Called between steps; true when there is time, and each step is then synced by
-    /// itself.</param>
+    /// <summary>Creates the zeroed file.</summary>
+    /// <param name="pause">
+    /// Called between steps. Returns <c>true</c> if no caller is waiting, in which case each step is synced separately.
+    /// </param>
     SafeFileHandle Create(long segmentBytes, Func<bool> pause) =>
-        Disk.Try(DraftPath, $"cannot prepare the next segment of {segmentBytes} bytes", () =>
+        Disk.Try(TemporaryPath, $"cannot prepare the next segment of {segmentBytes} bytes", () =>
         {
-            reserve?.MakeRoom(segmentBytes + DiskReserve.StartupBytes);
+            reserve?.EnsureFreeSpace(segmentBytes + DiskReserve.StartupBytes);
             var file = File.OpenHandle(
-                DraftPath,
+                TemporaryPath,
                 FileMode.Create,
                 FileAccess.ReadWrite,
                 FileShare.ReadWrite | FileShare.Delete
             );
             try
             {
-                // The kernel keeps a file in pieces as large as the calls that wrote them, and goes through a whole
-                // piece at each later write and sync.
+                // Write in small chunks, because the size of these writes determines the size of the kernel's page
+                // cache units. The kernel processes a whole unit on every later write and sync.
                 var zeros = new byte[Math.Min(CallBytes, segmentBytes)];
                 for (long at = 0; at < segmentBytes; at += zeros.Length)
                 {
                     stopping.Token.ThrowIfCancellationRequested();
                     if (at > 0 && at % StepBytes == 0 && pause())
-                        Disk.DataSync(file, DraftPath);
+                        Disk.DataSync(file, TemporaryPath);
                     RandomAccess.Write(file, zeros.AsSpan(0, (int)Math.Min(zeros.Length, segmentBytes - at)), at);
                 }
-                Disk.DataSync(file, DraftPath);
+                Disk.DataSync(file, TemporaryPath);
                 return file;
             }
             catch
             {
-                // On a full disk others need the space.
+                // Delete the partial file, because the space is needed elsewhere if the disk is full.
                 file.Dispose();
-                File.Delete(DraftPath);
+                File.Delete(TemporaryPath);
                 throw;
             }
         });
@@ -110,10 +115,10 @@ sealed class SegmentPreparer(string folder, DiskReserve? reserve = null) : IDisp
     public void Dispose()
     {
         stopping.Cancel();
-        hurry.Set();
+        skipPauses.Set();
         if (next is { } prepared)
-            Finished(prepared)?.Dispose();
-        hurry.Dispose();
+            WaitForResult(prepared)?.Dispose();
+        skipPauses.Dispose();
         stopping.Dispose();
     }
 }

@@ -1,15 +1,16 @@
 namespace Store.Storage;
 
 /// <summary>
-/// Deletes old segments off the log's thread (freeing 64 MiB may take the file system milliseconds). Oldest first, each
-/// made durable before the next: two deletions at once could survive a crash in either order and leave a hole.
+/// Deletes old segments in the background, because freeing 64 MiB can take the file system several milliseconds.
+/// Segments are deleted oldest first, and each deletion is synced before the next. Otherwise the deletions could reach
+/// the disk out of order, and a crash would leave a gap in the WAL.
 /// </summary>
 sealed class SegmentRemover : IDisposable
 {
     Task running = Task.CompletedTask;
 
-    /// <summary>Throws what an earlier removal ran into.</summary>
-    internal void Remove(string folder, IReadOnlyList<string> oldestFirst)
+    /// <summary>Queues segments for deletion. Rethrows the exception if an earlier deletion failed.</summary>
+    internal void Remove(string directory, IReadOnlyList<string> oldestFirst)
     {
         if (running.IsFaulted)
             running.GetAwaiter().GetResult();
@@ -20,13 +21,13 @@ sealed class SegmentRemover : IDisposable
                 foreach (var path in oldestFirst)
                 {
                     Disk.Try(path, "cannot be deleted", () => File.Delete(path));
-                    Disk.SyncFolder(folder);
+                    Disk.SyncDirectory(directory);
                 }
             },
             TaskScheduler.Default
         );
     }
 
-    /// <summary>Waits for the running removal and ignores its failure.</summary>
+    /// <summary>Waits for pending deletions and ignores any failure.</summary>
     public void Dispose() => Task.WaitAny(running);
 }

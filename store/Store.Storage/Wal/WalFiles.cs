@@ -1,13 +1,16 @@
 namespace Store.Storage;
 
 /// <summary>
-/// What lies in the folder of a log. With --wal-dir that may be the one that etcd had: its files are told apart by
-/// their names, and are left alone.
+/// Manages the files in a WAL directory. With --wal-dir, the directory may previously have been used by etcd. etcd's
+/// files are recognized by their names and are never modified.
 /// </summary>
 static class WalFiles
 {
-    /// <summary>Such as 0000000000000001-00000000000027a4.wal, and 0.tmp, the one that it has prepared.</summary>
-    public static bool IsOfEtcd(string path)
+    /// <summary>
+    /// Returns whether the file belongs to etcd, such as the segment 0000000000000001-00000000000027a4.wal or the
+    /// preallocated file 0.tmp.
+    /// </summary>
+    public static bool IsEtcdFile(string path)
     {
         var name = Path.GetFileName(path);
         return name.EndsWith(".tmp", StringComparison.Ordinal)
@@ -15,29 +18,34 @@ static class WalFiles
             : name.Length >= 37 && name[16] == '-' && name[33..].StartsWith(".wal", StringComparison.Ordinal);
     }
 
-    public static bool HasEtcd(string folder) => Directory.EnumerateFiles(folder).Any(IsOfEtcd);
+    public static bool ContainsEtcdFiles(string directory) => Directory.EnumerateFiles(directory).Any(IsEtcdFile);
 
-    /// <summary>Deletes the log, and nothing else.</summary>
-    public static void Clear(string folder)
+    /// <summary>Deletes the WAL and leaves all other files in place.</summary>
+    public static void Clear(string directory)
     {
-        if (!Directory.Exists(folder))
+        if (!Directory.Exists(directory))
             return;
         foreach (
-            var path in Segment.List(folder).Select(segment => segment.Path).Append(SegmentPreparer.DraftIn(folder))
+            var path in Segment
+                .List(directory)
+                .Select(segment => segment.Path)
+                .Append(SegmentPreparer.TemporaryPathIn(directory))
         )
             Disk.Try(path, "cannot be deleted", () => File.Delete(path));
     }
 
-    /// <summary>Clears what is left of a member that was being made: a log without any entry. Another one
-    /// stays.</summary>
-    public static void ClearUnfinished(string folder, DataOwner identity)
+    /// <summary>
+    /// Deletes the WAL if it contains no entries. Such a WAL is left behind when the creation of a member is
+    /// interrupted.
+    /// </summary>
+    public static void ClearUnfinished(string directory, DataOwner identity)
     {
-        if (!Directory.Exists(folder))
+        if (!Directory.Exists(directory))
             return;
         if (
-            WalRecovery.Read(folder, new(identity.ClusterId, identity.Member.Value))
+            WalRecovery.Read(directory, new(identity.ClusterId, identity.Member.Value))
             is not { Content.Entries.Count: > 0 }
         )
-            Clear(folder);
+            Clear(directory);
     }
 }

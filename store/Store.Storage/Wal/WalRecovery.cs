@@ -3,55 +3,69 @@ using Store.Raft;
 
 namespace Store.Storage;
 
-/// <summary>Where the records of the newest segment end, and whether the remains of a torn record lie behind.</summary>
+/// <summary>
+/// Describes where the newest segment ends. Contains the end offset of the intact records and the end offset of any
+/// torn record that follows them.
+/// </summary>
 readonly record struct WalTail(long Offset, long DirtyUntil);
 
 /// <summary>
-/// Reads the log back. A record is written only after the one before it was synced, so a crash can leave exactly one
-/// unfinished record, at the very end: any of its sectors may be missing, whole. Everything else is damage, and the log
-/// is refused:
+/// Reads and validates the WAL at startup. A record is written only after the previous record has been synced. A crash
+/// can therefore leave only the very last record incomplete, although any of that record's sectors may be missing. The
+/// WAL is rejected as corrupt if it has any other inconsistency:
 /// <list type="bullet">
-/// <item>a record whose sectors are all there but whose CRC is wrong: it was written and has changed since;</item>
-/// <item>a bad or missing record with a whole later one after it: it had been synced;</item>
-/// <item>a segment that is missing, too short, of another log, or ends early although a later segment exists.</item>
+/// <item>A record has all of its sectors but fails the CRC check, which means that it changed after it was
+/// written.</item>
+/// <item>An invalid or missing record is followed by an intact record, which proves that the earlier record had been
+/// synced.</item>
+/// <item>A segment is missing, is truncated or belongs to another WAL.</item>
+/// <item>A segment ends early although a later segment exists.</item>
 /// </list>
-/// What no log can notice by itself is a disk that loses the last synced records as a whole; the engine's applied index
-/// is compared for that.
+/// If the disk loses the last synced records entirely, the WAL still appears valid. That case is detected by comparing
+/// the log with the storage engine's applied index.
 /// </summary>
 sealed class WalRecovery
 {
     readonly List<Entry> entries = [];
-    readonly List<(LogIndex Behind, bool Valid)> openings = [];
+    readonly List<(LogIndex PreviousIndex, bool Valid)> openings = [];
     SnapshotMetadata start = new(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
     MembershipConfig lastConfig = MembershipConfig.Empty;
     HardState hardState;
     string? notice;
 
-    /// <summary>Segments before the first were deleted, and the log starts where that one opened.</summary>
-    bool isCut;
+    /// <summary>
+    /// Whether earlier segments have been deleted. If so, the log starts at the position in the opening record of the
+    /// first remaining segment.
+    /// </summary>
+    bool isCompacted;
 
     /// <summary>
-    /// Set while what is read does not count, until the next segment opens. If there is none, this is what is wrong.
+    /// The error to throw if no later segment provides a valid starting point for the log. While this field is set,
+    /// records are skipped until the next segment begins. For example:
     /// <list type="number">
-    /// <item>Segment 2 opened behind entry 100. Then another leader overwrote from 91 on.</item>
-    /// <item>Segments 1 and 2 were to go together (<see cref="WriteAheadLog.Cut"/>), and a crash kept 2.</item>
-    /// <item>The log cannot begin there: what stood before 91 is gone. It begins with segment 3.</item>
+    /// <item>Segment 2 starts after entry 100, and a new leader then overwrites the log from entry 91.</item>
+    /// <item><see cref="WriteAheadLog.Compact"/> deletes segment 1, but the process crashes before it deletes segment
+    /// 2.</item>
+    /// <item>The log cannot start in segment 2, because the entries before 91 are gone. The log therefore starts with
+    /// segment 3.</item>
     /// </list>
     /// </summary>
-    StorageException? severed;
+    StorageException? discontinuity;
 
     internal IReadOnlyList<(ulong Number, string Path)> Files { get; private set; } = [];
     internal SegmentHeader NewestHeader { get; private set; }
     internal WalTail Tail { get; private set; }
 
-    /// <summary>The last whole record, as it stands before <see cref="Tail"/>.</summary>
+    /// <summary>The bytes of the last intact record, which immediately precedes <see cref="Tail"/>.</summary>
     internal byte[] LastRecord { get; private set; } = [];
 
     internal ulong NextSequence { get; private set; }
 
-    /// <summary>For each segment where the log stood when it was opened; not valid: entries up to there were
-    /// overwritten later.</summary>
-    internal IReadOnlyList<(LogIndex Behind, bool Valid)> Openings => openings;
+    /// <summary>
+    /// The last log index at the time each segment was created. An element is marked invalid if the entry at that index
+    /// was later overwritten.
+    /// </summary>
+    internal IReadOnlyList<(LogIndex PreviousIndex, bool Valid)> Openings => openings;
 
     internal MembershipConfig LastConfig => lastConfig;
 
@@ -61,10 +75,10 @@ sealed class WalRecovery
 
     internal WalContent Content => new(hardState, start, entries, notice);
 
-    /// <summary>Null when the folder holds no log.</summary>
-    internal static WalRecovery? Read(string folder, WalIdentity identity)
+    /// <summary>Reads the WAL in the directory. Returns <c>null</c> if the directory contains no WAL.</summary>
+    internal static WalRecovery? Read(string directory, WalIdentity identity)
     {
-        var files = Segment.List(folder);
+        var files = Segment.List(directory);
         if (files.Count == 0)
             return null;
         var recovery = new WalRecovery { Files = files };
@@ -74,11 +88,12 @@ sealed class WalRecovery
             using var image = SegmentImage.Read(files[i].Path, headers[i]);
             recovery.ReadSegment(image, i + 1 < headers.Count ? headers[i + 1].FirstSequence : null);
         }
-        if (recovery.severed is { } damage)
+        if (recovery.discontinuity is { } damage)
             throw damage;
         recovery.NewestHeader = headers[^1];
-        // The hard state of a large write is synced before its last entries: its commit index may then point after the
-        // log. It is a hint, and grows again.
+        // A large write syncs its hard state before its last entries, so after a crash the commit index can be past the
+        // end of the log. Lowering the commit index is safe, because the stored value is only a hint and advances again
+        // later.
         recovery.hardState = recovery.hardState with
         {
             Commit = LogIndex.Min(recovery.hardState.Commit, recovery.LastIndex),
@@ -93,23 +108,26 @@ sealed class WalRecovery
         {
             var header = SegmentImage.ReadHeader(path);
             if (header.Number != number)
-                throw WalDamage.At(path, 16, $"the file is segment {header.Number:x16}, it was renamed");
+                throw WalCorruption.At(
+                    path,
+                    16,
+                    $"the header identifies this file as segment {header.Number:x16}; the file has been renamed"
+                );
             if (headers.Count > 0 && number != headers[^1].Number + 1)
             {
-                throw WalDamage.At(
+                throw WalCorruption.At(
                     Segment.PathOf(Path.GetDirectoryName(path)!, headers[^1].Number + 1),
                     0,
-                    "this segment is missing, although later ones are there"
+                    "this segment is missing, but later segments exist"
                 );
             }
             if (identity != default && header.Identity != identity)
             {
                 throw new StorageException(
                     ExitCode.DataIncompatible,
-                    $"{path}: offset 48: the log belongs to member {header.Identity.MemberId:x} of cluster"
-                        + $" {header.Identity.ClusterId:x}, "
-                        + $"this is member {identity.MemberId:x} of cluster {identity.ClusterId:x}; use the data"
-                        + " directory of this member"
+                    $"{path}: offset 48: the WAL belongs to member {header.Identity.MemberId:x} of cluster"
+                        + $" {header.Identity.ClusterId:x}, but this is member {identity.MemberId:x} of cluster"
+                        + $" {identity.ClusterId:x}; use this member's own data directory"
                 );
             }
             headers.Add(header);
@@ -117,7 +135,10 @@ sealed class WalRecovery
         return headers;
     }
 
-    /// <param name="nextFirst">The first sequence of the next segment; null for the newest.</param>
+    /// <summary>Reads the records of one segment.</summary>
+    /// <param name="nextFirst">
+    /// The first sequence number of the next segment, or <c>null</c> for the newest segment.
+    /// </param>
     void ReadSegment(SegmentImage image, ulong? nextFirst)
     {
         var records = image.Records;
@@ -125,21 +146,22 @@ sealed class WalRecovery
         var last = offset;
         var sequence = image.Header.FirstSequence;
         if (openings.Count > 0 && sequence != NextSequence)
-            throw WalDamage.At(
+            throw WalCorruption.At(
                 image.Path,
                 40,
-                $"the segment begins with record {sequence}, but the one before it ends with {NextSequence - 1}"
+                $"the segment starts with record {sequence}, but the previous segment ends with record"
+                    + $" {NextSequence - 1}"
             );
 
         while (sequence != nextFirst)
         {
             var reading = Frame.Read(records[offset..], sequence, image.Header.Salt);
-            if (reading.State != FrameState.Whole)
+            if (reading.State != FrameState.Intact)
             {
-                JudgeEnd(image, offset, sequence, reading, isNewest: nextFirst is null);
+                ValidateEnd(image, offset, sequence, reading, isNewest: nextFirst is null);
                 break;
             }
-            Take(image, offset, reading.Payload, isFirst: offset == Frame.Sector);
+            ApplyItems(image, offset, reading.Payload, isFirst: offset == Frame.Sector);
             (last, offset) = (offset, offset + reading.Size);
             sequence++;
         }
@@ -148,34 +170,39 @@ sealed class WalRecovery
             LastRecord = records[last..offset].ToArray();
     }
 
-    /// <summary>The records stop here: cleanly, torn, or by damage.</summary>
-    void JudgeEnd(SegmentImage image, int offset, ulong sequence, FrameReading reading, bool isNewest)
+    /// <summary>
+    /// Determines whether the records end cleanly or with a torn write. Throws an exception if they end because of
+    /// corruption.
+    /// </summary>
+    void ValidateEnd(SegmentImage image, int offset, ulong sequence, FrameReadResult reading, bool isNewest)
     {
-        StorageException Damaged(string what) => WalDamage.At(image.Path, offset, what);
+        StorageException Corrupt(string problem) => WalCorruption.At(image.Path, offset, problem);
         switch (reading.State)
         {
-            case FrameState.HeaderDamaged:
-                throw Damaged($"the header of record {sequence} is damaged (CRC)");
-            case FrameState.BodyDamaged:
-                throw Damaged($"record {sequence} is damaged (CRC): all of it was written and has changed since");
+            case FrameState.HeaderCorrupt:
+                throw Corrupt($"the header of record {sequence} is corrupt (CRC mismatch)");
+            case FrameState.BodyCorrupt:
+                throw Corrupt(
+                    $"record {sequence} is corrupt (CRC mismatch): it was written completely but has changed since"
+                );
             case FrameState.OutOfSequence:
-                throw Damaged($"record {sequence} is expected here, another one is found");
+                throw Corrupt($"expected record {sequence}, but found a record with a different sequence number");
         }
         if (!isNewest || offset == Frame.Sector)
-            throw Damaged($"record {sequence} is missing or incomplete, although it was synced");
+            throw Corrupt($"record {sequence} is missing or incomplete, although it was synced");
         if (FindLater(image, offset + Frame.Sector, sequence) is { } later)
         {
-            throw Damaged(
-                $"record {sequence} is missing or incomplete, but a later record ({later.Sequence}) is whole"
-                    + $" at offset {later.Offset}"
+            throw Corrupt(
+                $"record {sequence} is missing or incomplete, but a later record ({later.Sequence}) exists at offset"
+                    + $" {later.Offset}"
             );
         }
         if (image.IsSealed)
         {
-            throw WalDamage.At(
+            throw WalCorruption.At(
                 Segment.PathOf(Path.GetDirectoryName(image.Path)!, image.Header.Number + 1),
                 0,
-                "this segment is missing: the one before it says that the log goes on here"
+                "this segment is missing, but the previous segment indicates that the WAL continues in it"
             );
         }
 
@@ -183,9 +210,9 @@ sealed class WalRecovery
         if (Tail.DirtyUntil > offset)
         {
             notice =
-                $"{image.Path}: offset {offset}: the last record ({sequence}) was not written completely"
-                + " before the member stopped; it was never "
-                + $"acknowledged, and was cut off ({Tail.DirtyUntil - offset} bytes)";
+                $"{image.Path}: offset {offset}: the last record ({sequence}) was only partially written before the"
+                + $" member stopped; it was never acknowledged and has been discarded ({Tail.DirtyUntil - offset}"
+                + $" bytes)";
         }
     }
 
@@ -200,7 +227,7 @@ sealed class WalRecovery
         return null;
     }
 
-    void Take(SegmentImage image, int offset, ReadOnlySpan<byte> payload, bool isFirst)
+    void ApplyItems(SegmentImage image, int offset, ReadOnlySpan<byte> payload, bool isFirst)
     {
         try
         {
@@ -209,22 +236,22 @@ sealed class WalRecovery
             {
                 var kind = reader.Kind();
                 if (isFirst != (kind == FrameItem.Opening))
-                    throw WalDamage.At(image.Path, offset, "the segment does not begin with its opening");
-                Take(ref reader, kind, image, offset);
+                    throw WalCorruption.At(image.Path, offset, "the segment does not start with an opening record");
+                ApplyItems(ref reader, kind, image, offset);
                 isFirst = false;
             }
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or IndexOutOfRangeException)
         {
             throw new StorageException(
-                $"{image.Path}: offset {offset}: the record's items do not fit its length; it was written by a"
-                    + " faulty program",
+                $"{image.Path}: offset {offset}: the record's contents do not match its length, which indicates a bug"
+                    + $" in the program that wrote it",
                 e
             );
         }
     }
 
-    void Take(ref FrameReader reader, FrameItem kind, SegmentImage image, int offset)
+    void ApplyItems(ref FrameReader reader, FrameItem kind, SegmentImage image, int offset)
     {
         switch (kind)
         {
@@ -235,13 +262,13 @@ sealed class WalRecovery
                 hardState = hardState with { Recovering = true };
                 break;
             case FrameItem.Entries:
-                TakeEntries(ref reader, image, offset);
+                ApplyEntries(ref reader, image, offset);
                 break;
             case FrameItem.Start:
-                (start, isCut, severed) = (reader.Point(), false, null);
+                (start, isCompacted, discontinuity) = (reader.Point(), false, null);
                 lastConfig = start.Config;
                 entries.Clear();
-                Overwrite(start.Index);
+                InvalidateOpeningsAfter(start.Index);
                 break;
             case FrameItem.Opening:
                 Open(reader.Point(), image, offset);
@@ -249,71 +276,75 @@ sealed class WalRecovery
             default:
                 throw new StorageException(
                     ExitCode.DataIncompatible,
-                    $"{image.Path}: offset {offset}: unknown item {(int)kind}; start the version of the"
-                        + " program that wrote it"
+                    $"{image.Path}: offset {offset}: unknown item type {(int)kind}; run the release that wrote this WAL"
                 );
         }
     }
 
     void Open(SnapshotMetadata point, SegmentImage image, int offset)
     {
-        if (openings.Count == 0 || severed is not null)
+        if (openings.Count == 0 || discontinuity is not null)
         {
-            (start, isCut, severed) = (point, point.Index > LogIndex.Zero, null);
+            (start, isCompacted, discontinuity) = (point, point.Index > LogIndex.Zero, null);
             entries.Clear();
         }
         else if (point.Index != LastIndex || point.Term != LastTerm)
-            throw WalDamage.At(
+            throw WalCorruption.At(
                 image.Path,
                 offset,
-                $"the segment goes on behind entry {point.Index}, but the one before it ends with entry {LastIndex}"
+                $"the segment continues after entry {point.Index}, but the previous segment ends with entry {LastIndex}"
             );
         lastConfig = point.Config;
         openings.Add((point.Index, true));
     }
 
-    void TakeEntries(ref FrameReader reader, SegmentImage image, int offset)
+    void ApplyEntries(ref FrameReader reader, SegmentImage image, int offset)
     {
         var (first, count) = reader.EntriesHeader();
-        if (severed is null)
-            CutBefore(first, image, offset);
+        if (discontinuity is null)
+            TruncateAt(first, image, offset);
         for (var i = 0; i < count; i++)
         {
             var entry = reader.Entry(first + (ulong)i);
-            if (severed is null)
+            if (discontinuity is null)
                 entries.Add(entry);
         }
     }
 
-    /// <summary>The entries of a record replace what stands there.</summary>
-    void CutBefore(LogIndex first, SegmentImage image, int offset)
+    /// <summary>
+    /// Truncates the log at <paramref name="first"/>, because a record's entries replace any existing entries from that
+    /// index onward.
+    /// </summary>
+    void TruncateAt(LogIndex first, SegmentImage image, int offset)
     {
         if (first == LastIndex.Next)
             return;
         if (first <= start.Index || first > LastIndex)
         {
-            var damage = WalDamage.At(
+            var damage = WalCorruption.At(
                 image.Path,
                 offset,
-                $"the record begins with entry {first}, the log holds {start.Index.Next} to {LastIndex}"
+                $"the record starts with entry {first}, but the log contains entries {start.Index.Next} to {LastIndex}"
             );
-            severed = isCut && first <= start.Index ? damage : throw damage;
+            discontinuity = isCompacted && first <= start.Index ? damage : throw damage;
         }
         else
         {
             var keep = (int)(first.Value - start.Index.Value - 1);
             entries.RemoveRange(keep, entries.Count - keep);
         }
-        Overwrite(first - 1);
+        InvalidateOpeningsAfter(first - 1);
     }
 
-    /// <summary>The log was cut after the index: segments that opened after a later one do not know the right term
-    /// any more.</summary>
-    void Overwrite(LogIndex keptUpTo)
+    /// <summary>
+    /// Invalidates the opening records that refer to truncated entries, because the terms in those records are no
+    /// longer correct.
+    /// </summary>
+    void InvalidateOpeningsAfter(LogIndex keptUpTo)
     {
         for (var i = 0; i < openings.Count; i++)
         {
-            if (openings[i].Behind > keptUpTo)
+            if (openings[i].PreviousIndex > keptUpTo)
                 openings[i] = openings[i] with { Valid = false };
         }
     }

@@ -5,32 +5,42 @@ namespace Store.Storage;
 
 public sealed record WalOptions
 {
-    /// <summary>Less on a small file system; see <see cref="DiskLayout"/>.</summary>
+    /// <summary>
+    /// The size of a segment in bytes. A smaller size is used on small file systems; see <see cref="DiskLayout"/>.
+    /// </summary>
     public int SegmentBytes { get; init; } = 64 << 20;
 
-    /// <summary>Released as needed before a segment is created.</summary>
+    /// <summary>The disk reserve from which space is released, if necessary, before a segment is created.</summary>
     public DiskReserve? Reserve { get; init; }
 
-    /// <summary>False only for `--unsafe-no-fsync`.</summary>
+    /// <summary>Whether writes are synced. Disabled only by <c>--unsafe-no-fsync</c>.</summary>
     public bool Sync { get; init; } = true;
 
-    /// <summary>Whose log it is; a log of somebody else is refused. All zero: not checked.</summary>
+    /// <summary>
+    /// The expected owner of the WAL. A WAL that belongs to another member is rejected. If both IDs are zero, ownership
+    /// is not checked.
+    /// </summary>
     public WalIdentity Identity { get; init; }
 
-    /// <summary>Told how long each sync took, on the caller's thread.</summary>
+    /// <summary>A callback that receives the duration of each sync. It runs on the caller's thread.</summary>
     public Action<TimeSpan>? Synced { get; init; }
 
-    /// <summary>Told how many bytes each write had and how long it took without its sync, on the caller's
-    /// thread.</summary>
+    /// <summary>
+    /// A callback that receives the size in bytes and the duration of each write, excluding the sync. It runs on the
+    /// caller's thread.
+    /// </summary>
     public Action<long, TimeSpan>? Written { get; init; }
 }
 
-/// <summary>What the log held when it was opened.</summary>
+/// <summary>The content of the WAL at the time it was opened.</summary>
 /// <param name="Start">
-/// The point that the log starts behind. Its config is that of the last snapshot install (empty when there was none):
-/// once segments were cut, the state machine's own is newer.
+/// The position after which the log starts. Its membership configuration comes from the last installed snapshot and is
+/// empty if no snapshot was installed. Once segments have been deleted, this configuration may be older than the state
+/// machine's.
 /// </param>
-/// <param name="Notice">A torn tail that was cut, with file and offset; null when the log ended cleanly.</param>
+/// <param name="Notice">
+/// A message that identifies the file and offset of a discarded torn record, or <c>null</c> if the WAL ended cleanly.
+/// </param>
 public sealed record WalContent(
     HardState HardState,
     SnapshotMetadata Start,
@@ -39,30 +49,35 @@ public sealed record WalContent(
 );
 
 /// <summary>
-/// The Raft log on disk. One caller at a time; every method blocks.
-///
-/// What is assumed of the disk, and nothing more:
-/// 1. When fdatasync returns success, everything written to the file before is durable. Before that, any subset of the
-/// written sectors may be.
-/// 2. A sector of 512 bytes is written whole or not at all. No byte that was synced is ever changed: a record starts on
-/// a sector of its own.
-/// 3. A rename within a folder is atomic, and durable after fsync of the folder. So are creations and deletions, each
-/// by itself.
-/// 4. Data may change while it lies there: nothing is used before its CRC was checked.
-/// 5. After a failed write or sync nothing is known of the file: the log refuses everything from then on, and the
-/// process must stop.
-///
-/// One <see cref="Persist"/> is one record and one sync (a large one is several, each synced before the next is
-/// written). What recovery makes of it stands at <see cref="WalRecovery"/>.
+/// The write-ahead log (WAL), which stores the Raft log on disk. This class is not thread-safe, and all methods block.
+/// Each call to <see cref="Persist"/> writes one record and syncs once. A large write is split into several records,
+/// each of which is synced before the next is written. See <see cref="WalRecovery"/> for how records are read back.
 /// </summary>
+/// <remarks>
+/// The WAL makes only the following assumptions about the disk:
+/// <list type="number">
+/// <item>When fdatasync succeeds, all earlier writes to the file are durable. Until then, any subset of the written
+/// sectors may be durable.</item>
+/// <item>A 512-byte sector is written atomically. Each record starts at a sector boundary, so synced bytes are never
+/// modified.</item>
+/// <item>Renaming a file within a directory is atomic, and is durable after the directory is synced. The same applies
+/// to each individual file creation and deletion.</item>
+/// <item>Data can be corrupted at rest, so no data is used before its CRC has been verified.</item>
+/// <item>After a failed write or sync, the state of the file is unknown. The WAL rejects all further writes, and the
+/// process must exit.</item>
+/// </list>
+/// </remarks>
 public sealed class WriteAheadLog : IDisposable
 {
-    /// <summary>A larger write is split, which bounds memory; each piece is synced by itself.</summary>
-    const int FrameBytesMax = 8 << 20;
+    /// <summary>
+    /// The maximum size of a record in bytes. Larger writes are split to limit memory use, and each part is synced
+    /// separately.
+    /// </summary>
+    const int MaxFrameBytes = 8 << 20;
 
     static readonly LogPosition Empty = new(default, LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
 
-    readonly string folder;
+    readonly string directory;
     readonly WalOptions options;
     readonly SegmentPreparer preparer;
     readonly SegmentRemover remover = new();
@@ -73,12 +88,18 @@ public sealed class WriteAheadLog : IDisposable
     ulong nextSequence;
     LogPosition durable;
     LogPosition written;
-    LogIndex? keptUpTo;
+    LogIndex? truncatedAfter;
     StorageException? failure;
 
-    WriteAheadLog(string folder, WalOptions options, SegmentPreparer preparer, WalRecovery? recovery, LogPosition start)
+    WriteAheadLog(
+        string directory,
+        WalOptions options,
+        SegmentPreparer preparer,
+        WalRecovery? recovery,
+        LogPosition start
+    )
     {
-        this.folder = folder;
+        this.directory = directory;
         this.options = options;
         this.preparer = preparer;
         nextSequence = recovery?.NextSequence ?? 1;
@@ -93,68 +114,77 @@ public sealed class WriteAheadLog : IDisposable
             ? new(content.HardState, last.Index, last.Term, recovery.LastConfig)
             : new(content.HardState, content.Start.Index, content.Start.Term, recovery.LastConfig);
         for (var i = 0; i < recovery.Files.Count; i++)
-            segments.Add(new(recovery.Files[i].Path, recovery.Openings[i].Behind, recovery.Openings[i].Valid));
+            segments.Add(new(recovery.Files[i].Path, recovery.Openings[i].PreviousIndex, recovery.Openings[i].Valid));
         active = Segment.Open(recovery.Files[^1].Path, recovery.NewestHeader, recovery.Tail.Offset);
         if (options.Sync)
         {
-            // What was read counts as durable from here on. A process that was killed may have left the name of the
-            // newest segment and its last record in memory alone: all before was synced.
-            Disk.SyncFolder(folder);
-            active.Renew(recovery.LastRecord);
+            // Sync the recovered content, because it is treated as durable from now on. If the previous process was
+            // killed, the newest segment's directory entry and its last record may exist only in the page cache. All
+            // earlier data was already synced.
+            Disk.SyncDirectory(directory);
+            active.RewriteLastRecord(recovery.LastRecord);
         }
         if (recovery.Tail.DirtyUntil > recovery.Tail.Offset)
-            active.Blank(recovery.Tail.Offset, recovery.Tail.DirtyUntil);
+            active.ZeroRange(recovery.Tail.Offset, recovery.Tail.DirtyUntil);
     }
 
-    /// <summary>Opens or creates the log in the folder. Throws <see cref="StorageException"/> that names file and
-    /// offset when it cannot be trusted.</summary>
-    public static (WriteAheadLog Log, WalContent Content) Open(string folder, WalOptions options) =>
-        Open(folder, options, Empty);
+    /// <summary>Opens or creates the WAL in the directory.</summary>
+    /// <exception cref="StorageException">
+    /// The WAL failed validation. The message identifies the file and offset.
+    /// </exception>
+    public static (WriteAheadLog Log, WalContent Content) Open(string directory, WalOptions options) =>
+        Open(directory, options, Empty);
 
-    static (WriteAheadLog Log, WalContent Content) Open(string folder, WalOptions options, LogPosition initial)
+    static (WriteAheadLog Log, WalContent Content) Open(string directory, WalOptions options, LogPosition initial)
     {
-        Disk.CreateFolder(folder);
-        var recovery = WalRecovery.Read(folder, options.Identity);
-        options = options with { SegmentBytes = Math.Min(options.SegmentBytes, DiskLayout.Of(folder).SegmentBytes) };
-        var ahead = new SegmentPreparer(folder, options.Reserve);
+        Disk.CreateDirectory(directory);
+        var recovery = WalRecovery.Read(directory, options.Identity);
+        options = options with
+        {
+            SegmentBytes = Math.Min(options.SegmentBytes, DiskLayout.ForPath(directory).SegmentBytes),
+        };
+        var preparer = new SegmentPreparer(directory, options.Reserve);
         try
         {
-            Disk.Try(ahead.DraftPath, "cannot be removed", () => File.Delete(ahead.DraftPath));
-            var log = new WriteAheadLog(folder, options, ahead, recovery, initial);
+            Disk.Try(preparer.TemporaryPath, "cannot be removed", () => File.Delete(preparer.TemporaryPath));
+            var log = new WriteAheadLog(directory, options, preparer, recovery, initial);
             var start = new SnapshotMetadata(LogIndex.Zero, Term.Zero, MembershipConfig.Empty);
             return (log, recovery?.Content ?? new(default, start, [], null));
         }
         catch
         {
-            ahead.Dispose();
+            preparer.Dispose();
             throw;
         }
     }
 
-    /// <summary>Creates an empty log that continues after the point, in a directory without segments. A crash leaves
-    /// no log, or this one with its hard state.</summary>
-    internal static void Create(string folder, WalOptions options, SnapshotMetadata start, HardState hardState) =>
-        Open(folder, options, new(hardState, start.Index, start.Term, start.Config)).Log.Dispose();
+    /// <summary>
+    /// Creates an empty WAL that starts after the given position, in a directory without segments. A crash leaves
+    /// either no WAL or the complete new WAL, including its hard state.
+    /// </summary>
+    internal static void Create(string directory, WalOptions options, SnapshotMetadata start, HardState hardState) =>
+        Open(directory, options, new(hardState, start.Index, start.Term, start.Config)).Log.Dispose();
 
     /// <summary>
-    /// When something was last written to the log in the folder, as the file system tells it (UTC): a copy of the files
-    /// that does not keep their times tells its own. Null where there is no log.
+    /// Returns the UTC time of the last write to the WAL in the directory, or <c>null</c> if there is no WAL. The value
+    /// is the file's modification time, so a copy that does not preserve timestamps reports the time of the copy.
     /// </summary>
-    public static DateTime? LastWriteIn(string folder) =>
-        Directory.Exists(folder) && Segment.List(folder) is [.., var (_, newest)]
+    public static DateTime? LastWriteIn(string directory) =>
+        Directory.Exists(directory) && Segment.List(directory) is [.., var (_, newest)]
             ? File.GetLastWriteTimeUtc(newest)
             : null;
 
     /// <inheritdoc cref="LastWriteIn"/>
-    public DateTime LastWrite => LastWriteIn(folder)!.Value;
+    public DateTime LastWrite => LastWriteIn(directory)!.Value;
 
-    /// <summary>Writes what the requests ask for, in order, and makes it durable with one sync. On return all of it is
-    /// on disk.</summary>
+    /// <summary>
+    /// Writes the requests in order and syncs them together. All of them are durable when this method returns.
+    /// </summary>
     public void Persist(IReadOnlyList<PersistRequest> requests)
     {
         if (failure is not null)
             throw new StorageException(
-                $"the log takes nothing after a failed write; restart the member ({failure.Message})",
+                $"the WAL rejects further writes after a write failure; restart the member ({failure.Message})",
                 failure
             );
         try
@@ -171,20 +201,23 @@ public sealed class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>Whole segments that only hold entries up to the index may go. Called with an index that the engine has
-    /// made durable.</summary>
-    public void Cut(LogIndex upTo)
+    /// <summary>
+    /// Deletes the segments that contain no entries after the given index. The storage engine must already be durable
+    /// up to that index.
+    /// </summary>
+    public void Compact(LogIndex upTo)
     {
-        // A segment may go when the one after it says how the log goes on: where that is already overwritten, the two
-        // go together or stay. A crash may still part them, and WalRecovery passes over what is left.
-        var keepFrom = segments.FindLastIndex(segment => segment.Valid && segment.Behind <= upTo);
+        // A segment can be deleted only if the opening record of the next segment is still valid. Otherwise, the two
+        // segments are deleted or kept together. If a crash occurs between the two deletions, WalRecovery skips the
+        // second segment.
+        var keepFrom = segments.FindLastIndex(segment => segment.Valid && segment.PreviousIndex <= upTo);
         if (keepFrom <= 0)
             return;
-        remover.Remove(folder, segments.Take(keepFrom).Select(segment => segment.Path).ToList());
+        remover.Remove(directory, segments.Take(keepFrom).Select(segment => segment.Path).ToList());
         segments.RemoveRange(0, keepFrom);
     }
 
-    /// <summary>The segments in use, oldest first.</summary>
+    /// <summary>Returns the segments in use, oldest first.</summary>
     public IReadOnlyList<SegmentExtent> Extents() =>
         [
             .. segments.Select(segment => new SegmentExtent(
@@ -193,16 +226,20 @@ public sealed class WriteAheadLog : IDisposable
             )),
         ];
 
-    /// <summary>Continues in a new segment, which repeats the hard state from memory. A <see cref="Cut"/> at the
-    /// returned index removes all older segments, unless that entry is overwritten first.</summary>
+    /// <summary>
+    /// Switches to a new segment, which starts with the in-memory hard state. Passing the returned index to
+    /// <see cref="Compact"/> deletes all older segments, unless the entry at that index has been overwritten in the
+    /// meantime.
+    /// </summary>
     public LogIndex StartNewSegment()
     {
         try
         {
-            Roll();
+            Rotate();
             return durable.LastIndex;
         }
-        // A full disk fails the draft, before anything has changed.
+        // A full disk is not fatal here, because the error occurs while the temporary file is created, before the WAL
+        // is modified.
         catch (StorageException e) when (e.ExitCode != Protocol.ExitCode.DiskFull)
         {
             failure = e;
@@ -215,7 +252,7 @@ public sealed class WriteAheadLog : IDisposable
         if (request.Snapshot is { } snapshot)
         {
             frame.Add(FrameItem.Start, snapshot);
-            Overwrite(snapshot.Index);
+            RecordTruncation(snapshot.Index);
             written = written with { LastIndex = snapshot.Index, LastTerm = snapshot.Term, Config = snapshot.Config };
         }
         if (request.HardState is { } hardState)
@@ -225,7 +262,7 @@ public sealed class WriteAheadLog : IDisposable
         }
         for (var from = 0; from < request.Entries.Count; )
         {
-            var to = FittingFrom(request.Entries, from);
+            var to = EndOfFittingEntries(request.Entries, from);
             AddEntries(request.Entries, from, to);
             from = to;
             if (from < request.Entries.Count)
@@ -237,42 +274,47 @@ public sealed class WriteAheadLog : IDisposable
     {
         Invariant.Require(entries[from].Index <= written.LastIndex.Next);
         if (entries[from].Index <= written.LastIndex)
-            Overwrite(entries[from].Index - 1);
+            RecordTruncation(entries[from].Index - 1);
         frame.Add(entries, from, to);
         written = written with { LastIndex = entries[to - 1].Index, LastTerm = entries[to - 1].Term };
     }
 
-    /// <summary>The end of the run of entries that still fits this record; at least one.</summary>
-    int FittingFrom(IReadOnlyList<Entry> entries, int from)
+    /// <summary>
+    /// Returns the exclusive end index of the entries that fit in the current record. At least one entry is always
+    /// included.
+    /// </summary>
+    int EndOfFittingEntries(IReadOnlyList<Entry> entries, int from)
     {
         var bytes = frame.PayloadBytes + FrameWriter.SizeOf(entries[from]);
         var to = from + 1;
-        while (to < entries.Count && (bytes += FrameWriter.SizeOf(entries[to])) <= FrameBytesMax)
+        while (to < entries.Count && (bytes += FrameWriter.SizeOf(entries[to])) <= MaxFrameBytes)
             to++;
         return to;
     }
 
-    /// <summary>The record at hand cuts the log behind the index.</summary>
-    void Overwrite(LogIndex kept) => keptUpTo = LogIndex.Min(kept, keptUpTo ?? kept);
+    /// <summary>Notes that the current WAL record truncates the log after the given index.</summary>
+    void RecordTruncation(LogIndex kept) => truncatedAfter = LogIndex.Min(kept, truncatedAfter ?? kept);
 
-    /// <summary>Only once the record is written: it may have rolled the log, and then it also overwrites what its own
-    /// segment opened behind.</summary>
+    /// <summary>
+    /// Invalidates the opening records that refer to entries overwritten by the last WAL record. This method must run
+    /// after that record is written, because the write may start a new segment whose opening record is also affected.
+    /// </summary>
     void InvalidateOpenings()
     {
-        if (keptUpTo is not { } kept)
+        if (truncatedAfter is not { } kept)
             return;
-        keptUpTo = null;
+        truncatedAfter = null;
         for (var i = 0; i < segments.Count; i++)
         {
-            if (segments[i].Behind > kept)
+            if (segments[i].PreviousIndex > kept)
                 segments[i] = segments[i] with { Valid = false };
         }
     }
 
     void WriteFrame()
     {
-        if (!active.HasRoomFor(frame.SizeBytes))
-            Roll();
+        if (!active.HasSpaceFor(frame.SizeBytes))
+            Rotate();
         var bytes = frame.Finish(nextSequence, active.Header.Salt);
         var started = Stopwatch.GetTimestamp();
         active.Append(bytes);
@@ -296,12 +338,16 @@ public sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Goes on in the next segment. A crash in between is harmless at each step:
-    /// 1. header and opening are written and synced under the draft's name: the draft is thrown away on start;
-    /// 2. the draft gets its name, the folder is synced: an empty newest segment, which repeats where the log stands;
-    /// 3. the old segment is sealed: from here on a missing newest segment is noticed.
+    /// Switches to the next segment. A crash is safe after each step:
+    /// <list type="number">
+    /// <item>The header and opening record are written and synced under a temporary name. The temporary file is
+    /// discarded at startup.</item>
+    /// <item>The file is renamed and the directory is synced. The newest segment now has no entries and records the
+    /// current log position.</item>
+    /// <item>The old segment is sealed. From then on, a missing newest segment is detected.</item>
+    /// </list>
     /// </summary>
-    void Roll()
+    void Rotate()
     {
         var old = active;
         active = StartSegment(old.Header.Number + 1, frame.SizeBytes);
@@ -317,7 +363,7 @@ public sealed class WriteAheadLog : IDisposable
         var bytes = Math.Max(options.SegmentBytes, Segment.BytesFor(frameBytes, opening.SizeBytes));
         var file = preparer.Take(bytes, out bytes);
 
-        var path = Segment.PathOf(folder, number);
+        var path = Segment.PathOf(directory, number);
         var segment = new Segment(
             path,
             file,
@@ -329,7 +375,7 @@ public sealed class WriteAheadLog : IDisposable
             segment.WriteHeader();
             segment.Append(opening.Finish(nextSequence, segment.Header.Salt));
             Sync(segment);
-            Disk.Rename(preparer.DraftPath, path);
+            Disk.Rename(preparer.TemporaryPath, path);
         }
         catch
         {
@@ -348,12 +394,15 @@ public sealed class WriteAheadLog : IDisposable
         remover.Dispose();
     }
 
-    /// <summary>Where the log stands: what a segment's opening repeats.</summary>
-    /// <param name="Config">Of the last snapshot.</param>
+    /// <summary>The state of the log that is recorded at the start of each segment.</summary>
+    /// <param name="Config">The configuration of the last snapshot.</param>
     readonly record struct LogPosition(HardState HardState, LogIndex LastIndex, Term LastTerm, MembershipConfig Config);
 
-    /// <param name="Behind">The last entry before the segment.</param>
-    /// <param name="Valid">False once that entry was overwritten: a log that begins with this segment would begin with
-    /// the wrong term.</param>
-    readonly record struct SegmentOpening(string Path, LogIndex Behind, bool Valid);
+    /// <summary>The log position at which a segment starts.</summary>
+    /// <param name="PreviousIndex">The index of the last entry before the segment.</param>
+    /// <param name="Valid">
+    /// <c>false</c> if the entry at that index has been overwritten. The log can then no longer start with this
+    /// segment, because its initial term would be wrong.
+    /// </param>
+    readonly record struct SegmentOpening(string Path, LogIndex PreviousIndex, bool Valid);
 }

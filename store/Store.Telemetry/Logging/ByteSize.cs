@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Store.Telemetry.Logging;
 
-/// <summary>Formats byte counts as etcd's log and etcdutl do: 57 kB, 2.1 GB.</summary>
+/// <summary>Formats byte counts as etcd's log and etcdutl do, for example "57 kB" or "2.1 GB".</summary>
 public static class ByteSize
 {
     static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
 
-    public static string Of(long bytes)
+    public static string Format(long bytes)
     {
         if (bytes < 10)
             return $"{bytes} B";

@@ -9,8 +9,8 @@ namespace Store.Telemetry.Logging;
 public sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOptions options, TimeProvider time)
     : ILoggerProvider
 {
-    /// <summary>The bound of each output's queue: several thousand typical lines.</summary>
-    const int QueuedBytesMax = 1 << 20;
+    /// <summary>The size limit of each output's queue, which is enough for several thousand typical lines.</summary>
+    const int MaxQueuedBytes = 1 << 20;
 
     const string KestrelCategory = "Microsoft.AspNetCore.Server.Kestrel";
 
@@ -23,10 +23,10 @@ public sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOpt
     /// <exception cref="ConfigurationException">A file cannot be written.</exception>
     public static EtcdLoggerProvider Open(LogOptions options, TimeProvider time)
     {
-        var outputs = options.Outputs.Select(name => LogOutput.Named(name, options.Rotation, time)).ToList();
+        var outputs = options.Outputs.Select(name => LogOutput.Create(name, options.Rotation, time)).ToList();
         return new([.. outputs.Select(Queue)], options, time);
 
-        LogOutput Queue(LogOutput output) => new QueuedOutput(output, QueuedBytesMax, LogMetrics.LinesDropped, Notice);
+        LogOutput Queue(LogOutput output) => new QueuedOutput(output, MaxQueuedBytes, LogMetrics.LinesDropped, Notice);
 
         ReadOnlyMemory<byte> Notice(long dropped)
         {
@@ -72,8 +72,11 @@ public sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOpt
         }
     }
 
-    /// <summary>Some malformed input, such as the HPACK index 0, makes Kestrel's own parsers throw. It closes that
-    /// connection and warns. Any client can cause this, so the line has no stack trace and is rate-limited.</summary>
+    /// <summary>
+    /// Logs a Kestrel connection error. Some malformed input, such as HPACK index 0, makes Kestrel's parsers throw,
+    /// after which Kestrel closes the connection and logs a warning. Any client can trigger this, so the message is
+    /// rate-limited and has no stack trace.
+    /// </summary>
     void WriteConnectionError(string message, Exception exception)
     {
         if (!connectionErrors.TryAcquire(out var suppressed))
@@ -110,8 +113,9 @@ public sealed class EtcdLoggerProvider(ImmutableArray<LogOutput> outputs, LogOpt
     }
 
     /// <summary>
-    /// Kestrel would log every request below the level Warning. gRPC would log a stack trace for every malformed client
-    /// message, and the request pipeline already logs the server's own failures.
+    /// Returns the minimum log level of a category. Kestrel is limited to Warning, because it logs every request at
+    /// lower levels. gRPC logging is restricted because it includes a stack trace for every malformed client message,
+    /// and the request pipeline already logs server-side failures.
     /// </summary>
     LogLevel Threshold(string category) =>
         category.StartsWith("Grpc.", StringComparison.Ordinal) ? LogLevel.Critical

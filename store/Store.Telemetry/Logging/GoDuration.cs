@@ -3,12 +3,16 @@ using System.Globalization;
 
 namespace Store.Telemetry.Logging;
 
-/// <summary>Durations in the syntax of Go's time package, which etcd uses in flags and logs.</summary>
+/// <summary>
+/// Parses and formats durations in the syntax of Go's time package, which etcd uses in flags and logs.
+/// </summary>
 public static class GoDuration
 {
     static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
 
-    /// <summary>Parses "0", "1h30m", "1.5s" or "-5ms". Returns null for malformed text.</summary>
+    /// <summary>
+    /// Parses a duration such as "0", "1h30m", "1.5s" or "-5ms". Returns <c>null</c> if the text is malformed.
+    /// </summary>
     public static TimeSpan? Parse(string text)
     {
         var rest = text.AsSpan();
@@ -45,7 +49,7 @@ public static class GoDuration
         return ticks <= long.MaxValue / 2 ? new TimeSpan(sign * (long)ticks) : null;
     }
 
-    /// <summary>Formats as Go does: 1h0m0s, 1.5s, 100ms, 20µs.</summary>
+    /// <summary>Formats a duration as Go does, for example "1h0m0s", "1.5s", "100ms" or "20µs".</summary>
     public static string Format(TimeSpan time)
     {
         if (time < TimeSpan.Zero)

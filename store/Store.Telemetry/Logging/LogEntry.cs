@@ -9,10 +9,10 @@ namespace Store.Telemetry.Logging;
 
 /// <summary>
 /// Formats one log line as etcd's logger does:
-/// {"level":"info","ts":"2026-01-31T12:00:00.000000+0100","caller":"Store/Ready","msg":"...",fields...}.
-/// The console format separates the same parts with tabs, and ends with the fields as one JSON object.
+/// {"level":"info","ts":"2026-01-31T12:00:00.000000+0100","caller":"Store/Ready","msg":"...",fields...}. The console
+/// format separates the same parts with tabs and ends with the fields as one JSON object.
 /// </summary>
-/// <param name="Caller">The logger's category and the event's name. Unlike a source position, it is stable.</param>
+/// <param name="Caller">The logger category and the event name. Unlike a source position, this value is stable.</param>
 /// <param name="State">The fields, as a list of key-value pairs.</param>
 public readonly record struct LogEntry(
     string Caller,
@@ -22,8 +22,10 @@ public readonly record struct LogEntry(
     Exception? Exception = null
 )
 {
-    /// <summary>Fields and exceptions can contain client input, which can be megabytes long.</summary>
-    const int TextLengthMax = 16 << 10;
+    /// <summary>
+    /// The length at which text is truncated. Fields and exceptions can contain megabytes of client input.
+    /// </summary>
+    const int MaxTextLength = 16 << 10;
 
     static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -42,7 +44,9 @@ public readonly record struct LogEntry(
             _ => "fatal",
         };
 
-    /// <summary>Formats a time as etcd does: with "Z" for UTC, otherwise with an offset such as "+0100".</summary>
+    /// <summary>
+    /// Formats a time as etcd does, with the suffix "Z" for UTC and an offset such as "+0100" otherwise.
+    /// </summary>
     public static string FormatTime(DateTimeOffset time) =>
         time.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff")
         + (time.Offset == TimeSpan.Zero ? "Z" : time.ToString("zzz").Replace(":", "", StringComparison.Ordinal));
@@ -72,7 +76,7 @@ public readonly record struct LogEntry(
 
     void WriteConsole(IBufferWriter<byte> line, string now)
     {
-        // A name that a client chose must not forge log lines or control the reader's terminal.
+        // Escape control characters so that client input cannot forge log lines or control the reader's terminal.
         Encoding.UTF8.GetBytes($"{now}\t{LevelName}\t{Caller}\t{ControlCharacters.Escape(Truncate(Message))}", line);
         if (Exception is null && !Fields.Any())
             return;
@@ -84,7 +88,8 @@ public readonly record struct LogEntry(
             writer.WriteEndObject();
         }
 
-        // Go puts a space after each comma. Newlines within strings are escaped, so they are not affected.
+        // Match Go's output, which has a space after each comma. Newlines within JSON strings are escaped, so this
+        // replacement does not affect them.
         var text = Encoding.UTF8.GetString(fields.WrittenSpan);
         text = text.Replace(",\n", ", ", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal);
         Encoding.UTF8.GetBytes("\t" + text, line);
@@ -131,9 +136,9 @@ public readonly record struct LogEntry(
             writer.WriteString("error", Truncate(Exception.ToString()));
     }
 
-    static string Truncate(string text) => text.Length > TextLengthMax ? text[..TextLengthMax] + "..." : text;
+    static string Truncate(string text) => text.Length > MaxTextLength ? text[..MaxTextLength] + "..." : text;
 
-    /// <summary>Converts dataDir to data-dir, as etcd names its fields.</summary>
+    /// <summary>Converts a name such as dataDir to data-dir, which is etcd's convention for field names.</summary>
     static string KebabCase(string name) =>
         string.Concat(name.Select((c, i) => (char.IsUpper(c) && i > 0 ? "-" : "") + char.ToLowerInvariant(c)));
 }

@@ -6,29 +6,34 @@ using Store.Protocol;
 namespace Store.Telemetry.Logging;
 
 /// <summary>
-/// A log file that is rotated by size, with etcd's names: "etcd.log" becomes "etcd-2026-01-31T12-00-00.000.log",
-/// optionally compressed. Old files are deleted by age and count.
+/// Writes a log file and rotates it by size, using etcd's naming scheme. For example, "etcd.log" becomes
+/// "etcd-2026-01-31T12-00-00.000.log", which is optionally compressed. Rotated files are deleted by age and count.
 /// </summary>
-/// <param name="path">An absolute path in a directory that exists.</param>
+/// <param name="path">An absolute path in an existing directory.</param>
 public sealed class LogFile(string path, LogRotation? rotation, TimeProvider time, UnixFileMode mode) : LogOutput
 {
-    const string TimeForm = "yyyy-MM-dd'T'HH-mm-ss.fff";
-    const string Compressed = ".gz";
+    const string TimeFormat = "yyyy-MM-dd'T'HH-mm-ss.fff";
+    const string CompressedSuffix = ".gz";
     const UnixFileMode Execute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     readonly (DateTimeOffset Time, long Timestamp) start = (time.GetUtcNow(), time.GetTimestamp());
 
-    /// <summary>For the files that this process has rotated, by the time in their names: when, by the monotonic clock.
-    /// After a jump of the wall clock, names show neither their order nor their age.</summary>
+    /// <summary>
+    /// The monotonic timestamps at which this process rotated files, keyed by the time in the file name. They are
+    /// needed because file names do not reflect the order or age of the files after a wall clock jump.
+    /// </summary>
     readonly ConcurrentDictionary<DateTime, long> rotated = [];
     FileStream file = OpenFile(path, mode);
     Task pruning = Task.CompletedTask;
 
-    /// <summary>For whom the umask lets in, as etcd's: log shippers have users of their own.</summary>
+    /// <summary>
+    /// Opens a log file with the permissions that the original umask allows, as etcd does, because log shippers run as
+    /// different users.
+    /// </summary>
     public static LogFile Open(string path, LogRotation? rotation, TimeProvider time) =>
         Open(path, rotation, time, "--log-outputs", FileModes.Shared & ~Execute);
 
-    /// <summary>For the user of this process alone.</summary>
+    /// <summary>Opens a log file that only the user of this process can access.</summary>
     public static LogFile OpenPrivate(string path, LogRotation? rotation, TimeProvider time, string flag) =>
         Open(path, rotation, time, flag, UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
@@ -56,10 +61,11 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
 
     public override void Write(ReadOnlySpan<byte> line)
     {
-        // .NET has no O_APPEND. After logrotate's copytruncate, zeros would otherwise precede the line.
+        // Seek to the end, because .NET does not use O_APPEND. Otherwise, the file would start with zeros after
+        // logrotate truncates it (copytruncate).
         if (file.CanSeek)
             file.Seek(0, SeekOrigin.End);
-        if (rotation is not null && file.Position > 0 && file.Position + line.Length > rotation.BytesMax)
+        if (rotation is not null && file.Position > 0 && file.Position + line.Length > rotation.MaxBytes)
             TryRotate(rotation);
         file.Write(line);
         file.Flush();
@@ -84,7 +90,7 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
                 UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
             }
         );
-        // The umask of this process leaves nothing to others (FileModes). Who has changed the mode of a file keeps it.
+        // The process umask denies access to other users (see FileModes). The mode of an existing file is preserved.
         if (isNew)
             File.SetUnixFileMode(opened.SafeFileHandle, mode);
         return opened;
@@ -98,7 +104,7 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // Tried again with the next line.
+            // Rotation is retried when the next line is written.
         }
     }
 
@@ -106,16 +112,16 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
     {
         var now = rule.LocalTime ? time.GetLocalNow() : time.GetUtcNow();
         var rotatedPath =
-            $"{WithoutExtension}-{now.ToString(TimeForm, CultureInfo.InvariantCulture)}{Path.GetExtension(path)}";
+            $"{WithoutExtension}-{now.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(path)}";
         rotated[TimeOf(rotatedPath).GetValueOrDefault()] = time.GetTimestamp();
-        // The open file goes along under its new name: where that cannot be, lines go on into the full one. The old
-        // name is gone when the new file could not be opened the last time, or when somebody has taken the file away.
+        // Rename the file while it is still open, so that logging can continue in it if the rename fails. The path may
+        // not exist if the previous rotation failed to open the new file, or if the file was removed externally.
         if (File.Exists(path))
             File.Move(path, rotatedPath, overwrite: true);
         var full = file;
         file = OpenFile(path, mode);
         full.Dispose();
-        // Compressing takes time, and whoever logs must not wait for it.
+        // Compression is slow and must not block logging.
         pruning = pruning.ContinueWith(_ => Prune(rule), TaskScheduler.Default);
     }
 
@@ -134,25 +140,28 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
             for (var i = 0; i < old.Length; i++)
             {
                 if (
-                    (rule.FilesMax > 0 && i >= rule.FilesMax)
-                    || (rule.AgeMax > TimeSpan.Zero && AgeOf(old[i].Time!.Value, rule) > rule.AgeMax)
+                    (rule.MaxFiles > 0 && i >= rule.MaxFiles)
+                    || (rule.MaxAge > TimeSpan.Zero && AgeOf(old[i].Time!.Value, rule) > rule.MaxAge)
                 )
                 {
                     File.Delete(old[i].Name);
                     rotated.TryRemove(old[i].Time!.Value, out _);
                 }
-                else if (rule.Compress && !old[i].Name.EndsWith(Compressed, StringComparison.Ordinal))
+                else if (rule.Compress && !old[i].Name.EndsWith(CompressedSuffix, StringComparison.Ordinal))
                     Compress(old[i].Name);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // Tried again with the next rotation.
+            // Pruning is retried at the next rotation.
         }
     }
 
-    /// <summary>Of a file from before this process started, the smaller of its ages by the wall clock now and by the
-    /// wall clock at the start.</summary>
+    /// <summary>
+    /// Returns the age of a rotated file. For a file that was rotated before this process started, the age is computed
+    /// from the time in its name. The current time is then taken to be the wall clock or the startup time plus the
+    /// uptime, whichever is earlier.
+    /// </summary>
     TimeSpan AgeOf(DateTime name, LogRotation rule)
     {
         if (rotated.TryGetValue(name, out var timestamp))
@@ -161,10 +170,13 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
         return (rule.LocalTime ? TimeZoneInfo.ConvertTime(now, time.LocalTimeZone) : now).DateTime - name;
     }
 
-    /// <summary>Null for a file that is none of ours.</summary>
+    /// <summary>
+    /// Parses the time in the name of a rotated file. Returns <c>null</c> if the name does not match the rotation
+    /// pattern.
+    /// </summary>
     DateTime? TimeOf(string name)
     {
-        var plain = name.EndsWith(Compressed, StringComparison.Ordinal) ? name[..^Compressed.Length] : name;
+        var plain = name.EndsWith(CompressedSuffix, StringComparison.Ordinal) ? name[..^CompressedSuffix.Length] : name;
         var extension = Path.GetExtension(path);
         if (
             !plain.EndsWith(extension, StringComparison.Ordinal)
@@ -172,28 +184,38 @@ public sealed class LogFile(string path, LogRotation? rotation, TimeProvider tim
         )
             return null;
         var stamp = plain[(WithoutExtension.Length + 1)..^extension.Length];
-        return DateTime.TryParseExact(stamp, TimeForm, CultureInfo.InvariantCulture, DateTimeStyles.None, out var then)
-            ? then
+        return DateTime.TryParseExact(
+            stamp,
+            TimeFormat,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.None,
+            out var timestamp
+        )
+            ? timestamp
             : null;
     }
 
-    /// <summary>Others may write to the directory, and a link of theirs could lead to a file that only this process may
-    /// read.</summary>
+    /// <summary>
+    /// Compresses a rotated file unless it is a symbolic link. Another user with write access to the directory could
+    /// create a link to a file that only this process is allowed to read.
+    /// </summary>
     static void Compress(string name)
     {
         using (var plain = File.OpenRead(name))
         {
             if (NameOf(plain) != Path.GetFileName(name))
                 return;
-            using var packed = new GZipStream(File.Create(name + Compressed), CompressionLevel.Optimal);
+            using var packed = new GZipStream(File.Create(name + CompressedSuffix), CompressionLevel.Optimal);
             plain.CopyTo(packed);
         }
-        File.SetUnixFileMode(name + Compressed, File.GetUnixFileMode(name));
+        File.SetUnixFileMode(name + CompressedSuffix, File.GetUnixFileMode(name));
         File.Delete(name);
     }
 
-    /// <summary>The name of the file itself, even if it was opened through a link. Without /proc, the link is
-    /// resolved by name.</summary>
+    /// <summary>
+    /// Returns the real name of an open file, even if it was opened through a symbolic link. If /proc is not available,
+    /// the link is resolved from the path instead of the file descriptor.
+    /// </summary>
     static string NameOf(FileStream opened)
     {
         var descriptor = $"/proc/self/fd/{opened.SafeFileHandle.DangerousGetHandle()}";

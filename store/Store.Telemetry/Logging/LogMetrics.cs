@@ -2,7 +2,7 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Telemetry.Logging;
 
-/// <summary>Metrics of the log output.</summary>
+/// <summary>Defines the metrics of the log output.</summary>
 public static class LogMetrics
 {
     public static readonly Counter LinesDropped = MetricRegistry.Counter(

@@ -8,25 +8,25 @@ public sealed record LogOptions
     public LogLevel Level { get; init; } = LogLevel.Information;
     public bool Json { get; init; } = true;
 
-    /// <summary>"default" (stderr), "stderr", "stdout" or paths of files.</summary>
+    /// <summary>The log outputs. Each is "default" (stderr), "stderr", "stdout" or a file path.</summary>
     public ImmutableArray<string> Outputs { get; init; } = ["default"];
 
-    /// <summary>Null: files grow.</summary>
+    /// <summary>The rotation settings, or <c>null</c> to disable log rotation.</summary>
     public LogRotation? Rotation { get; init; }
 
     public static bool IsFile(string output) => output is not ("default" or "stderr" or "stdout");
 }
 
-/// <summary>When a log file is rotated, and how long the rotated files are kept.</summary>
+/// <summary>Specifies when a log file is rotated and how long rotated files are retained.</summary>
 public sealed record LogRotation
 {
-    public long BytesMax { get; init; } = 100 << 20;
+    public long MaxBytes { get; init; } = 100 << 20;
 
-    /// <summary>Zero: kept whatever their age.</summary>
-    public TimeSpan AgeMax { get; init; }
+    /// <summary>The maximum age of a rotated file. Zero means no limit.</summary>
+    public TimeSpan MaxAge { get; init; }
 
-    /// <summary>Zero: kept however many.</summary>
-    public int FilesMax { get; init; }
+    /// <summary>The maximum number of rotated files. Zero means no limit.</summary>
+    public int MaxFiles { get; init; }
     public bool LocalTime { get; init; }
     public bool Compress { get; init; }
 }

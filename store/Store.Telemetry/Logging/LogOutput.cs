@@ -2,12 +2,14 @@ using Store.Protocol;
 
 namespace Store.Telemetry.Logging;
 
-/// <summary>Where lines go. Called by one thread at a time.</summary>
+/// <summary>
+/// Represents a destination for log lines. Callers must not use it from more than one thread at a time.
+/// </summary>
 public abstract class LogOutput : IDisposable
 {
     public abstract void Write(ReadOnlySpan<byte> line);
 
-    /// <summary>False when the lines are lost.</summary>
+    /// <summary>Writes log lines. Returns <c>false</c> if they were lost because of an I/O error.</summary>
     public bool TryWrite(ReadOnlySpan<byte> lines)
     {
         try
@@ -21,14 +23,17 @@ public abstract class LogOutput : IDisposable
         }
     }
 
-    /// <summary>Waits, for a bounded time, until the lines so far have left the process.</summary>
+    /// <summary>
+    /// Waits for a limited time until all lines written so far have been passed to the operating system.
+    /// </summary>
     public virtual void Flush() { }
 
     public abstract void Dispose();
 
-    /// <param name="name">One of <see cref="LogOptions.Outputs"/>.</param>
+    /// <summary>Opens the output with the given name.</summary>
+    /// <param name="name">An entry of <see cref="LogOptions.Outputs"/>.</param>
     /// <exception cref="ConfigurationException">A file cannot be written.</exception>
-    public static LogOutput Named(string name, LogRotation? rotation, TimeProvider time) =>
+    public static LogOutput Create(string name, LogRotation? rotation, TimeProvider time) =>
         name switch
         {
             "stdout" => StandardStream.Output,

@@ -4,20 +4,20 @@ using Store.Telemetry.Metrics;
 namespace Store.Telemetry.Logging;
 
 /// <summary>
-/// Decouples callers from an output that may block, such as a full pipe or a file on a frozen disk. Lines are copied
-/// into a queue that is bounded in bytes, and a dedicated thread writes them. Lines that do not fit, or that the output
-/// rejects, are dropped and counted; a notice marks the gap once the output works again. Thread-safe.
+/// Decouples callers from an output that may block, such as a full pipe or a file on a stalled disk. Lines are copied
+/// into a size-limited queue, and a dedicated thread writes them. Lines that do not fit, or that the output rejects,
+/// are dropped and counted. A notice marks the gap when the output recovers. This class is thread-safe.
 /// </summary>
 public sealed class QueuedOutput : LogOutput
 {
-    /// <summary>How long a process that is exiting waits for a blocked output.</summary>
+    /// <summary>The maximum time that an exiting process waits for a blocked output.</summary>
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The size of one write. A file can be rotated between two writes.</summary>
-    const int PieceBytes = 64 << 10;
+    /// <summary>The maximum size of one write. A log file can be rotated between two writes.</summary>
+    const int ChunkBytes = 64 << 10;
 
     readonly LogOutput output;
-    readonly int bytesMax;
+    readonly int maxBytes;
     readonly Counter droppedTotal;
     readonly Func<long, ReadOnlyMemory<byte>> notice;
     readonly object gate = new();
@@ -27,21 +27,25 @@ public sealed class QueuedOutput : LogOutput
     bool isBusy;
     bool isClosed;
 
-    /// <param name="bytesMax">The bound of the queue. The batch that is being written can be as large again.</param>
-    /// <param name="notice">Formats the line that reports a number of dropped lines.</param>
-    public QueuedOutput(LogOutput output, int bytesMax, Counter droppedTotal, Func<long, ReadOnlyMemory<byte>> notice)
+    /// <summary>Starts the writer thread.</summary>
+    /// <param name="maxBytes">
+    /// The size limit of the queue. Total memory use can reach twice this limit, because the batch that is being
+    /// written is not counted.
+    /// </param>
+    /// <param name="notice">Formats the line that reports the number of dropped lines.</param>
+    public QueuedOutput(LogOutput output, int maxBytes, Counter droppedTotal, Func<long, ReadOnlyMemory<byte>> notice)
     {
-        (this.output, this.bytesMax, this.droppedTotal, this.notice) = (output, bytesMax, droppedTotal, notice);
+        (this.output, this.maxBytes, this.droppedTotal, this.notice) = (output, maxBytes, droppedTotal, notice);
         new Thread(Run) { Name = "log output", IsBackground = true }.Start();
     }
 
-    /// <summary>Never blocks.</summary>
+    /// <summary>Queues a line. This method never blocks.</summary>
     /// <param name="line">One line, including its newline.</param>
     public override void Write(ReadOnlySpan<byte> line)
     {
         lock (gate)
         {
-            if (isClosed || queued.WrittenCount + line.Length > bytesMax)
+            if (isClosed || queued.WrittenCount + line.Length > maxBytes)
             {
                 Drop(1);
                 return;
@@ -65,7 +69,7 @@ public sealed class QueuedOutput : LogOutput
         }
     }
 
-    /// <summary>Flushes the queue and closes the output, unless it is blocked.</summary>
+    /// <summary>Flushes the queue and closes the output, unless the output is blocked.</summary>
     public override void Dispose()
     {
         lock (gate)
@@ -98,7 +102,8 @@ public sealed class QueuedOutput : LogOutput
             var rejected = WriteBatch();
             lock (gate)
             {
-                // A notice for an output that rejects writes would be rejected too, in an endless loop.
+                // Queue the notice about dropped lines only after a successful write. A failing output would also
+                // reject the notice, which would cause an infinite loop.
                 if (rejected > 0)
                     Drop(rejected);
                 else
@@ -124,27 +129,27 @@ public sealed class QueuedOutput : LogOutput
         }
     }
 
-    /// <returns>The number of lines that the output rejected.</returns>
+    /// <summary>Writes the current batch and returns the number of lines that the output rejected.</summary>
     int WriteBatch()
     {
         var rejected = 0;
         for (var rest = writing.WrittenSpan; !rest.IsEmpty; )
         {
-            var piece = rest[..EndOfPiece(rest)];
-            rest = rest[piece.Length..];
-            if (!output.TryWrite(piece))
-                rejected += piece.Count((byte)'\n');
+            var chunk = rest[..ChunkLength(rest)];
+            rest = rest[chunk.Length..];
+            if (!output.TryWrite(chunk))
+                rejected += chunk.Count((byte)'\n');
         }
         writing.ResetWrittenCount();
         return rejected;
     }
 
-    /// <summary>A piece consists of whole lines, at least one.</summary>
-    static int EndOfPiece(ReadOnlySpan<byte> lines)
+    /// <summary>Returns the length of the next chunk, which consists of one or more complete lines.</summary>
+    static int ChunkLength(ReadOnlySpan<byte> lines)
     {
-        if (lines.Length <= PieceBytes)
+        if (lines.Length <= ChunkBytes)
             return lines.Length;
-        var end = lines[..PieceBytes].LastIndexOf((byte)'\n');
+        var end = lines[..ChunkBytes].LastIndexOf((byte)'\n');
         return 1 + (end >= 0 ? end : lines.IndexOf((byte)'\n'));
     }
 
@@ -156,7 +161,7 @@ public sealed class QueuedOutput : LogOutput
         }
         catch (IOException)
         {
-            // A file on a full disk cannot write its buffer. Those lines are already counted as dropped.
+            // A file on a full disk cannot flush its buffer. Those lines have already been counted as dropped.
         }
         lock (gate)
         {

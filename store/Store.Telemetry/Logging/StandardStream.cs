@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Store.Telemetry.Logging;
 
 /// <summary>
-/// Standard output or standard error, written with write(2). The streams of <see cref="Console"/> share one lock, so a
+/// Writes to standard output or standard error with write(2). The <see cref="Console"/> streams share one lock, so a
 /// full pipe on one of them would also block the other.
 /// </summary>
 public sealed partial class StandardStream(int descriptor) : LogOutput

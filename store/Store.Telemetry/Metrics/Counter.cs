@@ -1,6 +1,6 @@
 namespace Store.Telemetry.Metrics;
 
-/// <summary>A thread-safe number behind a Prometheus counter or gauge.</summary>
+/// <summary>A thread-safe value for a Prometheus counter or gauge.</summary>
 public sealed class Counter : IMetric
 {
     long value;

@@ -3,14 +3,16 @@ namespace Store.Telemetry.Metrics;
 /// <summary>A thread-safe Prometheus histogram. Recording a value takes two atomic additions.</summary>
 public sealed class Histogram(double[] bounds) : IMetric
 {
-    /// <summary>One more than there are bounds: the last is for all above them.</summary>
+    /// <summary>The count per bucket. The extra last bucket counts values above the highest bound.</summary>
     readonly long[] counts = new long[bounds.Length + 1];
     double sum;
 
     public long Count => counts.Sum();
 
-    /// <summary>Returns bucket bounds that double from the first one.</summary>
-    public static double[] Doubling(double first, int count) =>
+    /// <summary>
+    /// Returns exponential bucket bounds that start at <paramref name="first"/> and double each time.
+    /// </summary>
+    public static double[] ExponentialBuckets(double first, int count) =>
         [.. Enumerable.Range(0, count).Select(n => Math.ScaleB(first, n))];
 
     public void Record(double value)

@@ -2,23 +2,26 @@ using System.Collections.Concurrent;
 
 namespace Store.Telemetry.Metrics;
 
-/// <summary>One counter or histogram per label set, created on first use.</summary>
+/// <summary>Maintains one counter or histogram per label set, each created on first use.</summary>
 public sealed class Labeled<T>(Func<T> create) : IMetric
     where T : IMetric
 {
-    /// <summary>Bounds the memory: anyone who reaches an unauthenticated peer port can invent member IDs.</summary>
-    public const int SeriesMax = 4096;
+    /// <summary>
+    /// The maximum number of series. The limit protects memory, because any client of an unauthenticated peer port can
+    /// send arbitrary member IDs.
+    /// </summary>
+    public const int MaxSeries = 4096;
 
     readonly ConcurrentDictionary<string, T> series = new(StringComparer.Ordinal);
 
-    /// <summary>Absorbs the values of label sets beyond the limit, and is not exported.</summary>
+    /// <summary>The series that is used for all label sets beyond the limit. It is not exported.</summary>
     readonly T overflow = create();
 
-    public T Of(params IEnumerable<(string Name, string Value)> labels)
+    public T WithLabels(params IEnumerable<(string Name, string Value)> labels)
     {
-        var key = Labels.Of(labels);
+        var key = Labels.Format(labels);
         return series.TryGetValue(key, out var metric) ? metric
-            : series.Count < SeriesMax ? series.GetOrAdd(key, create())
+            : series.Count < MaxSeries ? series.GetOrAdd(key, create())
             : overflow;
     }
 

@@ -5,16 +5,17 @@ using System.Text;
 namespace Store.Telemetry.Metrics;
 
 /// <summary>
-/// Holds the metrics of this process and writes them in the Prometheus text format. It is static, as a process runs one
-/// member. Each feature declares its metrics as static fields, and the host initializes those classes at startup.
+/// Stores the metrics of this process and writes them in the Prometheus text format. The registry is static because a
+/// process runs only one member. Each feature declares its metrics as static fields, and the host initializes those
+/// classes at startup.
 /// </summary>
 public static class MetricRegistry
 {
     static readonly SortedDictionary<string, Family> Families = new(StringComparer.Ordinal);
 
-    /// <summary>Registers a metric, replacing any of the same name.</summary>
-    /// <param name="type">counter, gauge or histogram.</param>
-    /// <param name="read">Called on each scrape.</param>
+    /// <summary>Registers a metric, replacing any existing metric with the same name.</summary>
+    /// <param name="type">The metric type, which is "counter", "gauge" or "histogram".</param>
+    /// <param name="read">Returns the samples. It is called on each scrape.</param>
     public static void Add(string name, string type, string help, Func<IEnumerable<Sample>> read)
     {
         lock (Families)
@@ -50,7 +51,7 @@ public static class MetricRegistry
         return metric;
     }
 
-    /// <summary>The text format, version 0.0.4.</summary>
+    /// <summary>Writes all metrics in the Prometheus text exposition format, version 0.0.4.</summary>
     public static void Write(IBufferWriter<byte> output)
     {
         Family[] all;

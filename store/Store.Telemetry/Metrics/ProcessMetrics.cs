@@ -3,19 +3,23 @@ using System.Runtime.InteropServices;
 
 namespace Store.Telemetry.Metrics;
 
-/// <summary>What Prometheus' Go client reports of every process, from /proc: dashboards draw memory and descriptors
-/// from it.</summary>
+/// <summary>
+/// Registers the standard process metrics of the Prometheus Go client, read from /proc. Dashboards use them to chart
+/// memory and file descriptor usage.
+/// </summary>
 public static partial class ProcessMetrics
 {
-    const string Folder = "/proc/self";
+    const string ProcSelf = "/proc/self";
 
-    /// <summary>Kernel clock ticks a second in /proc: fixed at 100 on every Linux that .NET runs on.</summary>
+    /// <summary>
+    /// The number of clock ticks per second in /proc, which is 100 on every Linux platform that .NET supports.
+    /// </summary>
     public const double TicksPerSecond = 100;
 
     public static void Register()
     {
-        // A chroot may have no /proc. The Go client omits these metrics there, too.
-        if (!Directory.Exists(Folder))
+        // A chroot may have no /proc. The Go client also omits these metrics in that case.
+        if (!Directory.Exists(ProcSelf))
             return;
         var startTime = new DateTimeOffset(Process.GetCurrentProcess().StartTime).ToUnixTimeMilliseconds() / 1000.0;
         var fdLimit = FileLimit;
@@ -24,7 +28,7 @@ public static partial class ProcessMetrics
             Environment.WorkingSet
         );
         MetricRegistry.Gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", () =>
-            double.Parse(File.ReadAllText(Folder + "/statm").Split(' ')[0]) * Environment.SystemPageSize
+            double.Parse(File.ReadAllText(ProcSelf + "/statm").Split(' ')[0]) * Environment.SystemPageSize
         );
         MetricRegistry.Gauge(
             "process_virtual_memory_max_bytes",
@@ -56,11 +60,12 @@ public static partial class ProcessMetrics
     }
 
     /// <summary>
-    /// Of the process's network namespace, as Prometheus' Go client has it: two lines, names and numbers.
+    /// Reads a byte counter of the process's network namespace, as the Prometheus Go client does. The file has one line
+    /// of names followed by one line of values.
     /// </summary>
     static double NetworkBytes(string name)
     {
-        var lines = File.ReadLines(Folder + "/net/netstat")
+        var lines = File.ReadLines(ProcSelf + "/net/netstat")
             .Where(line => line.StartsWith("IpExt:", StringComparison.Ordinal))
             .Select(line => line.Split(' '))
             .ToArray();
@@ -71,20 +76,23 @@ public static partial class ProcessMetrics
 
     public static double FileLimit => Limit(OpenFilesLimit);
 
-    static double OpenFiles() => Directory.EnumerateFileSystemEntries(Folder + "/fd").Count();
+    static double OpenFiles() => Directory.EnumerateFileSystemEntries(ProcSelf + "/fd").Count();
 
-    /// <summary>The soft limit; for none the largest number that there is, as in Go.</summary>
+    /// <summary>
+    /// Returns the soft limit of a resource. As in Go, an unlimited resource is reported as the maximum value.
+    /// </summary>
     static double Limit(int resource)
     {
         Span<ulong> limits = stackalloc ulong[2];
         return GetLimit(resource, limits) == 0 ? limits[0] : ulong.MaxValue;
     }
 
-    /// <summary>RLIMIT_NOFILE and RLIMIT_AS.</summary>
+    /// <summary>The values of RLIMIT_NOFILE and RLIMIT_AS.</summary>
     const int OpenFilesLimit = 7,
         AddressSpaceLimit = 9;
 
-    /// <param name="limits">Receives the soft and the hard limit; <see cref="ulong.MaxValue"/> is unlimited.</param>
+    /// <summary>Calls getrlimit(2).</summary>
+    /// <param name="limits">Receives the soft and hard limits. <see cref="ulong.MaxValue"/> means unlimited.</param>
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetLimit(int resource, Span<ulong> limits);
 }

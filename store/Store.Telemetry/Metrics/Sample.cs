@@ -2,19 +2,21 @@ namespace Store.Telemetry.Metrics;
 
 public interface IMetric
 {
-    /// <summary>Returns the current values, under the given labels.</summary>
+    /// <summary>Returns the current values with the given labels.</summary>
     IEnumerable<Sample> Samples(string labels);
 }
 
-/// <summary>One line of the metrics page.</summary>
-/// <param name="Labels">As <see cref="Labels.Of"/> writes them; empty for none.</param>
-/// <param name="Suffix">After the metric's name: histograms have _bucket, _sum and _count.</param>
+/// <summary>One sample line in the metrics output.</summary>
+/// <param name="Labels">
+/// The labels as formatted by <see cref="Labels.Format"/>, or an empty string if the sample has no labels.
+/// </param>
+/// <param name="Suffix">The suffix of the metric name. Histograms use _bucket, _sum and _count.</param>
 public readonly record struct Sample(string Labels, double Value, string Suffix = "");
 
-/// <summary>Formats labels in etcd's order, so that scripts that grep for a series find it.</summary>
+/// <summary>Formats labels in the same order as etcd, so that scripts that grep for a series keep working.</summary>
 public static class Labels
 {
-    public static string Of(params IEnumerable<(string Name, string Value)> labels) =>
+    public static string Format(params IEnumerable<(string Name, string Value)> labels) =>
         string.Join(
             ',',
             labels

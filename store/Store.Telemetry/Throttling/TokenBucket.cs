@@ -1,21 +1,27 @@
 namespace Store.Telemetry.Throttling;
 
-/// <summary>A thread-safe rate limiter for log lines and for the bytes that background work reads or sends.</summary>
-/// <remarks>The token bucket of System.Threading.RateLimiting does not accept a <see cref="TimeProvider"/>, and rejects
-/// a cost above its capacity.</remarks>
+/// <summary>A thread-safe rate limiter for log messages and for the bytes that background tasks read or send.</summary>
+/// <remarks>
+/// The token bucket in System.Threading.RateLimiting is not used because it does not accept a
+/// <see cref="TimeProvider"/> and rejects a cost above its capacity.
+/// </remarks>
 public sealed class TokenBucket
 {
-    /// <summary>How many lines <see cref="ForLogLines"/> allows at once.</summary>
+    /// <summary>The burst size of <see cref="ForLogLines"/>.</summary>
     public const int LogBurst = 60;
 
-    /// <summary>Shorter delays are not worth a timer. They add up until they are.</summary>
-    static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(2);
+    /// <summary>
+    /// The shortest delay for which a timer is used. Shorter delays accumulate until they reach this value.
+    /// </summary>
+    static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(2);
 
     readonly Lock gate = new();
     readonly double capacity;
     readonly TimeProvider time;
 
-    /// <summary>Negative while a caller of <see cref="Reserve"/> is in debt.</summary>
+    /// <summary>
+    /// The available tokens. The value is negative after <see cref="Reserve"/> has borrowed from future refills.
+    /// </summary>
     double tokens;
     long refilledAt;
     int rejectedSinceAcquired;
@@ -25,24 +31,28 @@ public sealed class TokenBucket
 
     public static TokenBucket Unlimited { get; } = new(0, 0, 0, TimeProvider.System);
 
-    /// <summary>Tokens per second. With 0, <see cref="Reserve"/> never delays.</summary>
+    /// <summary>The refill rate in tokens per second. If it is 0, <see cref="Reserve"/> never delays.</summary>
     public double Rate { get; set; }
 
-    /// <summary>Allows a burst, then one line per second, so that remote clients cannot fill the disk with log lines.
-    /// That is about 20 MB a day.</summary>
+    /// <summary>
+    /// Creates a limiter for log messages, so that remote clients cannot fill the disk by triggering them. After an
+    /// initial burst, the limiter allows one line per second, or about 20 MB per day.
+    /// </summary>
     public static TokenBucket ForLogLines(TimeProvider time) => new(1, LogBurst, LogBurst, time);
 
-    /// <summary>Allows one event immediately, then one per interval.</summary>
+    /// <summary>Creates a limiter that allows one event immediately and then one per interval.</summary>
     public static TokenBucket OncePer(TimeSpan interval, TimeProvider time) =>
         new(1 / interval.TotalSeconds, 1, 1, time);
 
-    /// <param name="burst">How much unused time a caller may make up for at full speed.</param>
+    /// <summary>Creates a limiter for a byte rate.</summary>
+    /// <param name="burst">The burst size, expressed as the time that it takes to accumulate at the given rate.</param>
     public static TokenBucket ForBytes(double bytesPerSecond, TimeSpan burst, TimeProvider time) =>
         new(bytesPerSecond, bytesPerSecond * burst.TotalSeconds, 0, time);
 
     public bool TryAcquire() => TryAcquire(out _);
 
-    /// <param name="rejected">How many calls were rejected since the last successful one.</param>
+    /// <summary>Acquires one token if one is available.</summary>
+    /// <param name="rejected">The number of calls that were rejected since the last successful call.</param>
     public bool TryAcquire(out int rejected)
     {
         lock (gate)
@@ -56,7 +66,10 @@ public sealed class TokenBucket
         }
     }
 
-    /// <summary>Takes tokens on credit, and returns how long the caller must wait to stay within the rate.</summary>
+    /// <summary>
+    /// Reserves tokens even if they are not yet available, and returns how long the caller must wait to stay within the
+    /// rate.
+    /// </summary>
     public TimeSpan Reserve(long cost)
     {
         if (Rate == 0)
@@ -66,14 +79,14 @@ public sealed class TokenBucket
             Refill();
             tokens -= cost;
             var delay = TimeSpan.FromSeconds(-tokens / Rate);
-            return delay < DelayMin ? TimeSpan.Zero : delay;
+            return delay < MinDelay ? TimeSpan.Zero : delay;
         }
     }
 
     public Task WaitAsync(long cost, CancellationToken cancellationToken) =>
         Task.Delay(Reserve(cost), time, cancellationToken);
 
-    /// <summary>Blocks the thread, which must not belong to the thread pool.</summary>
+    /// <summary>Blocks until the tokens are available. Do not call this method on a thread pool thread.</summary>
     public void Wait(long cost, CancellationToken cancellationToken) =>
         WaitAsync(cost, cancellationToken).GetAwaiter().GetResult();
 

@@ -5,13 +5,16 @@ using OpenTelemetry.Trace;
 
 namespace Store.Telemetry.Tracing;
 
-/// <summary>Sends spans to a collector (`--enable-distributed-tracing`).</summary>
+/// <summary>Exports spans to an OpenTelemetry collector (<c>--enable-distributed-tracing</c>).</summary>
 public static class OtlpTraces
 {
     /// <summary>The name of the activity source whose spans are exported.</summary>
     public const string SourceName = "etcd";
 
-    /// <summary>Returns null if tracing is disabled. Disposing the provider flushes pending spans.</summary>
+    /// <summary>
+    /// Starts the exporter, or returns <c>null</c> if tracing is disabled. Disposing the provider flushes pending
+    /// spans.
+    /// </summary>
     public static TracerProvider? Start(TraceOptions? options, string serviceVersion)
     {
         if (options is null)
@@ -28,7 +31,8 @@ public static class OtlpTraces
         return Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(resource)
             .AddSource(SourceName)
-            // The caller's sampling decision wins. The rate applies to calls without a parent trace.
+            // The caller's sampling decision takes precedence. The sampling rate applies to requests without a parent
+            // trace.
             .SetSampler(new ParentBasedSampler(new TraceIdRatioBasedSampler(options.SamplesPerMillion / 1e6)))
             .AddOtlpExporter(exporter =>
             {

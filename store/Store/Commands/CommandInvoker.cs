@@ -12,13 +12,18 @@ using Store.Storage;
 
 namespace Store.Commands;
 
-/// <summary>Parses and runs a command. Invalid input and expected failures print one line and exit with 1.</summary>
+/// <summary>
+/// Parses and runs a command. Invalid input and expected failures print a one-line error and exit with code 1.
+/// </summary>
 static class CommandInvoker
 {
-    /// <summary>An argument that starts with @ is a key, not a file of arguments.</summary>
+    /// <summary>Disables response files, because an argument that starts with @ may be a key.</summary>
     static readonly ParserConfiguration Syntax = new() { ResponseFileTokenReplacer = null };
 
-    /// <summary>Commands handle signals themselves, and <see cref="UnhandledErrors"/> handles bugs.</summary>
+    /// <summary>
+    /// Disables the default signal and exception handling. Commands handle signals themselves, and
+    /// <see cref="UnhandledErrors"/> reports bugs.
+    /// </summary>
     static readonly InvocationConfiguration Invocation = new()
     {
         EnableDefaultExceptionHandler = false,
@@ -27,9 +32,9 @@ static class CommandInvoker
 
     public static ParseResult Parse(Command root, string[] arguments)
     {
-        root.Add(new HelpOption("--help", "-h") { Description = "Print this text." });
+        root.Add(new HelpOption("--help", "-h") { Description = "Show help." });
         var options = OptionsIn(root).ToList();
-        // A repeated option takes its last value, as in etcd's programs.
+        // If an option is repeated, the last value wins, as in etcd, etcdctl and etcdutl.
         foreach (var option in options.Where(option => option.Arity.MaximumNumberOfValues == 1))
             option.AllowMultipleArgumentsPerToken = true;
         var switches = options.Where(option => option.ValueType == typeof(bool)).Select(option => option.Name).ToList();
@@ -43,7 +48,11 @@ static class CommandInvoker
             new HelpAction().Invoke(parsed);
             return 1;
         }
-        if (parsed.Action is not HelpAction && SyntaxError(parsed) is { } error)
+        // Some commands validate extra arguments themselves. Without this setting, their help would state that extra
+        // arguments are accepted.
+        if (parsed.Action is HelpAction)
+            parsed.CommandResult.Command.TreatUnmatchedTokensAsErrors = true;
+        else if (SyntaxError(parsed) is { } error)
             return Fail(parsed, error);
         try
         {
@@ -65,12 +74,12 @@ static class CommandInvoker
     /// <summary>Returns whether the arguments name only a group of commands, such as `store debug`.</summary>
     public static bool IsGroup(ParseResult parsed) => parsed.CommandResult.Command.Subcommands.Count > 0;
 
-    /// <returns>The exit code.</returns>
+    /// <summary>Prints an error message and returns the exit code.</summary>
     public static int Fail(ParseResult parsed, string message)
     {
         var prefix = PathOf(parsed.CommandResult).Split(' ') switch
         {
-            // These also run as containers beside the member, and report as it does.
+            // These commands also run as containers in the member's pod, so they use the member's error prefix.
             [_, "snapshot" or "agent", ..] => "store",
             ["store", var command, ..] => $"store {command}",
             var path => path[0],
@@ -82,7 +91,7 @@ static class CommandInvoker
     static IEnumerable<Option> OptionsIn(Command command) =>
         command.Options.Concat(command.Subcommands.SelectMany(OptionsIn));
 
-    /// <summary>Rewrites the forms of Go's flags that System.CommandLine would read differently.</summary>
+    /// <summary>Rewrites arguments in Go flag syntax that System.CommandLine would otherwise misinterpret.</summary>
     static string[] Normalize(string argument, List<string> switches) =>
         argument.Split('=', 2) switch
         {
@@ -90,15 +99,15 @@ static class CommandInvoker
             [
                 $"{name}={value}",
             ],
-            // Without this, the option would take the next argument as its value.
+            // Pass the empty value explicitly, or the option would consume the next argument as its value.
             [['-', '-', ..] name, ""] => [name, ""],
             _ => [argument],
         };
 
     static string? SyntaxError(ParseResult parsed)
     {
-        var see = $"see {PathOf(parsed.CommandResult)} --help";
-        // System.CommandLine takes an unknown option for a positional argument, if the command has one.
+        var see = $"see '{PathOf(parsed.CommandResult)} --help'";
+        // System.CommandLine treats an unknown option as a positional argument if the command accepts one.
         var positional = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
             ? []
             : parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens);
@@ -111,7 +120,7 @@ static class CommandInvoker
         {
             [] => null,
             [{ SymbolResult: OptionResult { Implicit: false, Tokens: [] } bare }, ..] =>
-                $"{bare.Option.Name} needs a value",
+                $"{bare.Option.Name} requires a value",
             [var first, ..] => first.Message.ReplaceLineEndings(" "),
         };
     }

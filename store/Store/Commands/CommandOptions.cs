@@ -6,46 +6,55 @@ using Store.Telemetry.Logging;
 
 namespace Store.Commands;
 
-/// <summary>Declares options, and reads their values in the syntax of the member's flags.</summary>
+/// <summary>Declares command options and parses their values with the same syntax as the member's flags.</summary>
 /// <remarks>
-/// Values are declared as text, so that the help shows a default as users type it: 2s, not 00:00:02. The readers return
-/// null for an option that has neither a value nor a default, and throw <see cref="ConfigurationException"/>.
+/// Values are declared as strings so that the help shows defaults as users type them (2s rather than 00:00:02). The
+/// getters return <c>null</c> for an option that has neither a value nor a default, and throw
+/// <see cref="ConfigurationException"/> for an invalid value.
 /// </remarks>
 static class CommandOptions
 {
-    /// <summary>etcdutl's output formats.</summary>
+    /// <summary>The option that selects one of etcdutl's output formats.</summary>
     public static readonly Option<string> WriteOut = new("--write-out", "-w")
     {
-        Description = "Output format; simple by default.",
+        Description = "Output format. Defaults to simple.",
         Recursive = true,
         CompletionSources = { _ => Formats.Select(format => new CompletionItem(format)) },
     };
 
     static string[] Formats => ["simple", "table", "json", "fields"];
 
-    public static Option<string> Value(string name, string valueName, string description, object? orElse = null) =>
+    public static Option<string> Value(
+        string name,
+        string valueName,
+        string description,
+        object? defaultValue = null
+    ) =>
         new(name)
         {
             HelpName = valueName,
             Description = description,
-            DefaultValueFactory = orElse switch
+            DefaultValueFactory = defaultValue switch
             {
                 null => null,
                 TimeSpan duration => _ => GoDuration.Format(duration),
-                _ => _ => Convert.ToString(orElse, CultureInfo.InvariantCulture)!,
+                _ => _ => Convert.ToString(defaultValue, CultureInfo.InvariantCulture)!,
             },
         };
 
     public static Option<bool> Switch(string name, string description) => new(name) { Description = description };
 
-    /// <summary>An empty path usually comes from an unset shell variable, and would select the default.</summary>
+    /// <summary>
+    /// Rejects an empty value. An empty path usually comes from an unset shell variable and would silently select the
+    /// default.
+    /// </summary>
     public static T NonEmpty<T>(this T option)
         where T : Option
     {
         option.Validators.Add(result =>
         {
             if (result.Tokens.Any(token => token.Value.Length == 0))
-                result.AddError($"{option.Name} needs a value");
+                result.AddError($"{option.Name} requires a value");
         });
         return option;
     }
@@ -57,8 +66,10 @@ static class CommandOptions
         return command;
     }
 
-    /// <summary>Returns whether the user gave the option. A switch that is set to false does not count.</summary>
-    public static bool IsGiven(this ParseResult parsed, Option option) =>
+    /// <summary>
+    /// Returns whether the user specified the option. A Boolean option that is set to false counts as unspecified.
+    /// </summary>
+    public static bool IsSpecified(this ParseResult parsed, Option option) =>
         option is Option<bool> flag ? parsed.GetValue(flag) : parsed.GetResult(option) is { Implicit: false };
 
     public static string GetFormat(this ParseResult parsed) =>
@@ -69,7 +80,7 @@ static class CommandOptions
     public static long? GetNumber(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
-        : throw Invalid(option, "a whole number from 0 on", text);
+        : throw Invalid(option, "a non-negative integer", text);
 
     public static TimeSpan? GetDuration(this ParseResult parsed, Option<string> option) =>
         parsed.GetValue(option) is not { } text ? null

@@ -5,26 +5,33 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands;
 
-/// <summary>The client credentials of long-running commands. All are files, so none appears in `ps`.</summary>
+/// <summary>
+/// Defines the client credential options of long-running commands. Secrets are read from files so that they do not
+/// appear in <c>ps</c> output.
+/// </summary>
 static class CredentialOptions
 {
-    static readonly Option<string> CaFile = Value("--cacert", "FILE", "CA certificates that verify the server."),
-        CertFile = Value("--cert", "FILE", "Client certificate."),
+    static readonly Option<string> CAFile = Value(
+            "--cacert",
+            "FILE",
+            "CA bundle used to verify the server certificate."
+        ),
+        CertFile = Value("--cert", "FILE", "Client certificate for mTLS."),
         KeyFile = Value("--key", "FILE", "Private key of the client certificate."),
         User = Value("--user", "NAME", "User to authenticate as, if authentication is enabled."),
-        PasswordFile = Value("--password-file", "FILE", "Password of that user.");
+        PasswordFile = Value("--password-file", "FILE", "File that contains the password for --user.");
 
-    public static readonly IReadOnlyList<Option> All = [CaFile, CertFile, KeyFile, User, PasswordFile];
+    public static readonly IReadOnlyList<Option> All = [CAFile, CertFile, KeyFile, User, PasswordFile];
 
     public static MemberOptions Read(ParseResult parsed, Uri endpoint)
     {
-        if (parsed.IsGiven(CertFile) != parsed.IsGiven(KeyFile))
-            throw new ConfigurationException("--cert and --key go together");
-        if (parsed.IsGiven(User) != parsed.IsGiven(PasswordFile))
-            throw new ConfigurationException("--user and --password-file go together");
+        if (parsed.IsSpecified(CertFile) != parsed.IsSpecified(KeyFile))
+            throw new ConfigurationException("--cert and --key must be specified together");
+        if (parsed.IsSpecified(User) != parsed.IsSpecified(PasswordFile))
+            throw new ConfigurationException("--user and --password-file must be specified together");
         return new(
             endpoint,
-            parsed.GetValue(CaFile),
+            parsed.GetValue(CAFile),
             parsed.GetValue(CertFile),
             parsed.GetValue(KeyFile),
             parsed.GetValue(User),

@@ -3,20 +3,22 @@ using Store.Config;
 
 namespace Store.Commands;
 
-/// <summary>Flags of the member as options of a command. The member's own parser validates their values.</summary>
+/// <summary>Exposes member flags as options of a subcommand. The member's own parser validates their values.</summary>
 sealed class MemberFlagOptions(IReadOnlyList<Option> options)
 {
     public IReadOnlyList<Option> All => options;
 
-    /// <summary>Accepts only the named flags.</summary>
+    /// <summary>Creates options for the named flags only.</summary>
     public static MemberFlagOptions Only(params string[] names) =>
         new([.. names.Select(name => Create(FlagTable.ByName[name], hidden: false))]);
 
-    /// <summary>Accepts every flag, and shows only the named ones in the help.</summary>
-    public static MemberFlagOptions Showing(params string[] names) =>
+    /// <summary>Creates options for all flags, but shows only the named ones in the help.</summary>
+    public static MemberFlagOptions WithVisible(params string[] names) =>
         new([.. FlagTable.Settings.Select(flag => Create(flag, hidden: !names.Contains(flag.Name)))]);
 
-    /// <summary>Returns the options of a member that is started with the given flags and no environment.</summary>
+    /// <summary>
+    /// Returns the server options that result from the specified flags, ignoring environment variables.
+    /// </summary>
     public ServerOptions Read(ParseResult parsed) =>
         CommandLine.Read(
             from option in options
@@ -27,11 +29,11 @@ sealed class MemberFlagOptions(IReadOnlyList<Option> options)
 
     static Option Create(Flag flag, bool hidden)
     {
-        var (name, orElse) = ("--" + flag.Name, flag.Default.Length > 0 ? flag.Default : null);
+        var (name, defaultValue) = ("--" + flag.Name, flag.Default.Length > 0 ? flag.Default : null);
         Option option =
             flag.Kind == FlagKind.Boolean
                 ? CommandOptions.Switch(name, flag.Help)
-                : CommandOptions.Value(name, "VALUE", flag.Help, orElse);
+                : CommandOptions.Value(name, "VALUE", flag.Help, defaultValue);
         option.Hidden = hidden;
         return flag.Name == "data-dir" ? option.NonEmpty() : option;
     }

@@ -6,50 +6,64 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands;
 
-/// <summary>The options for reaching a backup location in S3 or Azure Blob Storage.</summary>
+/// <summary>Defines the options for accessing a backup target in S3 or Azure Blob Storage.</summary>
 static class ObjectStoreOptions
 {
-    static readonly Option<string> S3Endpoint = Value("--s3-endpoint", "URL", "S3-compatible server; AWS by default."),
-        S3Region = Value("--s3-region", "NAME", "Region of the bucket."),
+    static readonly Option<string> S3Endpoint = Value(
+            "--s3-endpoint",
+            "URL",
+            "Endpoint of an S3-compatible server. Defaults to AWS."
+        ),
+        S3Region = Value("--s3-region", "NAME", "Region of the S3 bucket."),
         S3Credentials = Value(
             "--s3-credentials-dir",
             "DIR",
-            "Contains access-key-id, secret-access-key and optionally session-token. By default, AWS's standard"
-                + " credential sources are used."
+            "Directory that contains the files access-key-id, secret-access-key and optionally session-token. Defaults"
+                + " to the standard AWS credential sources."
         ),
-        S3CaFile = Value("--s3-cacert", "FILE", "CA certificates that verify the server; the system's by default."),
-        S3Encryption = Value("--s3-encryption", "AES256|aws:kms", "Request server-side encryption."),
-        S3EncryptionKey = Value("--s3-encryption-key-id", "ID", "The key for aws:kms."),
-        AzureAccount = Value("--azure-account", "NAME", "Storage account, unless the credentials name it."),
+        S3CAFile = Value(
+            "--s3-cacert",
+            "FILE",
+            "CA bundle used to verify the S3 server. Defaults to the system trust store."
+        ),
+        S3Encryption = Value("--s3-encryption", "AES256|aws:kms", "Server-side encryption method to request."),
+        S3EncryptionKey = Value("--s3-encryption-key-id", "ID", "KMS key ID for --s3-encryption=aws:kms."),
+        AzureAccount = Value(
+            "--azure-account",
+            "NAME",
+            "Azure storage account name. Required unless the credentials include it."
+        ),
         AzureEndpoint = Value(
             "--azure-endpoint",
             "URL",
-            "Blob service; `https://NAME.blob.core.windows.net` by default."
+            "Azure Blob Storage endpoint. Defaults to `https://NAME.blob.core.windows.net`."
         ),
         AzureCredentials = Value(
             "--azure-credentials-dir",
             "DIR",
-            "Contains connection-string, account-key or sas-token, and optionally account-name. By default,"
-                + " AZURE_STORAGE_CONNECTION_STRING, _KEY, _SAS_TOKEN and _ACCOUNT are used."
+            "Directory that contains a file named connection-string, account-key or sas-token, and optionally"
+                + " account-name. Defaults to the environment variables AZURE_STORAGE_CONNECTION_STRING,"
+                + " AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN and AZURE_STORAGE_ACCOUNT."
         );
 
     static readonly Option<bool> S3PathStyle = Switch(
         "--s3-path-style",
-        "Put the bucket in the path, as most S3-compatible servers require."
+        "Use path-style bucket addressing, which most S3-compatible servers require."
     );
 
-    static readonly Option[] OfS3 =
-        [S3Endpoint, S3Region, S3PathStyle, S3Credentials, S3CaFile, S3Encryption, S3EncryptionKey],
-        OfAzure = [AzureAccount, AzureEndpoint, AzureCredentials];
+    static readonly Option[] S3Options =
+        [S3Endpoint, S3Region, S3PathStyle, S3Credentials, S3CAFile, S3Encryption, S3EncryptionKey],
+        AzureOptions = [AzureAccount, AzureEndpoint, AzureCredentials];
 
-    public static readonly IReadOnlyList<Option> All = [.. OfS3, .. OfAzure];
+    public static readonly IReadOnlyList<Option> All = [.. S3Options, .. AzureOptions];
 
-    /// <param name="source">Names the location in errors.</param>
+    /// <summary>Parses a backup location and applies the options for its storage provider.</summary>
+    /// <param name="source">The name of the option or argument, for use in error messages.</param>
     public static LocationOptions Read(ParseResult parsed, string source, string text)
     {
         var location = Parse(source, text);
-        Reject(location is LocationOptions.S3 ? [] : OfS3, "s3://BUCKET/PREFIX");
-        Reject(location is LocationOptions.Azure ? [] : OfAzure, "azblob://CONTAINER/PREFIX");
+        Reject(location is LocationOptions.S3 ? [] : S3Options, "s3://BUCKET/PREFIX");
+        Reject(location is LocationOptions.Azure ? [] : AzureOptions, "azblob://CONTAINER/PREFIX");
         return location switch
         {
             LocationOptions.S3 bucket => bucket with
@@ -57,23 +71,25 @@ static class ObjectStoreOptions
                 Endpoint = parsed.GetUrl(S3Endpoint),
                 Region = parsed.GetValue(S3Region),
                 PathStyle = parsed.GetValue(S3PathStyle),
-                CredentialsFolder = parsed.GetValue(S3Credentials),
-                CaFile = parsed.GetValue(S3CaFile),
+                CredentialsDirectory = parsed.GetValue(S3Credentials),
+                CAFile = parsed.GetValue(S3CAFile),
                 Encryption = EncryptionOf(parsed),
             },
             LocationOptions.Azure container => container with
             {
                 Account = parsed.GetValue(AzureAccount),
                 Endpoint = parsed.GetUrl(AzureEndpoint),
-                CredentialsFolder = parsed.GetValue(AzureCredentials),
+                CredentialsDirectory = parsed.GetValue(AzureCredentials),
             },
             var other => other,
         };
 
         void Reject(Option[] options, string form)
         {
-            if (options.FirstOrDefault(parsed.IsGiven) is { } stray)
-                throw new ConfigurationException($"{stray.Name} goes with a location {form}, and {source} is {text}");
+            if (options.FirstOrDefault(parsed.IsSpecified) is { } unexpected)
+                throw new ConfigurationException(
+                    $"{unexpected.Name} requires a location of the form {form}, but {source} is {text}"
+                );
         }
     }
 
@@ -83,7 +99,7 @@ static class ObjectStoreOptions
         if (method is not (null or "AES256" or "aws:kms"))
             throw new ConfigurationException($"--s3-encryption must be AES256 or aws:kms, not '{method}'");
         if (key is not null && method != "aws:kms")
-            throw new ConfigurationException("--s3-encryption-key-id goes with --s3-encryption=aws:kms");
+            throw new ConfigurationException("--s3-encryption-key-id requires --s3-encryption=aws:kms");
         return method is null ? null : new(method, key);
     }
 

@@ -6,71 +6,75 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>etcd's --auth-token: "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m".</summary>
+/// <summary>
+/// Parses etcd's --auth-token flag, which is either "simple" or
+/// "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m".
+/// </summary>
 static class AuthTokenFlags
 {
-    static readonly TimeSpan LongestLife = TimeSpan.FromDays(3650);
+    static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(3650);
 
     public static readonly IReadOnlyList<Flag> All =
     [
         Text(
             "auth-token",
             "simple",
-            "Kind of authentication tokens: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m."
+            "Type of authentication token: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m."
         ),
-        Number("auth-token-ttl", "300", "Seconds that a simple token lives without being used."),
+        Number("auth-token-ttl", "300", "Time in seconds after which an unused simple token expires."),
     ];
 
     public static AuthTokenOptions Read(FlagValues flags)
     {
-        // Zero is etcd's word for its default.
+        // As in etcd, zero selects the default.
         var simple = flags["auth-token-ttl"].InRange(0, int.MaxValue) is > 0 and var seconds
             ? TimeSpan.FromSeconds(seconds)
             : new AuthTokenOptions().SimpleTimeToLive;
         return flags["auth-token"].Text.Split(',') switch
         {
             ["simple"] => new() { SimpleTimeToLive = simple },
-            ["jwt", .. var options] => Signed(options) with { SimpleTimeToLive = simple },
-            _ => throw Wrong(
-                "must be simple, or jwt with its options: jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m"
+            ["jwt", .. var options] => ParseJwtOptions(options) with { SimpleTimeToLive = simple },
+            _ => throw Invalid(
+                "must be simple, or jwt followed by options, such as"
+                    + " jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m"
             ),
         };
     }
 
-    static AuthTokenOptions Signed(IEnumerable<string> options)
+    static AuthTokenOptions ParseJwtOptions(IEnumerable<string> options)
     {
-        var given = new Dictionary<string, string>(StringComparer.Ordinal);
+        var specified = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var option in options)
         {
             if (option.Split('=') is not [("pub-key" or "priv-key" or "sign-method" or "ttl") and var name, var value])
-                throw Wrong($"'{option}' is not one of sign-method=, pub-key=, priv-key=, ttl=");
-            if (!given.TryAdd(name, value))
-                throw Wrong($"{name} is given twice");
+                throw Invalid($"'{option}' is not one of sign-method=, pub-key=, priv-key=, ttl=");
+            if (!specified.TryAdd(name, value))
+                throw Invalid($"{name} is specified more than once");
         }
 
-        if (!given.TryGetValue("sign-method", out var method))
-            throw Wrong("jwt needs sign-method, for example sign-method=RS256");
-        var life = given.TryGetValue("ttl", out var ttl)
+        if (!specified.TryGetValue("sign-method", out var method))
+            throw Invalid("jwt requires sign-method, for example sign-method=RS256");
+        var tokenLifetime = specified.TryGetValue("ttl", out var ttl)
             ? GoDuration.Parse(ttl)
             : new AuthTokenOptions().SignedTimeToLive;
-        if (life is not { } timeToLive || timeToLive <= TimeSpan.Zero || timeToLive > LongestLife)
-            throw Wrong($"ttl must be a duration above zero such as 10m, at most 87600h, not '{ttl}'");
+        if (tokenLifetime is not { } timeToLive || timeToLive <= TimeSpan.Zero || timeToLive > MaxTimeToLive)
+            throw Invalid($"ttl must be a positive duration of at most 87600h, such as 10m, not '{ttl}'");
         return new()
         {
-            Key = Load(method, given.GetValueOrDefault("priv-key"), given.GetValueOrDefault("pub-key")),
+            Key = Load(method, specified.GetValueOrDefault("priv-key"), specified.GetValueOrDefault("pub-key")),
             SignedTimeToLive = timeToLive,
         };
     }
 
-    static TokenKey Load(string method, string? secretFile, string? openFile)
+    static TokenKey Load(string method, string? privateKeyFile, string? publicKeyFile)
     {
         try
         {
-            return new TokenKeyFiles(Contents(secretFile), Contents(openFile)).Load(method);
+            return new TokenKeyFiles(Contents(privateKeyFile), Contents(publicKeyFile)).Load(method);
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            throw Wrong(e.Message);
+            throw Invalid(e.Message);
         }
         catch (Exception e)
             when (e
@@ -80,8 +84,8 @@ static class AuthTokenFlags
                         or Org.BouncyCastle.Security.SecurityUtilityException
             )
         {
-            throw Wrong(
-                $"{string.Join(" and ", new[] { secretFile, openFile }.Where(file => file is not null))}"
+            throw Invalid(
+                $"{string.Join(" and ", new[] { privateKeyFile, publicKeyFile }.Where(file => file is not null))}"
                     + $" cannot be used for {method} ({e.Message})"
             );
         }
@@ -89,5 +93,5 @@ static class AuthTokenFlags
 
     static byte[]? Contents(string? file) => file is null ? null : File.ReadAllBytes(file);
 
-    static ConfigurationException Wrong(string why) => new($"--auth-token: {why}");
+    static ConfigurationException Invalid(string reason) => new($"--auth-token: {reason}");
 }

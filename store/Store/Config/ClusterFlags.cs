@@ -8,41 +8,57 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags for the member's identity and addresses, and for the cluster that it bootstraps.</summary>
+/// <summary>Defines the flags for the member's identity and addresses and for cluster bootstrap.</summary>
 static class ClusterFlags
 {
-    const int ElectionTimeoutMaxMs = 50_000;
+    const int MaxElectionTimeoutMs = 50_000;
     const string PeersFlag = "initial-advertise-peer-urls",
         ClientsFlag = "advertise-client-urls";
 
     public static readonly IReadOnlyList<Flag> All =
     [
         Text("name", "default", "Human-readable name of this member."),
-        Text("data-dir", "", "Path to the data directory; '<name>.etcd' when empty."),
-        Text("wal-dir", "", "Path to a folder of its own for the log; in the data directory when empty."),
-        Number("heartbeat-interval", "100", "Milliseconds of a heartbeat interval."),
-        Number("election-timeout", "1000", "Milliseconds of an election timeout."),
-        Text("listen-peer-urls", "http://localhost:2380", "URLs to listen on for other members."),
-        Text("listen-client-urls", "http://localhost:2379", "URLs to listen on for clients (gRPC and HTTP/1.1)."),
+        Text("data-dir", "", "Path to the data directory. Defaults to '<name>.etcd'."),
+        Text("wal-dir", "", "Path to a dedicated WAL directory. By default, the WAL is in the data directory."),
+        Number("heartbeat-interval", "100", "Raft heartbeat interval in milliseconds."),
+        Number("election-timeout", "1000", "Raft election timeout in milliseconds."),
+        Text("listen-peer-urls", "http://localhost:2380", "URLs to listen on for peer traffic."),
+        Text(
+            "listen-client-urls",
+            "http://localhost:2379",
+            "URLs to listen on for client traffic (gRPC and HTTP/1.1)."
+        ),
         Text(
             "listen-client-http-urls",
             "",
-            "URLs to listen on for plain HTTP alone; the client URLs are then for gRPC alone."
+            "URLs to listen on for HTTP client traffic only. If set, --listen-client-urls serves only gRPC."
         ),
-        Text("listen-metrics-urls", "", "URLs to listen on for /metrics, /health, /livez, /readyz and /version alone."),
+        Text(
+            "listen-metrics-urls",
+            "",
+            "Additional URLs that serve only /metrics, /health, /livez, /readyz and /version."
+        ),
         Text(
             "initial-advertise-peer-urls",
             "http://localhost:2380",
-            "This member's peer URLs for the rest of the cluster."
+            "Peer URLs that this member advertises to the other members."
         ),
-        Text("initial-cluster", "", "Members of a new cluster: name=peer-url,...; this member alone when empty."),
-        Text("initial-cluster-state", "new", "'new' to form a cluster, 'existing' to join one."),
-        Text("initial-cluster-token", "etcd-cluster", "Makes ids of different clusters differ."),
-        Text("advertise-client-urls", "http://localhost:2379", "This member's client URLs for clients."),
+        Text(
+            "initial-cluster",
+            "",
+            "Comma-separated name=peer-url pairs for the members of a new cluster. Defaults to this member only."
+        ),
+        Text("initial-cluster-state", "new", "Set to 'new' to bootstrap a cluster, or 'existing' to join one."),
+        Text(
+            "initial-cluster-token",
+            "etcd-cluster",
+            "Token used to derive unique IDs for a new cluster and its members."
+        ),
+        Text("advertise-client-urls", "http://localhost:2379", "Client URLs that this member advertises to clients."),
         Boolean(
             "set-member-localaddr",
             "false",
-            "Connect to other members from the first IP address in --initial-advertise-peer-urls."
+            "Use the first IP address in --initial-advertise-peer-urls as the source address for peer connections."
         ),
     ];
 
@@ -63,7 +79,7 @@ static class ClusterFlags
         );
         var host = new Lazy<IPAddress?>(DefaultHost.Find);
         var advertised = Urls(flags, PeersFlag);
-        // A list that names localhost means it.
+        // Keep advertising the localhost URL if --initial-cluster lists it explicitly.
         if (!flags["initial-cluster"].Text.Contains(advertised[0], StringComparison.Ordinal))
             advertised = DefaultHost.Advertise(PeersFlag, advertised, peerUrls, host);
         var state = flags["initial-cluster-state"].Text switch
@@ -93,7 +109,7 @@ static class ClusterFlags
             PeerLocalAddress = LocalAddress(flags, advertised),
             DefaultHost = host.IsValueCreated ? host.Value : null,
             InitialCluster = cluster,
-            InitialClusterFlaw = error,
+            InitialClusterError = error,
             InitialClusterState = state,
             InitialClusterToken = flags["initial-cluster-token"].Text,
             HeartbeatIntervalMs = heartbeat,
@@ -103,20 +119,23 @@ static class ClusterFlags
 
     static (int HeartbeatMs, int ElectionMs) Timings(FlagValues flags)
     {
-        var heartbeat = flags["heartbeat-interval"].InRange(1, ElectionTimeoutMaxMs);
+        var heartbeat = flags["heartbeat-interval"].InRange(1, MaxElectionTimeoutMs);
         var election = flags["election-timeout"].InRange(1, int.MaxValue);
         if (election < 5 * heartbeat)
             throw new ConfigurationException(
                 $"--election-timeout[{election}ms] should be at least as 5 times as --heartbeat-interval[{heartbeat}ms]"
             );
-        if (election > ElectionTimeoutMaxMs)
+        if (election > MaxElectionTimeoutMs)
             throw new ConfigurationException(
-                $"--election-timeout[{election}ms] is too long, and should be set less than {ElectionTimeoutMaxMs}ms"
+                $"--election-timeout[{election}ms] is too long, and should be set less than {MaxElectionTimeoutMs}ms"
             );
         return (heartbeat, election);
     }
 
-    /// <summary>An invalid value fails only the first start, because manifests keep the flag forever.</summary>
+    /// <summary>
+    /// Parses --initial-cluster, returning any error instead of throwing it. An invalid value must fail only the first
+    /// startup, because manifests keep the flag after bootstrap.
+    /// </summary>
     static (ImmutableArray<InitialMember> Members, string? Error) InitialCluster(
         FlagValues flags,
         InitialMember self,
@@ -135,9 +154,11 @@ static class ClusterFlags
         }
     }
 
-    /// <summary>"a=http://10.0.0.1:2380,b=http://10.0.0.2:2380": a name may come several times, once for each of its
-    /// urls. Of a cluster that runs, "=http://10.0.0.3:2380" is a member that has not started yet: `etcdctl member add`
-    /// prints it so.</summary>
+    /// <summary>
+    /// Parses a member list such as "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380". A member with several URLs appears
+    /// once per URL. When a member joins an existing cluster, the list may contain an empty name, such as
+    /// "=http://10.0.0.3:2380". <c>etcdctl member add</c> prints this form for a member that has not started yet.
+    /// </summary>
     static ImmutableArray<InitialMember> Cluster(string text, InitialClusterState state)
     {
         var members = new SortedDictionary<string, List<string>>(StringComparer.Ordinal);
@@ -145,10 +166,12 @@ static class ClusterFlags
         {
             var equals = part.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0 || (equals == 0 && state == InitialClusterState.New))
-                throw new ConfigurationException($"--initial-cluster must be name=url,..., '{part}' is not");
+                throw new ConfigurationException(
+                    $"--initial-cluster must have the form name=url,..., but contains '{part}'"
+                );
             var url = Url("initial-cluster", part[(equals + 1)..]);
             if (members.Values.Any(urls => urls.Contains(url)))
-                throw new ConfigurationException($"--initial-cluster has the duplicate url {url}");
+                throw new ConfigurationException($"--initial-cluster contains the duplicate url {url}");
             if (!members.TryGetValue(part[..equals], out var list))
                 members[part[..equals]] = list = [];
             list.Add(url);

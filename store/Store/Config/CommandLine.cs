@@ -3,21 +3,22 @@ using Store.Protocol;
 
 namespace Store.Config;
 
-/// <summary>The result of parsing the member's flags.</summary>
+/// <summary>Represents the result of parsing the member's flags.</summary>
 public abstract record CommandLine
 {
     CommandLine() { }
 
     public sealed record Serve(ServerOptions Options) : CommandLine;
 
+    /// <summary>Indicates that the user requested help.</summary>
     /// <param name="Flags">The part of the help that describes the member's flags.</param>
     public sealed record Help(string Flags) : CommandLine;
 
-    /// <summary>Text for standard output; exit code zero.</summary>
+    /// <summary>Indicates that the process should print text to standard output and exit with code 0.</summary>
     public sealed record Print(string Text) : CommandLine;
 
-    /// <summary>One line for standard error.</summary>
-    public sealed record Wrong(string Message) : CommandLine;
+    /// <summary>Indicates invalid flags. The message is a single line for standard error.</summary>
+    public sealed record Invalid(string Message) : CommandLine;
 
     public static CommandLine Parse(IReadOnlyList<string> arguments, Func<string, string?> environment)
     {
@@ -30,7 +31,7 @@ public abstract record CommandLine
         }
         catch (ConfigurationException exception)
         {
-            return new Wrong(exception.Message);
+            return new Invalid(exception.Message);
         }
     }
 
@@ -41,8 +42,8 @@ public abstract record CommandLine
 
     static string FlagHelp() =>
         """
-            Every flag can also be given in the environment: --data-dir as ETCD_DATA_DIR or STORE_DATA_DIR. The
-            command line comes first, then ETCD_, then STORE_.
+            Every flag can also be set with an environment variable, such as ETCD_DATA_DIR or STORE_DATA_DIR for
+            --data-dir. ETCD_ takes precedence over STORE_. Setting both a flag and its variable is an error.
 
             Flags:
             """

@@ -5,20 +5,28 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags of automatic compaction.</summary>
+/// <summary>Defines the flags for automatic compaction.</summary>
 static class CompactionFlags
 {
     public static readonly IReadOnlyList<Flag> All =
     [
-        Text("auto-compaction-mode", "periodic", "'periodic' or 'revision'."),
+        Text(
+            "auto-compaction-mode",
+            "periodic",
+            "How to interpret --auto-compaction-retention: 'periodic' for a duration, or 'revision' for a revision"
+                + " count."
+        ),
         Text(
             "auto-compaction-retention",
             "0",
-            "History to keep: a time ('1h', '5' hours) or a number of revisions; 0 is off."
+            "Amount of history to retain: a duration ('1h', or '5' for 5 hours) or a number of revisions. 0 disables"
+                + " automatic compaction."
         ),
     ];
 
-    /// <summary>A bare number means hours in the periodic mode, as in etcd.</summary>
+    /// <summary>
+    /// Reads the compaction settings. As in etcd, a number without a unit means hours in periodic mode.
+    /// </summary>
     public static (AutoCompactionMode Mode, TimeSpan Period, long Revisions) Read(FlagValues flags)
     {
         var mode = flags["auto-compaction-mode"].OneOf("periodic", "revision");
@@ -29,14 +37,14 @@ static class CompactionFlags
             return number switch
             {
                 null or < 0 => throw new ConfigurationException(
-                    $"--auto-compaction-retention must be a number of revisions in the revision mode, not '{text}'"
+                    $"--auto-compaction-retention must be a number of revisions in revision mode, not '{text}'"
                 ),
                 0 => (AutoCompactionMode.Off, default, 0),
                 _ => (AutoCompactionMode.Revision, default, number.Value),
             };
         }
 
-        var maxHours = FlagValue.LongestPeriod.TotalHours;
+        var maxHours = FlagValue.MaxPeriod.TotalHours;
         if ((number is { } count ? count : GoDuration.Parse(text)?.TotalHours) > maxHours)
             throw new ConfigurationException(
                 $"--auto-compaction-retention must be at most {maxHours:0}h (10 years), not '{text}'"
@@ -44,7 +52,7 @@ static class CompactionFlags
         var period = number is { } hours and >= 0 ? TimeSpan.FromHours(hours) : GoDuration.Parse(text);
         if (period is not { Ticks: >= 0 } time)
             throw new ConfigurationException(
-                $"--auto-compaction-retention must be hours or a duration such as 30m, not '{text}'"
+                $"--auto-compaction-retention must be a number of hours or a duration such as 30m, not '{text}'"
             );
         return time == TimeSpan.Zero ? (AutoCompactionMode.Off, default, 0) : (AutoCompactionMode.Periodic, time, 0);
     }

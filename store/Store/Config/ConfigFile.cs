@@ -6,15 +6,18 @@ using YamlDotNet.RepresentationModel;
 namespace Store.Config;
 
 /// <summary>
-/// `--config-file`: etcd's YAML, whose keys are the names of the flags but for a few sections.
-/// Once there is one, other flags and variables do not count, as in etcd.
+/// Reads <c>--config-file</c> in etcd's YAML format. Keys are flag names, except in a few nested sections. As in etcd,
+/// all other flags and environment variables are ignored when a configuration file is used.
 /// </summary>
 static class ConfigFile
 {
-    /// <param name="Name">With those that it stands in: "discovery-config.client".</param>
-    /// <param name="Prefix">Of its keys' flags.</param>
-    /// <param name="Others">Keys whose flags have other names; none for what has no effect in etcd either.</param>
-    sealed record Section(string Name, string Prefix, params (string Key, string Flag)[] Others);
+    /// <summary>Describes a nested section of the file.</summary>
+    /// <param name="Name">The full path of the section, such as "discovery-config.client".</param>
+    /// <param name="Prefix">The prefix that turns a key of this section into a flag name.</param>
+    /// <param name="Aliases">
+    /// The keys that map to differently named flags. An empty flag name marks a key that etcd also ignores.
+    /// </param>
+    sealed record Section(string Name, string Prefix, params (string Key, string Flag)[] Aliases);
 
     const string None = "";
 
@@ -41,8 +44,10 @@ static class ConfigFile
         new("discovery-config.client.auth", "discovery-", ("username", "discovery-user")),
     ];
 
-    /// <summary>One of them is in the name of everything that says who is let in.</summary>
-    static readonly string[] WordsOfSecurity =
+    /// <summary>
+    /// The keywords that identify security settings. The name of every access control setting contains one of them.
+    /// </summary>
+    static readonly string[] SecurityKeywords =
     [
         "secur",
         "cert",
@@ -55,11 +60,15 @@ static class ConfigFile
         "whitelist",
     ];
 
-    /// <summary>Each value under the name of its flag, in the form that the flag takes.</summary>
-    /// <param name="notices">What is passed over: etcd takes what it does not know, and sample files hold keys of
-    /// versions long gone.</param>
-    /// <exception cref="ConfigurationException">The file is unreadable or malformed, or has an unknown security
-    /// setting. Ignoring that could admit clients that it was meant to reject.</exception>
+    /// <summary>Returns each setting in the file as a flag and a value in that flag's syntax.</summary>
+    /// <param name="notices">
+    /// Receives a warning for each ignored key. etcd accepts unknown keys, and sample files contain keys from obsolete
+    /// versions.
+    /// </param>
+    /// <exception cref="ConfigurationException">
+    /// The file is unreadable or malformed, or contains an unknown security setting. Ignoring such a setting could
+    /// admit clients that it was meant to reject.
+    /// </exception>
     public static IEnumerable<(Flag Flag, string Value)> Read(string path, ICollection<string> notices) =>
         Read(path, new(Name: "", Prefix: ""), Root(path), notices);
 
@@ -84,7 +93,7 @@ static class ConfigFile
                         yield return setting;
                 continue;
             }
-            var flagName = section.Others.FirstOrDefault(other => other.Key == plain).Flag
+            var flagName = section.Aliases.FirstOrDefault(other => other.Key == plain).Flag
                 ?? (plain.StartsWith(section.Prefix, StringComparison.Ordinal) ? plain : section.Prefix + plain);
             if (flagName == None)
                 continue;
@@ -92,27 +101,33 @@ static class ConfigFile
                 !FlagTable.ByName.TryGetValue(flagName, out var flag)
                 || flagName is "config-file" or "version" or "help"
             )
-                PassOver($"--config-file {path}: {name} at line {node.Start.Line}", name, flagName, node, notices);
+                HandleUnknownKey(
+                    $"--config-file {path}: {name} at line {node.Start.Line}",
+                    name,
+                    flagName,
+                    node,
+                    notices
+                );
             else if (Value(path, name, flag, node) is { Length: > 0 } value)
                 yield return (flag, value);
         }
     }
 
-    static void PassOver(string where, string name, string flagName, YamlNode node, ICollection<string> notices)
+    static void HandleUnknownKey(string where, string name, string flagName, YamlNode node, ICollection<string> notices)
     {
         var hint = FlagTable.Nearest(flagName) is { } nearest ? $"; did you mean {nearest}?" : "";
-        if (!IsEmpty(node) && IsOfSecurity(name))
-            throw new ConfigurationException($"{where} is not known, and may be there to keep somebody out{hint}");
-        notices.Add($"{where} is not known and has no effect{hint}");
+        if (!IsEmpty(node) && IsSecuritySetting(name))
+            throw new ConfigurationException($"{where} is an unknown security setting; refusing to start{hint}");
+        notices.Add($"{where} is unknown and was ignored{hint}");
     }
 
-    /// <summary>Also where only a letter or two are wrong.</summary>
-    static bool IsOfSecurity(string name)
+    /// <summary>Returns whether the name looks like a security setting, allowing for up to two typos.</summary>
+    static bool IsSecuritySetting(string name)
     {
         var known = Sections.Select(section => section.Name).Concat(FlagTable.All.Select(flag => flag.Name));
-        return WordsOfSecurity.Any(word =>
+        return SecurityKeywords.Any(word =>
             name.Contains(word, StringComparison.Ordinal)
-            || Spelling.Nearest(name, known, editsMax: 2)?.Contains(word, StringComparison.Ordinal) == true
+            || Spelling.Nearest(name, known, maxEdits: 2)?.Contains(word, StringComparison.Ordinal) == true
         );
     }
 
@@ -127,16 +142,16 @@ static class ConfigFile
                 ? []
                 : yaml.Documents[0].RootNode as YamlMappingNode
                     ?? throw new ConfigurationException(
-                        $"--config-file {path} must hold keys and values, such as \"name: s1\""
+                        $"--config-file {path} must contain a YAML mapping, such as \"name: s1\""
                     );
         }
         catch (YamlException exception)
         {
             throw new ConfigurationException(
-                $"--config-file {path} is not YAML at line {exception.Start.Line}: {exception.Message}"
+                $"--config-file {path} has invalid YAML at line {exception.Start.Line}: {exception.Message}"
             );
         }
-        // YamlDotNet reports some syntax errors with these, and without a position.
+        // YamlDotNet reports some syntax errors with these exception types, which carry no position.
         catch (Exception exception) when (exception is ArgumentException or InvalidOperationException)
         {
             throw new ConfigurationException(
@@ -149,7 +164,10 @@ static class ConfigFile
         }
     }
 
-    /// <summary>Empty for what says nothing: an empty value is no value, as Go has it.</summary>
+    /// <summary>
+    /// Converts a YAML node to a flag value. Returns an empty string for an empty node, which counts as unset, as in
+    /// Go.
+    /// </summary>
     static string Value(string path, string name, Flag flag, YamlNode node)
     {
         var text = node switch
@@ -164,7 +182,7 @@ static class ConfigFile
                 $"--config-file {path}: {name} at line {node.Start.Line} must be a value, not a section"
             ),
         };
-        // Charts of Helm print large numbers so: 8.589934592e+09.
+        // Helm charts render large numbers in scientific notation, such as 8.589934592e+09.
         if (
             flag.Kind is not (FlagKind.Text or FlagKind.Boolean)
             && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
@@ -173,7 +191,7 @@ static class ConfigFile
             text = number.ToString("0", CultureInfo.InvariantCulture);
         return flag.Kind switch
         {
-            // Go's durations are numbers of nanoseconds in YAML.
+            // Go serializes a duration to YAML as a number of nanoseconds.
             FlagKind.Duration
                 when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _) => text
                 + "ns",

@@ -4,11 +4,16 @@ using System.Net.Sockets;
 
 namespace Store.Config;
 
-/// <summary>As in etcd, who listens on 0.0.0.0 and leaves the advertised URL as it is by default means this machine's
-/// address, and not localhost: nobody else could reach the member there.</summary>
+/// <summary>
+/// Determines the default advertised host. As in etcd, a member advertises the machine's address if it listens on
+/// 0.0.0.0 and no advertised URL is configured. The default of localhost would be unreachable from other machines.
+/// </summary>
 static class DefaultHost
 {
-    /// <param name="flag">Of the advertised URLs.</param>
+    /// <summary>
+    /// Returns the URLs to advertise, replacing the default URL with the machine's address where that applies.
+    /// </summary>
+    /// <param name="flag">The name of the flag that sets the advertised URLs.</param>
     public static ImmutableArray<string> Advertise(
         string flag,
         ImmutableArray<string> advertised,
@@ -22,16 +27,16 @@ static class DefaultHost
             ? [$"http://{host}:{first.Port}"]
             : advertised;
 
-    /// <summary>Where connections along the default route come from; null without one.</summary>
+    /// <summary>Returns the source address of the default route, or <c>null</c> if there is no default route.</summary>
     public static IPAddress? Find()
     {
-        // An address for documentation, to which nothing leads but the default route. Nothing is sent there: connecting
-        // a UDP socket only has the system choose the route.
-        var anywhere = new IPEndPoint(new IPAddress([203, 0, 113, 1]), 9);
+        // This address is reserved for documentation, so only the default route matches it. Connecting a UDP socket
+        // selects a route without sending any packets.
+        var probeTarget = new IPEndPoint(new IPAddress([203, 0, 113, 1]), 9);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         try
         {
-            socket.Connect(anywhere);
+            socket.Connect(probeTarget);
             return ((IPEndPoint)socket.LocalEndPoint!).Address;
         }
         catch (SocketException)

@@ -4,12 +4,12 @@ using YamlDotNet.Core.Events;
 namespace Store.Config;
 
 /// <summary>
-/// Rejects deep nesting, and keys that are not scalars. YamlDotNet loads nodes and hashes keys recursively, so either
-/// could overflow the stack.
+/// Rejects deeply nested YAML and non-scalar keys. YamlDotNet loads nodes and hashes keys recursively, so either could
+/// overflow the stack.
 /// </summary>
 sealed class DepthLimitedParser(IParser inner) : IParser
 {
-    const int DepthMax = 32;
+    const int MaxDepth = 32;
 
     readonly Stack<(bool IsMapping, int Nodes)> open = new();
 
@@ -31,12 +31,12 @@ sealed class DepthLimitedParser(IParser inner) : IParser
         if (open.TryPop(out var parent))
         {
             if (parent.IsMapping && int.IsEvenInteger(parent.Nodes) && node is not Scalar)
-                throw new YamlException(node.Start, node.End, "a key must be a name");
+                throw new YamlException(node.Start, node.End, "a key must be a scalar");
             open.Push(parent with { Nodes = parent.Nodes + 1 });
         }
         if (node is MappingStart or SequenceStart)
             open.Push((node is MappingStart, 0));
-        if (open.Count > DepthMax)
-            throw new YamlException(node.Start, node.End, $"it is nested more than {DepthMax} levels deep");
+        if (open.Count > MaxDepth)
+            throw new YamlException(node.Start, node.End, $"the document is nested more than {MaxDepth} levels deep");
     }
 }

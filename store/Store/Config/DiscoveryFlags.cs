@@ -4,55 +4,54 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags by which the members of a new cluster find each other.</summary>
+/// <summary>Defines the discovery flags, which let the members of a new cluster find each other.</summary>
 static class DiscoveryFlags
 {
-    static readonly string[] Ways = ["initial-cluster", "discovery", "discovery-endpoints", "discovery-srv"];
+    static readonly string[] BootstrapFlags = ["initial-cluster", "discovery", "discovery-endpoints", "discovery-srv"];
 
     public static readonly IReadOnlyList<Flag> All =
     [
         Text(
             "discovery",
             "",
-            "URL of the discovery of v2, which etcd 3.6 no longer has.",
-            "etcd's v2 discovery, which is gone from etcd 3.6: use --discovery-endpoints"
+            "URL of the v2 discovery service, which was removed in etcd 3.6.",
+            "v2 discovery was removed in etcd 3.6; use --discovery-endpoints instead"
         ),
-        Text("discovery-token", "", "The cluster to be found at --discovery-endpoints."),
-        Text("discovery-endpoints", "", "URLs of another cluster, where the members of this one find each other."),
-        Text("discovery-srv", "", "DNS domain whose SRV records name the members."),
-        Text("discovery-srv-name", "", "Stands behind etcd-server in the names of those records."),
+        Text("discovery-token", "", "Token that identifies this cluster in the discovery service."),
         Text(
-            "discovery-proxy",
+            "discovery-endpoints",
             "",
-            "Proxy for the discovery of v2.",
-            "etcd's v2 discovery, which is gone from etcd 3.6"
+            "Client URLs of an existing cluster that acts as the discovery service during bootstrap."
         ),
-        Text("discovery-user", "", "User at --discovery-endpoints."),
-        Text("discovery-password", "", "Password of that user."),
-        Text("discovery-cert", "", "Certificate of this member for --discovery-endpoints; PEM."),
-        Text("discovery-key", "", "Key of --discovery-cert."),
+        Text("discovery-srv", "", "DNS domain whose SRV records list the members."),
+        Text("discovery-srv-name", "", "Suffix appended to etcd-server in the SRV record names."),
+        Text("discovery-proxy", "", "HTTP proxy for v2 discovery.", "v2 discovery was removed in etcd 3.6"),
+        Text("discovery-user", "", "User name for authenticating to the discovery service."),
+        Text("discovery-password", "", "Password for --discovery-user."),
+        Text("discovery-cert", "", "Client certificate (PEM) for the discovery service."),
+        Text("discovery-key", "", "Private key for --discovery-cert."),
         Text(
             "discovery-cacert",
             "",
-            "Authorities that certificates of --discovery-endpoints must come from; default: the system's."
+            "CA bundle used to verify the discovery service. Defaults to the system trust store."
         ),
         Boolean(
             "discovery-insecure-transport",
             "true",
-            "Speak in clear with --discovery-endpoints that have no scheme."
+            "Use plaintext for discovery endpoints that have no URL scheme."
         ),
         Boolean(
             "discovery-insecure-skip-tls-verify",
             "false",
-            "Unsafe: believe any certificate of --discovery-endpoints."
+            "Skip verification of the discovery service's certificate (unsafe)."
         ),
-        Duration("discovery-request-timeout", "5s", "For a request to --discovery-endpoints."),
+        Duration("discovery-request-timeout", "5s", "Timeout for each request to the discovery service."),
     ];
 
-    /// <summary>Null: --initial-cluster names them.</summary>
+    /// <summary>Returns the discovery options, or <c>null</c> if the members are listed in --initial-cluster.</summary>
     public static DiscoveryOptions? Read(FlagValues flags)
     {
-        var chosen = Ways.Where(way => flags[way].Text.Length > 0).ToArray();
+        var chosen = BootstrapFlags.Where(name => flags[name].Text.Length > 0).ToArray();
         if (chosen.Length > 1)
             throw new ConfigurationException(
                 "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\","
@@ -64,11 +63,11 @@ static class DiscoveryFlags
         if (flags["discovery-endpoints"].Text.Length == 0)
             return token.Length == 0
                 ? null
-                : throw new ConfigurationException("--discovery-token needs --discovery-endpoints");
+                : throw new ConfigurationException("--discovery-token requires --discovery-endpoints");
         if (token.Length == 0)
-            throw new ConfigurationException("--discovery-endpoints needs --discovery-token");
+            throw new ConfigurationException("--discovery-endpoints requires --discovery-token");
         var tls = Tls(flags);
-        // As in etcd, what has no scheme is in clear unless something asks for TLS.
+        // As in etcd, an endpoint without a scheme uses plaintext unless another flag implies TLS.
         var secured = !flags["discovery-insecure-transport"].Boolean || tls != DiscoveryTlsOptions.None;
         return new DiscoveryOptions.Service(
             [.. flags["discovery-endpoints"].List.Select(text => Endpoint(text, secured ? "https" : "http"))],
@@ -90,7 +89,7 @@ static class DiscoveryFlags
         );
         return tls.CertFile.Length > 0 == tls.KeyFile.Length > 0
             ? tls
-            : throw new ConfigurationException("--discovery-cert and --discovery-key must be given together");
+            : throw new ConfigurationException("--discovery-cert and --discovery-key must be specified together");
     }
 
     static Uri Endpoint(string text, string scheme) =>

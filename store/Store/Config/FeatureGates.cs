@@ -3,8 +3,10 @@ using Store.Protocol;
 
 namespace Store.Config;
 
-/// <summary>The value of --feature-gates: "A=true,B=false", as Kubernetes writes them. Gates that mean nothing here are
-/// kept, and nobody asks for them.</summary>
+/// <summary>
+/// Parses --feature-gates, which uses the Kubernetes syntax "A=true,B=false". Gates that do not apply to StoreCluster
+/// are accepted and have no effect.
+/// </summary>
 static class FeatureGates
 {
     public const string Flag = "feature-gates";
@@ -14,7 +16,9 @@ static class FeatureGates
         AllAlpha = "AllAlpha",
         AllBeta = "AllBeta";
 
-    /// <summary>Those of etcd until 3.8. The ones that the store has no use for stand as etcd has them.</summary>
+    /// <summary>
+    /// The feature gates of etcd up to version 3.8. Gates that StoreCluster does not use keep etcd's stage and default.
+    /// </summary>
     static readonly (string Name, string Stage, bool Default, string? OldFlag)[] Known =
     [
         (AllAlpha, Alpha, false, null),
@@ -31,22 +35,24 @@ static class FeatureGates
         ("TxnModeWriteWithSharedBuffer", Beta, true, "experimental-txn-mode-write-with-shared-buffer"),
     ];
 
-    /// <summary>Returns whether the gate or its old flag enables a feature that is off by default.</summary>
+    /// <summary>
+    /// Returns whether a feature is enabled by its gate or by its legacy flag. Use this method only for features that
+    /// are disabled by default.
+    /// </summary>
     public static bool IsOn(FlagValues flags, string name) =>
         Read(flags).GetValueOrDefault(name) || flags[Known.Single(gate => gate.Name == name).OldFlag!].Boolean;
 
-    /// <summary>Returns the gates that are set, by name or by stage.</summary>
+    /// <summary>Returns the gates that are set explicitly, either by name or through AllAlpha or AllBeta.</summary>
     static Dictionary<string, bool> Read(FlagValues flags)
     {
         var gates = new Dictionary<string, bool>(StringComparer.Ordinal);
         foreach (var gate in flags[Flag].List)
         {
             if (gate.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
-                throw Unreadable($"missing bool value for {gate}; write {gate}=true");
+                throw Invalid($"missing bool value for {gate}; use {gate}=true");
             if (Known.All(known => known.Name != name))
-                throw Unreadable($"unrecognized feature gate: {name}{Hint(name)}");
-            gates[name] = FlagSyntax.Boolean(value)
-                ?? throw Unreadable($"invalid value of {gate}; write true or false");
+                throw Invalid($"unrecognized feature gate: {name}{Hint(name)}");
+            gates[name] = FlagSyntax.Boolean(value) ?? throw Invalid($"invalid value of {gate}; use true or false");
         }
 
         foreach (var known in Known)
@@ -60,17 +66,17 @@ static class FeatureGates
             ? $"; did you mean {nearest}?"
             : "";
 
-    static ConfigurationException Unreadable(string message) => new($"--{Flag}: {message}");
+    static ConfigurationException Invalid(string message) => new($"--{Flag}: {message}");
 
     public static ImmutableArray<FeatureGate> All(FlagValues flags)
     {
-        var given = Read(flags);
+        var specified = Read(flags);
         return
         [
             .. Known.Select(gate => new FeatureGate(
                 gate.Name,
                 gate.Stage,
-                given.TryGetValue(gate.Name, out var on) ? on
+                specified.TryGetValue(gate.Name, out var on) ? on
                     : gate.OldFlag is { } flag && flags[flag].IsSet ? flags[flag].Boolean
                     : gate.Default
             )),
@@ -78,5 +84,6 @@ static class FeatureGates
     }
 }
 
-/// <param name="Stage">ALPHA or BETA.</param>
+/// <summary>Describes the effective state of a feature gate.</summary>
+/// <param name="Stage">The maturity stage, ALPHA or BETA.</param>
 public sealed record FeatureGate(string Name, string Stage, bool IsOn);

@@ -9,26 +9,34 @@ enum FlagKind
     Size,
 }
 
-/// <summary>One command line flag of etcd's, or of ours.</summary>
-/// <param name="Name">Without dashes.</param>
-/// <param name="Default">In the form that a user would write; empty for "none".</param>
-/// <param name="NotYet">What it belongs to when this build knows the flag but not the feature: any other value than the
-/// default is refused.</param>
-sealed record Flag(string Name, FlagKind Kind, string Default, string Help, string? NotYet = null)
+/// <summary>Describes a command-line flag of the member.</summary>
+/// <param name="Name">The name without leading dashes.</param>
+/// <param name="Default">The default value as a user would type it, or an empty string if there is no default.</param>
+/// <param name="UnsupportedReason">
+/// The explanation for a flag that is recognized but whose feature is unsupported. If set, any value other than the
+/// default is rejected.
+/// </param>
+sealed record Flag(string Name, FlagKind Kind, string Default, string Help, string? UnsupportedReason = null)
 {
-    /// <summary>What the flag is called today; null when this is no old name.</summary>
+    /// <summary>The current name of the flag if this is a deprecated alias; otherwise <c>null</c>.</summary>
     public string? NewName { get; init; }
 
-    /// <summary>The name in the environment, without prefix: data-dir is ETCD_DATA_DIR and STORE_DATA_DIR.</summary>
+    /// <summary>
+    /// The environment variable name without its prefix. For example, data-dir maps to ETCD_DATA_DIR and
+    /// STORE_DATA_DIR.
+    /// </summary>
     public string EnvironmentName => Name.Replace('-', '_').ToUpperInvariant();
 
-    /// <summary>Stores the value in the options. Null for a flag that is read together with others.</summary>
+    /// <summary>
+    /// The function that stores the value in the options, or <c>null</c> for a flag that is read together with other
+    /// flags.
+    /// </summary>
     public Func<ServerOptions, FlagValue, ServerOptions>? Apply { get; init; }
 
-    public Flag Sets(Func<ServerOptions, FlagValue, ServerOptions> apply) => this with { Apply = apply };
+    public Flag WithApply(Func<ServerOptions, FlagValue, ServerOptions> apply) => this with { Apply = apply };
 
-    public static Flag Text(string name, string value, string help, string? notYet = null) =>
-        new(name, FlagKind.Text, value, help, notYet);
+    public static Flag Text(string name, string value, string help, string? unsupportedReason = null) =>
+        new(name, FlagKind.Text, value, help, unsupportedReason);
 
     public static Flag Boolean(string name, string value, string help) => new(name, FlagKind.Boolean, value, help);
 

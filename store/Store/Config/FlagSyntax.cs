@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Store.Config;
 
-/// <summary>Values of flags as Go writes them. Null when malformed.</summary>
+/// <summary>Parses flag values in Go syntax. The parsers return <c>null</c> for a malformed value.</summary>
 static class FlagSyntax
 {
     static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
@@ -21,7 +21,9 @@ static class FlagSyntax
             ? number
             : null;
 
-    /// <summary>Bytes, also as people and Kubernetes write them: "1073741824", "512MiB", "1.5Gi".</summary>
+    /// <summary>
+    /// Parses a size in bytes with an optional binary unit, such as "1073741824", "512MiB" or "1.5Gi".
+    /// </summary>
     public static long? Size(string text)
     {
         var letters = text.AsSpan().IndexOfAnyExcept(NumberCharacters);
@@ -43,7 +45,7 @@ static class FlagSyntax
             : null;
     }
 
-    /// <summary>In the largest unit that keeps it whole, but not in more than GiB.</summary>
+    /// <summary>Formats a size in the largest unit, up to GiB, that yields an integer.</summary>
     public static string Size(long bytes) =>
         (bytes & ((1L << 30) - 1)) == 0 ? $"{bytes >> 30}GiB"
         : (bytes & ((1L << 20) - 1)) == 0 ? $"{bytes >> 20}MiB"

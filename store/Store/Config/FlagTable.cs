@@ -3,8 +3,7 @@ using System.Collections.Frozen;
 namespace Store.Config;
 
 /// <summary>
-/// Every flag of etcd 3.5 to 3.8 that a manifest or script may pass, with etcd's defaults, and
-/// our own.
+/// Lists all member flags: those of etcd 3.5 to 3.8, with etcd's defaults, and those specific to StoreCluster.
 /// </summary>
 static class FlagTable
 {
@@ -25,8 +24,8 @@ static class FlagTable
         .. TraceFlags.All,
     ];
 
-    /// <summary>Flags that have lost their "experimental-" since etcd 3.5.</summary>
-    static readonly string[] Settled =
+    /// <summary>The flags that have dropped their "experimental-" prefix since etcd 3.5.</summary>
+    static readonly string[] Graduated =
     [
         "bootstrap-defrag-threshold-megabytes",
         "compact-hash-check-time",
@@ -49,26 +48,29 @@ static class FlagTable
         "watch-progress-notify-interval",
     ];
 
-    public static readonly IReadOnlyList<Flag> All = [.. Effective, .. IgnoredFlags.All, .. OldNames()];
+    public static readonly IReadOnlyList<Flag> All = [.. Effective, .. IgnoredFlags.All, .. DeprecatedAliases()];
 
     public static readonly FrozenDictionary<string, Flag> ByName = All.ToFrozenDictionary(
         f => f.Name,
         StringComparer.Ordinal
     );
 
-    /// <summary>The flags that configure a member, and that the environment can set.</summary>
+    /// <summary>The flags that configure a member and can also be set through environment variables.</summary>
     public static IEnumerable<Flag> Settings => All.Where(flag => flag.Name is not ("version" or "help"));
 
     /// <summary>The flags that the help lists.</summary>
-    public static IEnumerable<Flag> Documented => Effective.Where(flag => flag.NotYet is null);
+    public static IEnumerable<Flag> Documented => Effective.Where(flag => flag.UnsupportedReason is null);
 
-    static IEnumerable<Flag> OldNames() =>
+    static IEnumerable<Flag> DeprecatedAliases() =>
         Effective
             .Concat(IgnoredFlags.All)
-            .Where(flag => Settled.Contains(flag.Name))
+            .Where(flag => Graduated.Contains(flag.Name))
             .Select(flag => flag with { Name = "experimental-" + flag.Name, NewName = flag.Name });
 
-    /// <summary>The known flag that takes the fewest edits from the one given; null when nothing is close.</summary>
+    /// <summary>
+    /// Returns the known flag with the smallest edit distance from <paramref name="name"/>, or <c>null</c> if no flag
+    /// is similar.
+    /// </summary>
     public static string? Nearest(string name) =>
         Spelling.Nearest(name, All.Select(flag => flag.Name), Math.Max(3, name.Length / 2));
 }

@@ -4,21 +4,28 @@ using Store.Telemetry.Logging;
 
 namespace Store.Config;
 
-/// <summary>The value of one flag. Its syntax is already checked against the flag's kind.</summary>
-/// <param name="given">Null if the flag has its default.</param>
-sealed class FlagValue(Flag flag, string? given, ICollection<string> notices)
+/// <summary>
+/// Represents the value of one flag, whose syntax has already been validated against the flag's kind.
+/// </summary>
+/// <param name="specified">The specified value, or <c>null</c> if the flag has its default.</param>
+sealed class FlagValue(Flag flag, string? specified, ICollection<string> notices)
 {
-    /// <summary>Sums of such periods cannot overflow in any unit that timers use.</summary>
-    public static readonly TimeSpan LongestPeriod = TimeSpan.FromDays(3650);
+    /// <summary>
+    /// The maximum configurable period. It is small enough that adding several periods cannot overflow in any time unit
+    /// that timers use.
+    /// </summary>
+    public static readonly TimeSpan MaxPeriod = TimeSpan.FromDays(3650);
 
-    /// <summary>.NET's timers accept 49.7 days, and some add a margin to the period.</summary>
-    static readonly TimeSpan LongestTimer = TimeSpan.FromDays(30);
+    /// <summary>
+    /// The maximum timer period. .NET timers support up to 49.7 days, and some callers add a margin to the period.
+    /// </summary>
+    static readonly TimeSpan MaxTimerPeriod = TimeSpan.FromDays(30);
 
-    public bool IsSet => given is not null;
+    public bool IsSet => specified is not null;
 
     public FlagValue Default => new(flag, null, notices);
 
-    public string Text => given ?? flag.Default;
+    public string Text => specified ?? flag.Default;
 
     public bool Boolean => FlagSyntax.Boolean(Text)!.Value;
 
@@ -37,27 +44,30 @@ sealed class FlagValue(Flag flag, string? given, ICollection<string> notices)
     public string OneOf(params string[] allowed) =>
         allowed.Contains(Text) ? Text : throw MustBe($"one of {string.Join(", ", allowed)}, not '{Text}'");
 
-    /// <summary>Returns the duration, lowered to what a timer supports.</summary>
+    /// <summary>Returns the duration, capped at the maximum timer period.</summary>
     public TimeSpan TimerPeriod()
     {
-        if (Duration <= LongestTimer)
+        if (Duration <= MaxTimerPeriod)
             return Duration;
-        Notice($"is lowered to {GoDuration.Format(LongestTimer)}, the most that there is");
-        return LongestTimer;
+        Notice($"was lowered to the maximum of {GoDuration.Format(MaxTimerPeriod)}");
+        return MaxTimerPeriod;
     }
 
-    /// <summary>Returns the duration, raised to the minimum. etcd accepts less, so that is no error.</summary>
-    public TimeSpan AtLeast(TimeSpan least)
+    /// <summary>
+    /// Returns the duration, raised to the minimum if necessary. A smaller value is not an error, because etcd accepts
+    /// it.
+    /// </summary>
+    public TimeSpan AtLeast(TimeSpan minimum)
     {
-        if (Duration > LongestPeriod)
-            throw MustBe($"at most {LongestPeriod.TotalHours:0}h (10 years), not {Text}");
-        if (Duration >= least)
+        if (Duration > MaxPeriod)
+            throw MustBe($"at most {MaxPeriod.TotalHours:0}h (10 years), not {Text}");
+        if (Duration >= minimum)
             return Duration;
-        Notice($"is raised to {GoDuration.Format(least)}, the least that there is");
-        return least;
+        Notice($"was raised to the minimum of {GoDuration.Format(minimum)}");
+        return minimum;
     }
 
-    /// <summary>Adds a warning to the startup log, after the flag's name and value.</summary>
+    /// <summary>Adds a warning to the startup log, prefixed with the flag's name and value.</summary>
     public void Notice(string text) => notices.Add($"--{flag.Name} {Text} {text}");
 
     public ConfigurationException MustBe(string expected) => new($"--{flag.Name} must be {expected}");

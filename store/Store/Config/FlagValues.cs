@@ -4,19 +4,19 @@ using Store.Telemetry.Logging;
 namespace Store.Config;
 
 /// <summary>
-/// Flags as given: command line or variables, ETCD_ ones before STORE_ ones, before defaults. A setting that has both a
-/// flag and a variable is refused.
+/// Resolves flag values from the command line, ETCD_ variables, STORE_ variables and defaults, in that order. A setting
+/// that is specified by both a flag and an environment variable is rejected.
 /// </summary>
 sealed class FlagValues
 {
-    readonly Dictionary<string, string> given = new(StringComparer.Ordinal);
+    readonly Dictionary<string, string> specified = new(StringComparer.Ordinal);
     readonly List<string> notices = [];
 
     FlagValues() { }
 
     /// <summary>
-    /// Takes the forms that Go's flag package takes: -name value, --name value, --name=value; a boolean stands alone or
-    /// with =value.
+    /// Parses the forms that Go's flag package accepts: -name value, --name value and --name=value. A Boolean flag has
+    /// either no value or the form --name=value.
     /// </summary>
     /// <exception cref="ConfigurationException">A flag is unknown, or its value is missing or malformed.</exception>
     public static FlagValues Parse(IReadOnlyList<string> arguments, Func<string, string?> environment)
@@ -26,48 +26,49 @@ sealed class FlagValues
         values.ReadEnvironment(environment);
         if (values["config-file"].Text is { Length: > 0 } path && !values["version"].IsSet && !values["help"].IsSet)
             values.ReadFile(path);
-        foreach (var (name, value) in values.given)
+        foreach (var (name, value) in values.specified)
         {
             var flag = FlagTable.ByName[name];
-            if (flag.NotYet is { } feature && value != flag.Default)
-                throw new ConfigurationException(
-                    $"--{name} {value} is not supported by this version yet ({feature}); remove the flag"
-                );
+            if (flag.UnsupportedReason is { } feature && value != flag.Default)
+                throw new ConfigurationException($"--{name} {value} is not supported ({feature}); remove the flag");
         }
 
         return values;
     }
 
-    /// <summary>What the user should know but does not keep the member from starting; one line each.</summary>
+    /// <summary>The one-line configuration warnings that do not prevent the member from starting.</summary>
     public IReadOnlyList<string> Notices => notices;
 
     public void Notice(string notice) => notices.Add(notice);
 
     public bool FromFile { get; private set; }
 
-    /// <summary>If a flag is given under both its name and its old name, the current name wins.</summary>
+    /// <summary>
+    /// Gets the value of a flag. If both the current and the deprecated name are specified, the current name wins.
+    /// </summary>
     public FlagValue this[string name] =>
         new(
             FlagTable.ByName[name],
-            given.GetValueOrDefault(name) ?? given.GetValueOrDefault("experimental-" + name),
+            specified.GetValueOrDefault(name) ?? specified.GetValueOrDefault("experimental-" + name),
             notices
         );
 
-    /// <summary>The given flags, under their current names.</summary>
-    HashSet<string> GivenNames => [.. given.Keys.Select(name => FlagTable.ByName[name].NewName ?? name)];
+    /// <summary>The current names of all specified flags.</summary>
+    HashSet<string> SpecifiedNames => [.. specified.Keys.Select(name => FlagTable.ByName[name].NewName ?? name)];
 
     /// <summary>
-    /// As in etcd, a variable that a flag would hide is an error: one of the two was forgotten, and nobody can tell
-    /// which.
+    /// Reads flags from environment variables. As in etcd, setting both a flag and its environment variable is an
+    /// error, because it is unclear which value is intended.
     /// </summary>
     void ReadEnvironment(Func<string, string?> environment)
     {
         string[] prefixes = ["ETCD_", "STORE_"];
-        // Beside a file neither counts, and nobody minds what they say.
+        // With a configuration file, flags and variables are ignored, so they are neither validated nor checked for
+        // conflicts.
         var hasFile =
-            given.ContainsKey("config-file")
+            specified.ContainsKey("config-file")
             || prefixes.Any(prefix => environment(prefix + "CONFIG_FILE") is { Length: > 0 });
-        var onCommandLine = GivenNames;
+        var onCommandLine = SpecifiedNames;
         foreach (var flag in FlagTable.Settings)
         {
             foreach (var prefix in prefixes)
@@ -77,7 +78,7 @@ sealed class FlagValues
                     continue;
                 if (hasFile)
                 {
-                    given.TryAdd(flag.NewName ?? flag.Name, value);
+                    specified.TryAdd(flag.NewName ?? flag.Name, value);
                     break;
                 }
                 if (onCommandLine.Contains(flag.NewName ?? flag.Name))
@@ -93,12 +94,12 @@ sealed class FlagValues
 
     void ReadFile(string path)
     {
-        var ignored = GivenNames.Where(name => name != "config-file").Order(StringComparer.Ordinal).ToArray();
+        var ignored = SpecifiedNames.Where(name => name != "config-file").Order(StringComparer.Ordinal).ToArray();
         if (ignored.Length > 0)
             notices.Add(
-                $"--config-file {path} is all that counts; these are ignored: --{string.Join(", --", ignored)}"
+                $"--config-file {path} overrides all other settings; ignoring --{string.Join(", --", ignored)}"
             );
-        given.Clear();
+        specified.Clear();
         foreach (var (flag, value) in ConfigFile.Read(path, notices))
             Set(flag, value, $"{flag.Name} in {path}");
         FromFile = true;
@@ -127,7 +128,7 @@ sealed class FlagValues
                 value = "true";
             if (value is null && ++i < arguments.Count)
                 value = arguments[i];
-            Set(flag, value ?? throw new ConfigurationException($"--{name} needs a value"), "--" + name);
+            Set(flag, value ?? throw new ConfigurationException($"--{name} requires a value"), "--" + name);
         }
     }
 
@@ -136,16 +137,16 @@ sealed class FlagValues
         var (valid, form) = flag.Kind switch
         {
             FlagKind.Boolean => (FlagSyntax.Boolean(value) is not null, "true or false"),
-            FlagKind.Number => (FlagSyntax.Number(value) is not null, "a whole number"),
+            FlagKind.Number => (FlagSyntax.Number(value) is not null, "an integer"),
             FlagKind.Duration => (GoDuration.Parse(value) is not null, "a duration such as 500ms, 5s or 1h30m"),
             FlagKind.Size => (FlagSyntax.Size(value) is not null, "a size such as 512MiB or 2GiB"),
             _ => (true, ""),
         };
         if (!valid)
             throw new ConfigurationException($"invalid value \"{value}\" for {source}: expected {form}");
-        // As in etcd, --feature-gates accumulates. Of other repeated flags, the last one wins.
-        given[flag.Name] =
-            flag.Name == FeatureGates.Flag && given.TryGetValue(flag.Name, out var before)
+        // As in etcd, repeated --feature-gates flags accumulate. For any other repeated flag, the last value wins.
+        specified[flag.Name] =
+            flag.Name == FeatureGates.Flag && specified.TryGetValue(flag.Name, out var before)
                 ? $"{before},{value}"
                 : value;
     }

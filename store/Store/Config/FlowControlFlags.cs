@@ -9,15 +9,20 @@ static class FlowControlFlags
     public static readonly IReadOnlyList<Flag> All =
     [
         Number(
-            "client-requests-max",
+            "max-client-requests",
             "1024",
-            "Ours: requests of one client that are worked on at a time while nobody else asks; more of them queue."
+            "Maximum concurrent requests per client while no other client is active. Further requests are queued."
+                + " (StoreCluster only)"
         ),
-        Number("client-requests-shared-max", "16", "Ours: the same while other clients ask, too."),
+        Number(
+            "max-contended-client-requests",
+            "16",
+            "Maximum concurrent requests per client while other clients are active. (StoreCluster only)"
+        ),
         Duration(
             "client-io-timeout",
             "30s",
-            "Ours: time for a client to read the next part of a response, or to send a request."
+            "Timeout for a client to send a request or to read the next part of a response. (StoreCluster only)"
         ),
     ];
 
@@ -26,8 +31,8 @@ static class FlowControlFlags
         var timeout = flags["client-io-timeout"];
         return new()
         {
-            RequestsPerClient = flags["client-requests-max"].InRange(1, 1_000_000),
-            RequestsPerClientContended = flags["client-requests-shared-max"].InRange(1, 1_000_000),
+            RequestsPerClient = flags["max-client-requests"].InRange(1, 1_000_000),
+            RequestsPerClientContended = flags["max-contended-client-requests"].InRange(1, 1_000_000),
             ClientIoTimeout =
                 timeout.Duration >= TimeSpan.FromSeconds(1) && timeout.Duration <= TimeSpan.FromDays(1)
                     ? timeout.Duration

@@ -6,115 +6,162 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags that belong to no group. Most set one option, independently of all other flags.</summary>
+/// <summary>
+/// Defines the flags that do not belong to another group. Most set a single option independently of other flags.
+/// </summary>
 static class GeneralFlags
 {
     public static readonly IReadOnlyList<Flag> All =
     [
-        Number("snapshot-catchup-entries", "5000", "Entries kept in the log for slow followers.")
-            .Sets((options, flag) => options with { SnapshotCatchUpEntries = flag.InRange(0, int.MaxValue) }),
-        Number("quota-backend-bytes", "0", "Quota for live bytes; 0 is 2 GiB, negative is no quota.")
-            .Sets((options, flag) => options with { QuotaBytes = Quota(flag.Number) }),
-        Number("max-txn-ops", "128", "Operations in one transaction.")
-            .Sets((options, flag) => options with { TxnOperationsMax = flag.InRange(1, int.MaxValue) }),
-        Number("max-concurrent-streams", "10000", "Streams of one client connection.")
-            .Sets((options, flag) => options with { StreamsPerConnectionMax = StreamLimit(flag.Number) }),
-        Duration("grpc-keepalive-interval", "2h0m0s", "Silence after which the server pings a client."),
-        Duration("grpc-keepalive-timeout", "20s", "Time for a client to answer a ping."),
-        Boolean("socket-reuse-port", "false", "Set SO_REUSEPORT, so that processes can share the ports.")
-            .Sets((options, flag) => options with { ReusesPorts = flag.Boolean }),
-        Boolean("socket-reuse-address", "false", "Bind while the address is in TIME_WAIT (always so here)."),
-        Boolean("strict-reconfig-check", "true", "Refuse membership changes that would cost the quorum.")
-            .Sets((options, flag) => options with { StrictReconfigCheck = flag.Boolean }),
-        Number("max-learners", "1", "Learners allowed at a time.")
-            .Sets((options, flag) => options with { LearnersMax = flag.InRange(1, 1000) }),
+        Number(
+                "snapshot-catchup-entries",
+                "5000",
+                "Number of Raft log entries retained so that slow followers can catch up."
+            )
+            .WithApply((options, flag) => options with { SnapshotCatchUpEntries = flag.InRange(0, int.MaxValue) }),
+        Number(
+                "quota-backend-bytes",
+                "0",
+                "Storage quota in bytes, applied to live data. 0 selects the default of 2 GiB, and a negative value"
+                    + " disables the quota."
+            )
+            .WithApply((options, flag) => options with { QuotaBytes = Quota(flag.Number) }),
+        Number("max-txn-ops", "128", "Maximum number of operations in a transaction.")
+            .WithApply((options, flag) => options with { MaxTxnOperations = flag.InRange(1, int.MaxValue) }),
+        Number("max-concurrent-streams", "10000", "Maximum number of concurrent streams per client connection.")
+            .WithApply((options, flag) => options with { MaxStreamsPerConnection = StreamLimit(flag.Number) }),
+        Duration(
+            "grpc-keepalive-interval",
+            "2h0m0s",
+            "Idle time after which the server sends a keepalive ping to a client."
+        ),
+        Duration("grpc-keepalive-timeout", "20s", "Timeout for a client to respond to a keepalive ping."),
+        Boolean(
+                "socket-reuse-port",
+                "false",
+                "Set SO_REUSEPORT on listeners so that multiple processes can bind to the same port."
+            )
+            .WithApply((options, flag) => options with { ReusesPorts = flag.Boolean }),
+        Boolean(
+            "socket-reuse-address",
+            "false",
+            "Allow binding to an address in the TIME_WAIT state. This is always enabled."
+        ),
+        Boolean("strict-reconfig-check", "true", "Reject membership changes that would cause quorum loss.")
+            .WithApply((options, flag) => options with { StrictReconfigCheck = flag.Boolean }),
+        Number("max-learners", "1", "Maximum number of learners in the cluster.")
+            .WithApply((options, flag) => options with { MaxLearners = flag.InRange(1, 1000) }),
         Boolean(
                 "enable-pprof",
                 "false",
-                "Serve threads and running requests at /debug/ of the client URLs; `store debug` needs no flag."
+                "Serve diagnostics for threads and in-flight requests at /debug/ on the client URLs. `store debug`"
+                    + " works without this flag."
             )
-            .Sets((options, flag) => options with { ServesProfiles = flag.Boolean }),
-        Duration("warning-apply-duration", "100ms", "Log applies and range reads that take longer.")
-            .Sets((options, flag) => options with { SlowApply = flag.Duration }),
-        Duration("warning-unary-request-duration", "300ms", "Log requests that take longer, with their steps."),
-        Text("metrics", "basic", "'basic' or 'extensive'; histograms of requests are always there."),
+            .WithApply((options, flag) => options with { ServesProfiles = flag.Boolean }),
+        Duration(
+                "warning-apply-duration",
+                "100ms",
+                "Log a warning if applying an entry or reading a range takes longer than this duration."
+            )
+            .WithApply((options, flag) => options with { SlowApplyThreshold = flag.Duration }),
+        Duration(
+            "warning-unary-request-duration",
+            "300ms",
+            "Log a warning with a step-by-step trace for requests that take longer than this duration."
+        ),
+        Text(
+            "metrics",
+            "basic",
+            "Level of detail for metrics: 'basic' or 'extensive'. Request histograms are always exported."
+        ),
         Duration(
                 "experimental-wait-cluster-ready-timeout",
                 "5s",
-                "How long to wait for the cluster before clients are let in."
+                "Maximum time to wait for the cluster to be ready before accepting clients."
             )
-            .Sets((options, flag) => options with { ClusterReadyTimeout = flag.TimerPeriod() }),
-        Duration("watch-progress-notify-interval", "10m0s", "Interval of progress notifications to idle watchers.")
-            .Sets((options, flag) => options with { WatchProgressInterval = ProgressInterval(flag) }),
+            .WithApply((options, flag) => options with { ClusterReadyTimeout = flag.TimerPeriod() }),
+        Duration("watch-progress-notify-interval", "10m0s", "Interval between progress notifications to idle watchers.")
+            .WithApply((options, flag) => options with { WatchProgressInterval = ProgressInterval(flag) }),
         Text(
             "feature-gates",
             "",
-            "name=true,...; InitialCorruptCheck, CompactHashCheck and SetMemberLocalAddr mean something here."
+            "Comma-separated list of feature gates, each as name=true or name=false. Only InitialCorruptCheck,"
+                + " CompactHashCheck and SetMemberLocalAddr have an effect."
         ),
-        Boolean("unsafe-no-fsync", "false", "Never sync the log. A crash of the machine loses acknowledged writes.")
-            .Sets((options, flag) => options with { UnsafeNoSync = flag.Boolean }),
+        Boolean(
+                "unsafe-no-fsync",
+                "false",
+                "Disable fsync of the WAL (unsafe). A machine crash can lose acknowledged writes."
+            )
+            .WithApply((options, flag) => options with { UnsafeNoSync = flag.Boolean }),
         Boolean(
                 "force-new-cluster",
                 "false",
-                "Unsafe, for a quorum lost for good: remove all other members at the start. Take the flag away"
-                    + " again afterwards."
+                "Remove all other members at startup to recover from permanent quorum loss (unsafe). Remove this flag"
+                    + " afterward."
             )
-            .Sets((options, flag) => options with { ForceNewCluster = flag.Boolean }),
-        Text("config-file", "", "Read everything from this YAML file; other flags then do not count."),
+            .WithApply((options, flag) => options with { ForceNewCluster = flag.Boolean }),
+        Text("config-file", "", "Path to a YAML configuration file. If set, all other flags are ignored."),
         Text(
             "proxy",
             "off",
-            "The proxy of v2 (etcd 3.5).",
-            "the proxy of v2, which is gone from etcd 3.6: start a member, or a proxy of your own"
+            "Mode of the v2 proxy (etcd 3.5).",
+            "the v2 proxy was removed in etcd 3.6; run a member or a separate proxy instead"
         ),
         Boolean(
                 PeerSecurityCheck.Flag,
                 "false",
-                "Ours: allow authentication without peer certificates; only for isolated peer ports."
+                "Allow authentication to be enabled without peer certificates. Use only if the peer ports are isolated."
+                    + " (StoreCluster only)"
             )
-            .Sets((options, flag) => options with { AllowsOpenPeers = flag.Boolean }),
+            .WithApply((options, flag) => options with { AllowsUnauthenticatedPeers = flag.Boolean }),
         Text(
                 PeerUrlRewriter.Flag,
                 "",
-                "Ours: Kubernetes namespace of all members, for data that were brought there from another one."
+                "Kubernetes namespace to substitute in all peer URLs. Use this flag if the data was copied from another"
+                    + " namespace. (StoreCluster only)"
             )
-            .Sets((options, flag) => options with { PeerNamespace = flag.Text }),
+            .WithApply((options, flag) => options with { PeerNamespace = flag.Text }),
         Boolean(
             AuthRequirement.Flag,
             "false",
-            "Ours: reject clients until authentication is enabled, and reject requests to disable it."
+            "Reject clients until authentication is enabled, and reject requests to disable it. (StoreCluster only)"
         ),
         Text(
             AuthRequirement.PasswordFlag,
             "",
-            "Ours: with --require-auth, serve calls with this value in their gRPC metadata, to create the first users."
+            "Password for creating the first users when --require-auth is set. Requests that include it in their gRPC"
+                + " metadata are accepted before authentication is enabled. (StoreCluster only)"
         ),
-        Number("bcrypt-cost", "10", "Cost of password hashes (bcrypt), 4 to 31.")
-            .Sets((options, flag) => options with { BcryptCost = BcryptCost(flag) }),
-        Boolean("version", "false", "Print the versions and exit."),
-        Boolean("help", "false", "Print this text and exit."),
+        Number("bcrypt-cost", "10", "Cost factor for bcrypt password hashes, from 4 to 31.")
+            .WithApply((options, flag) => options with { BcryptCost = BcryptCost(flag) }),
+        Boolean("version", "false", "Print version information and exit."),
+        Boolean("help", "false", "Show this help and exit."),
     ];
 
-    static long Quota(long given) => given == 0 ? NodeOptions.QuotaDefaultBytes : given;
+    static long Quota(long specified) => specified == 0 ? NodeOptions.DefaultQuotaBytes : specified;
 
-    static int StreamLimit(long given) =>
-        given > 0 ? (int)Math.Min(given, int.MaxValue) : ServerOptions.StreamsPerConnectionDefault;
+    static int StreamLimit(long specified) =>
+        specified > 0 ? (int)Math.Min(specified, int.MaxValue) : ServerOptions.DefaultStreamsPerConnection;
 
-    /// <summary>As in etcd, an invalid cost selects the default.</summary>
+    /// <summary>Returns the bcrypt cost. As in etcd, an invalid cost selects the default.</summary>
     static int BcryptCost(FlagValue flag)
     {
         if (flag.Number is >= 4 and <= 31)
             return (int)flag.Number;
-        flag.Notice($"is not between 4 and 31; {flag.Default.Text} is used");
+        flag.Notice($"is not between 4 and 31; using {flag.Default.Text}");
         return (int)flag.Default.Number;
     }
 
-    /// <summary>As in etcd, zero selects the default, and a very short interval is raised.</summary>
+    /// <summary>
+    /// Returns the watch progress notification interval. As in etcd, zero selects the default, and a very short
+    /// interval is raised to the minimum.
+    /// </summary>
     static TimeSpan ProgressInterval(FlagValue flag)
     {
-        var least = TimeSpan.FromMilliseconds(100);
+        var minimum = TimeSpan.FromMilliseconds(100);
         return flag.Duration <= TimeSpan.Zero ? flag.Default.Duration
-            : flag.Duration < least ? flag.AtLeast(least)
+            : flag.Duration < minimum ? flag.AtLeast(minimum)
             : flag.TimerPeriod();
     }
 }

@@ -3,7 +3,7 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags of plain HTTP: gateway, origins, host names.</summary>
+/// <summary>Defines the HTTP flags for the JSON gateway, CORS origins and allowed host names.</summary>
 static class HttpFlags
 {
     public static readonly IReadOnlyList<Flag> All =
@@ -11,9 +11,10 @@ static class HttpFlags
         Text(
             "cors",
             "*",
-            "Origins whose pages may call over HTTP: a list, or '*'. If not given, only pages of the store's own may."
+            "Origins allowed to make cross-origin HTTP requests: a comma-separated list, or '*'. If the flag is not"
+                + " set, only same-origin requests are allowed."
         ),
-        Text("host-whitelist", "*", "Host names accepted in cleartext HTTP requests: a list, or '*'."),
+        Text("host-whitelist", "*", "Host names accepted in plaintext HTTP requests: a comma-separated list, or '*'."),
         Boolean("enable-grpc-gateway", "true", "Serve the JSON gateway at /v3/."),
     ];
 
@@ -22,8 +23,8 @@ static class HttpFlags
         {
             Gateway = flags["enable-grpc-gateway"].Boolean,
             Origins = flags["cors"].List,
-            OriginsAreGiven = flags["cors"].IsSet,
+            HasExplicitOrigins = flags["cors"].IsSet,
             Hosts = flags["host-whitelist"].List,
-            HostsAreGiven = flags["host-whitelist"].IsSet,
+            HasExplicitHosts = flags["host-whitelist"].IsSet,
         };
 }

@@ -3,25 +3,39 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>etcd's flags for comparing what members hold, under their names of today and of before.</summary>
+/// <summary>Defines the flags for corruption checks, including their deprecated etcd names.</summary>
 static class IntegrityFlags
 {
     public static readonly IReadOnlyList<Flag> All =
     [
-        Duration("corrupt-check-time", "0s", "How often the leader compares all that members hold; 0s is never."),
+        Duration(
+            "corrupt-check-time",
+            "0s",
+            "Interval at which the leader compares the data of all members to detect corruption. 0s disables the check."
+        ),
         Duration(
             "scrub-interval",
             "10m0s",
-            "Ours: pause between two background verifications of all files of this member; 0s disables them."
+            "Delay between background scrubs, which verify all of this member's files. 0s disables scrubbing."
+                + " (StoreCluster only)"
         ),
-        Size("scrub-bytes-per-second", "8MiB", "Ours: maximum read rate of that verification."),
+        Size("scrub-bytes-per-second", "8MiB", "Maximum read rate of the background scrub. (StoreCluster only)"),
         Duration(
             "compact-hash-check-time",
             "1m0s",
-            "As --corrupt-check-time, but after compactions, where the feature gate CompactHashCheck is on."
+            "Interval at which the leader compares member hashes after compactions. Requires the CompactHashCheck"
+                + " feature gate."
         ),
-        Boolean("experimental-initial-corrupt-check", "false", "Old name of the feature gate InitialCorruptCheck."),
-        Boolean("experimental-compact-hash-check-enabled", "false", "Old name of the feature gate CompactHashCheck."),
+        Boolean(
+            "experimental-initial-corrupt-check",
+            "false",
+            "Deprecated alias for the InitialCorruptCheck feature gate."
+        ),
+        Boolean(
+            "experimental-compact-hash-check-enabled",
+            "false",
+            "Deprecated alias for the CompactHashCheck feature gate."
+        ),
     ];
 
     public static IntegrityOptions Read(FlagValues flags) =>

@@ -6,21 +6,26 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags of logging.</summary>
+/// <summary>Defines the logging flags.</summary>
 static class LogFlags
 {
     const string Journal = "systemd/journal";
 
     public static readonly IReadOnlyList<Flag> All =
     [
-        Text("log-outputs", "default", "'default' (stderr), or a list of 'stderr', 'stdout' and paths of files."),
-        Text("log-level", "info", "debug, info, warn, error, panic or fatal."),
-        Text("log-format", "json", "'json' or 'console'."),
-        Boolean("enable-log-rotation", "false", "Put log files aside when they are full."),
+        Text(
+            "log-outputs",
+            "default",
+            "Log destinations: 'default' (stderr), or a comma-separated list of 'stderr', 'stdout' and file paths."
+        ),
+        Text("log-level", "info", "Log level: debug, info, warn, error, panic or fatal."),
+        Text("log-format", "json", "Log format: 'json' or 'console'."),
+        Boolean("enable-log-rotation", "false", "Rotate log files when they reach their maximum size."),
         Text(
             "log-rotation-config-json",
             "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
-            "Megabytes of a log file, days and number of those put aside (0: no limit)."
+            "Log rotation settings as JSON: maxsize in megabytes, maxage in days and maxbackups in files. A maxage or"
+                + " maxbackups of 0 means no limit."
         ),
     ];
 
@@ -31,16 +36,18 @@ static class LogFlags
             throw new ConfigurationException("--log-outputs must not be empty");
         if (outputs.Length > 1 && outputs.Contains("default"))
             throw new ConfigurationException(
-                "--log-outputs: 'default' stands alone; name stderr or stdout beside files"
+                "--log-outputs: 'default' cannot be combined with other outputs; use stderr or stdout instead"
             );
         if (outputs.Contains(Journal))
         {
-            flags.Notice($"--log-outputs {Journal}: lines go to standard error, from where systemd takes them");
+            flags.Notice(
+                $"--log-outputs {Journal}: logs are written to standard error, which systemd forwards to the journal"
+            );
             outputs = [.. outputs.Select(output => output == Journal ? "stderr" : output).Distinct()];
         }
         var rotates = flags["enable-log-rotation"].Boolean;
         if (rotates && !outputs.Any(LogOptions.IsFile))
-            throw new ConfigurationException("--enable-log-rotation needs a file in --log-outputs");
+            throw new ConfigurationException("--enable-log-rotation requires a file in --log-outputs");
         return new()
         {
             Level = Level(flags["log-level"].Text),
@@ -63,8 +70,11 @@ static class LogFlags
             ),
         };
 
-    /// <summary>etcd's JSON: maxsize in MiB (0 is 100), maxage in days and maxbackups in files (0 is no limit),
-    /// localtime, compress.</summary>
+    /// <summary>
+    /// Parses etcd's log rotation JSON, which has the fields maxsize, maxage, maxbackups, localtime and compress.
+    /// maxsize is in MiB, and 0 selects 100 MiB. maxage is in days and maxbackups is a number of files. For both, 0
+    /// means no limit.
+    /// </summary>
     static LogRotation Rotation(string json)
     {
         try
@@ -78,9 +88,9 @@ static class LogFlags
             bool Flag(string name) => fields.TryGetProperty(name, out var value) && value.GetBoolean();
             return new()
             {
-                BytesMax = (Number("maxsize") is > 0 and var size ? size : 100L) << 20,
-                AgeMax = TimeSpan.FromDays(Number("maxage")),
-                FilesMax = Number("maxbackups"),
+                MaxBytes = (Number("maxsize") is > 0 and var size ? size : 100L) << 20,
+                MaxAge = TimeSpan.FromDays(Number("maxage")),
+                MaxFiles = Number("maxbackups"),
                 LocalTime = Flag("localtime"),
                 Compress = Flag("compress"),
             };
@@ -88,7 +98,7 @@ static class LogFlags
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or FormatException)
         {
             throw new ConfigurationException(
-                $"--log-rotation-config-json is not such JSON as {{\"maxsize\": 100, \"maxage\": 0,"
+                $"--log-rotation-config-json must be a JSON object such as {{\"maxsize\": 100, \"maxage\": 0,"
                     + $" \"maxbackups\": 0}}: {exception.Message}"
             );
         }

@@ -5,29 +5,33 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags that limit the member's memory.</summary>
+/// <summary>Defines the flags that limit the member's memory use.</summary>
 static class MemoryFlags
 {
     const string Budget = "memory-budget";
 
-    /// <summary>Two such requests and an append's other entries fit into one frame between members. etcd takes more,
-    /// but advises against more than 10 MiB.</summary>
-    const int RequestBytesLimit = FrameBuffer.FrameBytesMax / 2;
+    /// <summary>
+    /// The upper bound for --max-request-bytes. It ensures that one peer frame can carry an AppendEntries message with
+    /// two requests of this size in addition to its other entries. etcd accepts larger values but recommends at most 10
+    /// MiB.
+    /// </summary>
+    const int RequestBytesLimit = FrameBuffer.MaxFrameBytes / 2;
 
     public static readonly IReadOnlyList<Flag> All =
     [
-        Number("max-request-bytes", "1572864", "Bytes of one request."),
+        Number("max-request-bytes", "1572864", "Maximum size of a client request in bytes."),
         Size(
             Budget,
             "0",
-            "Ours: memory for the whole process, such as 1GiB, and at least 256MiB. 0 is the container's limit,"
-                + " or the machine's memory where there is none."
+            "Memory budget for the entire process, such as 1GiB. The minimum is 256MiB. 0 uses the container's memory"
+                + " limit, or the machine's memory if there is no limit. (StoreCluster only)"
         ),
         Number(
-            "read-response-bytes-max",
+            "max-read-response-bytes",
             "0",
-            "Ours: memory for the large answers of one client; more of them queue, and a command whose answer"
-                + " takes more is refused. 0 is about 2 % of --memory-budget, 128 MiB at most."
+            "Maximum memory for one client's large responses. Further responses are queued. If a single response"
+                + " exceeds the limit, its request is rejected. 0 selects about 2% of --memory-budget, up to 128 MiB."
+                + " (StoreCluster only)"
         ),
     ];
 
@@ -35,19 +39,19 @@ static class MemoryFlags
 
     internal static MemoryBudget Read(FlagValues flags, MemoryBudget available)
     {
-        var least = FlagSyntax.Size(MemoryBudget.LeastBytes);
-        if (available.Bytes < MemoryBudget.LeastBytes)
+        var minimum = FlagSyntax.Size(MemoryBudget.MinBytes);
+        if (available.Bytes < MemoryBudget.MinBytes)
             throw new ConfigurationException(
-                $"the memory limit of {available.Bytes >> 20}MiB is below the minimum of {least}; raise the"
+                $"the memory limit of {available.Bytes >> 20}MiB is below the minimum of {minimum}; raise the"
                     + " container's memory limit"
             );
         var bytes = flags[Budget].Size;
-        if (bytes is not 0 and < MemoryBudget.LeastBytes)
-            throw new ConfigurationException($"--{Budget} must be at least {least}, not {flags[Budget].Text}");
+        if (bytes is not 0 and < MemoryBudget.MinBytes)
+            throw new ConfigurationException($"--{Budget} must be at least {minimum}, not {flags[Budget].Text}");
         if (bytes > available.Bytes)
             throw new ConfigurationException(
-                $"--{Budget} {flags[Budget].Text} is more than this process may use ({available.Bytes >> 20}MiB);"
-                    + " lower it, or raise the container's memory limit"
+                $"--{Budget} {flags[Budget].Text} exceeds the memory available to this process"
+                    + $" ({available.Bytes >> 20}MiB); lower it or raise the container's memory limit"
             );
         return bytes == 0 ? available : new(bytes);
     }
@@ -56,20 +60,25 @@ static class MemoryFlags
     {
         var flag = flags["max-request-bytes"];
         if (flag.Number <= RequestBytesLimit)
-            return Fitting(flag.InRange(1, RequestBytesLimit), memory);
-        flag.Notice($"is lowered to {RequestBytesLimit}, the most that there is");
-        return Fitting(RequestBytesLimit, memory);
+            return RequireWithinBudget(flag.InRange(1, RequestBytesLimit), memory);
+        flag.Notice($"was lowered to the maximum of {RequestBytesLimit}");
+        return RequireWithinBudget(RequestBytesLimit, memory);
     }
 
-    static int Fitting(int requestBytesMax, MemoryBudget memory) =>
-        requestBytesMax <= memory.RequestBytes
-            ? requestBytesMax
+    static int RequireWithinBudget(int maxRequestBytes, MemoryBudget memory) =>
+        maxRequestBytes <= memory.RequestBytes
+            ? maxRequestBytes
             : throw new ConfigurationException(
-                $"--max-request-bytes {requestBytesMax} is too large for {memory.Bytes >> 20}MiB of memory; lower it"
+                $"--max-request-bytes {maxRequestBytes} is too large for {memory.Bytes >> 20}MiB of memory; lower it"
                     + $" to {memory.RequestBytes}, or raise the memory limit"
             );
 
-    /// <summary>Less than one large request would refuse what every client may do.</summary>
+    /// <summary>
+    /// Returns the response memory limit. An explicit limit is raised to at least 1 MiB, because a limit below the size
+    /// of one large request would reject ordinary requests.
+    /// </summary>
     public static long ResponseBytes(FlagValues flags, MemoryBudget memory) =>
-        flags["read-response-bytes-max"].Number is var given and not 0 ? Math.Max(given, 1 << 20) : memory.Answers;
+        flags["max-read-response-bytes"].Number is var specified and not 0
+            ? Math.Max(specified, 1 << 20)
+            : memory.ResponsesPerClient;
 }

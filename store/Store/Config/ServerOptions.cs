@@ -14,44 +14,53 @@ using Store.Telemetry.Tracing;
 
 namespace Store.Config;
 
-/// <summary>Everything that one member is told at its start. Urls are checked: absolute, http or https, with a
-/// port.</summary>
+/// <summary>
+/// Contains the complete startup configuration of a member. All URLs have been validated: they are absolute, use http
+/// or https, and include a port.
+/// </summary>
 public sealed record ServerOptions : NodeOptions
 {
     public required ImmutableArray<Uri> ListenClientUrls { get; init; }
     public required ImmutableArray<Uri> ListenPeerUrls { get; init; }
 
-    /// <summary>Where there are any, plain HTTP is served there alone, and gRPC on the client urls alone.</summary>
+    /// <summary>The URLs dedicated to HTTP requests. If any are set, the client URLs serve only gRPC.</summary>
     public ImmutableArray<Uri> ListenClientHttpUrls { get; init; } = [];
     public ImmutableArray<Uri> ListenMetricsUrls { get; init; } = [];
     public TlsOptions ClientTls { get; init; } = new() { FlagPrefix = "" };
     public TlsOptions PeerTls { get; init; } = new() { FlagPrefix = "peer-" };
 
-    /// <summary>Null without --require-auth.</summary>
+    /// <summary>The authentication requirement, or <c>null</c> if --require-auth is not set.</summary>
     public AuthRequirement? AuthRequirement { get; init; }
 
-    /// <summary>See <see cref="PeerSecurityCheck"/>.</summary>
-    public bool AllowsOpenPeers { get; init; }
+    /// <summary>
+    /// Whether authentication may be enabled without peer certificates. See <see cref="PeerSecurityCheck"/>.
+    /// </summary>
+    public bool AllowsUnauthenticatedPeers { get; init; }
 
-    /// <summary>What is advertised where the flags say localhost; null: nowhere.</summary>
+    /// <summary>The detected address that is advertised instead of localhost, or <c>null</c> if none is used.</summary>
     public IPAddress? DefaultHost { get; init; }
 
-    /// <summary>Connections to other members come from here; null: the system chooses.</summary>
+    /// <summary>The source address for peer connections, or <c>null</c> to let the operating system choose.</summary>
     public IPAddress? PeerLocalAddress { get; init; }
 
-    /// <summary>Other processes may listen on the same ports.</summary>
+    /// <summary>Whether other processes may listen on the same ports (SO_REUSEPORT).</summary>
     public bool ReusesPorts { get; init; }
 
-    /// <summary>When there is one, <see cref="InitialCluster"/> names this member alone until the others are
-    /// found.</summary>
+    /// <summary>
+    /// The discovery settings, or <c>null</c> if discovery is not used. With discovery, <see cref="InitialCluster"/>
+    /// contains only this member until the other members are found.
+    /// </summary>
     public DiscoveryOptions? Discovery { get; init; }
 
-    /// <summary>More than honest clients have. An answer that is not taken is one, too, and takes some
-    /// kilobytes.</summary>
-    public const int StreamsPerConnectionDefault = 10_000;
-    public int StreamsPerConnectionMax { get; init; } = StreamsPerConnectionDefault;
+    /// <summary>
+    /// The default maximum number of streams per connection, which is more than well-behaved clients need. A limit is
+    /// necessary because each response that a client has not read keeps a stream open and uses a few kilobytes of
+    /// memory.
+    /// </summary>
+    public const int DefaultStreamsPerConnection = 10_000;
+    public int MaxStreamsPerConnection { get; init; } = DefaultStreamsPerConnection;
 
-    /// <summary>Infinite: no pings.</summary>
+    /// <summary>The interval between keepalive pings. An infinite value disables pings.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromHours(2);
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
     public TimeSpan WatchProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
@@ -60,25 +69,25 @@ public sealed record ServerOptions : NodeOptions
 
     public SlowLogOptions Warnings { get; init; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300));
 
-    /// <summary>Null: none.</summary>
+    /// <summary>The tracing settings, or <c>null</c> if tracing is disabled.</summary>
     public TraceOptions? Traces { get; init; }
     public HttpOptions Http { get; init; } = new();
 
-    /// <summary>Serve <see cref="DebugPages"/> to clients.</summary>
+    /// <summary>Whether <see cref="DebugPages"/> are served on the client URLs.</summary>
     public bool ServesProfiles { get; init; }
     internal AuthTokenOptions AuthTokens { get; init; } = new();
     public int BcryptCost { get; init; } = 10;
 
     public LogOptions Log { get; init; } = new();
 
-    /// <summary>Null: none.</summary>
+    /// <summary>The audit log settings, or <c>null</c> if audit logging is disabled.</summary>
     public AuditOptions? Audit { get; init; }
 
-    /// <summary>What was found odd while the flags were read; one line each.</summary>
+    /// <summary>The one-line warnings produced while parsing the flags.</summary>
     public ImmutableArray<string> Notices { get; init; } = [];
     public TimeSpan ClusterReadyTimeout { get; init; } = TimeSpan.FromSeconds(5);
     public FlowControlOptions FlowControl { get; init; } = new();
 
-    /// <summary>Room for a request of the largest size and what wraps it.</summary>
-    public int MessageBytesMax => RequestBytesMax + 512 * 1024;
+    /// <summary>The maximum gRPC message size, which covers the largest request plus its encoding overhead.</summary>
+    public int MaxMessageBytes => MaxRequestBytes + 512 * 1024;
 }

@@ -6,7 +6,7 @@ namespace Store.Config;
 /// <summary>Validates the flags and converts them to <see cref="ServerOptions"/>.</summary>
 static class ServerOptionsReader
 {
-    static readonly TimeSpan ShortestPing = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan MinPingInterval = TimeSpan.FromSeconds(1);
 
     public static ServerOptions Read(FlagValues flags)
     {
@@ -17,7 +17,7 @@ static class ServerOptionsReader
         options = ReadGroups(options, flags);
         RequireV2Stage(flags);
         if (flags["enable-v2"].Boolean || flags["experimental-enable-v2v3"].Text.Length > 0)
-            flags.Notice("--enable-v2: there is no v2 API here, and /v2/ answers 404; clients need the v3 API");
+            flags.Notice("--enable-v2: the v2 API is not supported and /v2/ returns 404; clients must use the v3 API");
         return options with { Notices = [.. flags.Notices] };
     }
 
@@ -33,11 +33,11 @@ static class ServerOptionsReader
             AutoCompactionPeriod = period,
             AutoCompactionRevisions = revisions,
             Memory = memory,
-            RequestBytesMax = MemoryFlags.RequestBytes(flags, memory),
-            ReadResponseBytesMax = MemoryFlags.ResponseBytes(flags, memory),
+            MaxRequestBytes = MemoryFlags.RequestBytes(flags, memory),
+            MaxReadResponseBytes = MemoryFlags.ResponseBytes(flags, memory),
             FlowControl = FlowControlFlags.Read(flags),
             KeepAliveInterval = PingInterval(flags["grpc-keepalive-interval"], flags["grpc-keepalive-timeout"]),
-            KeepAliveTimeout = flags["grpc-keepalive-timeout"].AtLeast(ShortestPing),
+            KeepAliveTimeout = flags["grpc-keepalive-timeout"].AtLeast(MinPingInterval),
             FeatureGates = FeatureGates.All(flags),
             Integrity = IntegrityFlags.Read(flags),
             Http = HttpFlags.Read(flags),
@@ -52,22 +52,27 @@ static class ServerOptionsReader
         };
     }
 
-    /// <summary>As in etcd, zero for either flag disables pings.</summary>
+    /// <summary>
+    /// Returns the keepalive ping interval. As in etcd, pings are disabled if either the interval or the timeout is
+    /// zero.
+    /// </summary>
     static TimeSpan PingInterval(FlagValue interval, FlagValue timeout) =>
         interval.Duration <= TimeSpan.Zero || timeout.Duration <= TimeSpan.Zero
             ? Timeout.InfiniteTimeSpan
-            : interval.AtLeast(ShortestPing);
+            : interval.AtLeast(MinPingInterval);
 
-    /// <summary>The stage changes nothing, but "not-yet" asks for the v2 store, which etcd has rejected since 3.6. As
-    /// there, the value in a configuration file is not checked.</summary>
+    /// <summary>
+    /// Validates --v2-deprecation, which otherwise has no effect. The value "not-yet" is rejected, as in etcd 3.6 and
+    /// later, because it requires the v2 store. As in etcd, a value from a configuration file is not validated.
+    /// </summary>
     static void RequireV2Stage(FlagValues flags)
     {
         string[] stages = ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"];
         var stage = flags["v2-deprecation"].Text;
         if (!flags.FromFile && !stages.Contains(stage, StringComparer.Ordinal))
             throw new ConfigurationException(
-                $"invalid value \"{stage}\" for flag -v2-deprecation: there is no v2 store; remove the flag, or use"
-                    + $" one of {string.Join(", ", stages)}"
+                $"invalid value \"{stage}\" for flag -v2-deprecation: the v2 store is not supported; remove the flag or"
+                    + $" use one of {string.Join(", ", stages)}"
             );
     }
 }

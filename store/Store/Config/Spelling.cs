@@ -4,14 +4,14 @@ namespace Store.Config;
 static class Spelling
 {
     /// <summary>Returns the known name with the smallest edit distance, or null if none is close enough.</summary>
-    public static string? Nearest(string name, IEnumerable<string> known, int editsMax)
+    public static string? Nearest(string name, IEnumerable<string> known, int maxEdits)
     {
-        var (nearest, edits) = known.Select(one => (one, Edits(name, one))).MinBy(pair => pair.Item2);
-        return edits <= editsMax ? nearest : null;
+        var (nearest, edits) = known.Select(one => (one, EditDistance(name, one))).MinBy(pair => pair.Item2);
+        return edits <= maxEdits ? nearest : null;
     }
 
-    /// <summary>Levenshtein's distance.</summary>
-    static int Edits(string a, string b)
+    /// <summary>Computes the Levenshtein distance between two strings.</summary>
+    static int EditDistance(string a, string b)
     {
         var row = Enumerable.Range(0, b.Length + 1).ToArray();
         for (var i = 1; i <= a.Length; i++)

@@ -7,47 +7,69 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags for TLS, for clients and, with "peer-" in front, for peers.</summary>
+/// <summary>Defines the TLS flags for client connections and, with the "peer-" prefix, for peer connections.</summary>
 static class TlsFlags
 {
-    /// <summary>etcd has it in `--config-file` alone.</summary>
+    /// <summary>
+    /// The flag for allowed client common names. etcd supports this setting only in <c>--config-file</c>.
+    /// </summary>
     public const string ClientNames = "client-cert-allowed-cn";
 
     public static readonly IReadOnlyList<Flag> All =
     [
-        Text("cert-file", "", "Certificate of this member for clients; PEM, read anew for every handshake."),
-        Text("key-file", "", "Key of --cert-file."),
+        Text("cert-file", "", "Server certificate (PEM) for client connections. Reloaded on every handshake."),
+        Text("key-file", "", "Private key for --cert-file."),
         Text(
             "client-cert-file",
             "",
-            "Certificate for connections to client ports; must be readable with --client-key-file."
+            "Client certificate for outgoing connections to client ports. Requires --client-key-file."
         ),
-        Text("client-key-file", "", "Key of --client-cert-file."),
-        Boolean("client-cert-auth", "false", "Require certificates of clients."),
-        Text("client-crl-file", "", "Revoked client certificates."),
-        Text(ClientNames, "", "Ours: common names, one of which client certificates must carry: a,b,..."),
-        Text("client-cert-allowed-hostname", "", "Host names, one of which client certificates must carry: a,b,..."),
-        Text("trusted-ca-file", "", "Authorities of client certificates; client certificates are then required."),
-        Boolean("auto-tls", "false", "Serve clients with a certificate made here when none is given."),
-        Text("peer-cert-file", "", "Certificate for peers."),
-        Text("peer-key-file", "", "Key for peers."),
-        Text("peer-client-cert-file", "", "Certificate for outgoing peer connections."),
-        Text("peer-client-key-file", "", "Key for outgoing peer connections."),
-        Boolean("peer-client-cert-auth", "false", "Require certificates of peers."),
-        Text("peer-trusted-ca-file", "", "Authorities of peer certificates; certificates of peers are then required."),
-        Text("peer-cert-allowed-cn", "", "Common names, one of which peer certificates must carry: a,b,..."),
-        Text("peer-cert-allowed-hostname", "", "Host names, one of which peer certificates must carry: a,b,..."),
-        Boolean("peer-auto-tls", "false", "Talk to peers with a certificate made here when none is given."),
-        Number("self-signed-cert-validity", "1", "Years of certificates made here."),
-        Text("peer-crl-file", "", "Revoked peer certificates."),
+        Text("client-key-file", "", "Private key for --client-cert-file."),
+        Boolean("client-cert-auth", "false", "Require clients to authenticate with a certificate."),
+        Text("client-crl-file", "", "Certificate revocation list for client certificates."),
+        Text(
+            ClientNames,
+            "",
+            "Comma-separated list of allowed common names in client certificates. (StoreCluster only)"
+        ),
+        Text("client-cert-allowed-hostname", "", "Comma-separated list of allowed host names in client certificates."),
+        Text(
+            "trusted-ca-file",
+            "",
+            "CA bundle used to verify client certificates. If set, client certificates are required."
+        ),
+        Boolean(
+            "auto-tls",
+            "false",
+            "Serve clients with a generated self-signed certificate if --cert-file is not set."
+        ),
+        Text("peer-cert-file", "", "Certificate for peer connections."),
+        Text("peer-key-file", "", "Private key for --peer-cert-file."),
+        Text("peer-client-cert-file", "", "Client certificate for outgoing peer connections."),
+        Text("peer-client-key-file", "", "Private key for --peer-client-cert-file."),
+        Boolean("peer-client-cert-auth", "false", "Require peers to authenticate with a certificate."),
+        Text(
+            "peer-trusted-ca-file",
+            "",
+            "CA bundle used to verify peer certificates. If set, peer certificates are required."
+        ),
+        Text("peer-cert-allowed-cn", "", "Comma-separated list of allowed common names in peer certificates."),
+        Text("peer-cert-allowed-hostname", "", "Comma-separated list of allowed host names in peer certificates."),
+        Boolean(
+            "peer-auto-tls",
+            "false",
+            "Use a generated self-signed certificate for peer connections if --peer-cert-file is not set."
+        ),
+        Number("self-signed-cert-validity", "1", "Validity period of generated self-signed certificates, in years."),
+        Text("peer-crl-file", "", "Certificate revocation list for peer certificates."),
         Boolean(
             "peer-skip-client-san-verification",
             "false",
-            "Let peers come from addresses that their certificates do not name."
+            "Accept peer connections from addresses that are not listed in the peer certificate's SANs."
         ),
-        Text("cipher-suites", "", "Cipher suites of TLS 1.2, by IANA's names: a,b,..."),
-        Text("tls-min-version", "TLS1.2", "Lowest TLS version."),
-        Text("tls-max-version", "", "Highest TLS version."),
+        Text("cipher-suites", "", "Comma-separated list of allowed TLS 1.2 cipher suites, by IANA name."),
+        Text("tls-min-version", "TLS1.2", "Minimum TLS version."),
+        Text("tls-max-version", "", "Maximum TLS version."),
     ];
 
     public static TlsOptions Clients(FlagValues flags) => Read(flags, prefix: "", side: "client-");
@@ -58,7 +80,7 @@ static class TlsFlags
             SkipClientSanVerification = flags["peer-skip-client-san-verification"].Boolean,
         };
 
-    /// <summary>Every https URL of a listener needs a certificate.</summary>
+    /// <summary>Verifies that a certificate is configured if any listen URL uses TLS.</summary>
     public static void Require(TlsOptions tls, IEnumerable<Uri> urls, string kind)
     {
         if (!tls.IsConfigured && urls.FirstOrDefault(url => url.Scheme is "https" or "unixs") is { } url)
@@ -68,7 +90,11 @@ static class TlsFlags
             );
     }
 
-    /// <param name="side">The prefix of those flags that have one for clients, too.</param>
+    /// <summary>Reads the TLS flags for either client or peer connections.</summary>
+    /// <param name="side">
+    /// Either "client-" or "peer-". This prefix is used for the flags whose client variant is also prefixed, such as
+    /// --client-cert-allowed-hostname.
+    /// </param>
     static TlsOptions Read(FlagValues flags, string prefix, string side)
     {
         var (cert, key) = Pair(flags, prefix + "cert-file", prefix + "key-file");
@@ -77,7 +103,7 @@ static class TlsFlags
         var years = flags["self-signed-cert-validity"].InRange(1, 100);
         var (names, hosts) = (side + "cert-allowed-cn", side + "cert-allowed-hostname");
         if (flags[names].List.Length > 0 && flags[hosts].List.Length > 0)
-            throw new ConfigurationException($"--{names} and --{hosts} are mutually exclusive; give one of them");
+            throw new ConfigurationException($"--{names} and --{hosts} are mutually exclusive; specify only one");
         return new()
         {
             FlagPrefix = prefix,
@@ -85,7 +111,7 @@ static class TlsFlags
             KeyFile = key,
             DialCertFile = dialCert,
             DialKeyFile = dialKey,
-            TrustedCaFile = flags[prefix + "trusted-ca-file"].Text,
+            TrustedCAFile = flags[prefix + "trusted-ca-file"].Text,
             CrlFile = flags[side + "crl-file"].Text,
             ClientCertAuth = flags[prefix + "client-cert-auth"].Boolean,
             SelfSigned = flags[prefix + "auto-tls"].Boolean && cert.Length == 0,
@@ -121,7 +147,7 @@ static class TlsFlags
         ImmutableArray<TlsCipherSuite> suites = [.. flags["cipher-suites"].List.Select(Suite)];
         if (min == SslProtocols.Tls13 && suites.Length > 0)
             throw new ConfigurationException("cipher suites cannot be configured when only TLS1.3 is enabled");
-        // The list is for TLS 1.2, as it is for Go: the suites of 1.3 are always there.
+        // As in Go, --cipher-suites applies only to TLS 1.2. The TLS 1.3 suites are always enabled.
         if (suites.Length > 0 && max == SslProtocols.Tls13)
             suites =
             [
@@ -133,10 +159,10 @@ static class TlsFlags
         return (min | max, [.. suites.Distinct()]);
     }
 
-    static SslProtocols Version(FlagValues flags, string flag, SslProtocols otherwise) =>
+    static SslProtocols Version(FlagValues flags, string flag, SslProtocols defaultVersion) =>
         flags[flag].Text switch
         {
-            "" => otherwise,
+            "" => defaultVersion,
             "TLS1.2" => SslProtocols.Tls12,
             "TLS1.3" => SslProtocols.Tls13,
             var other => throw new ConfigurationException(
@@ -144,7 +170,9 @@ static class TlsFlags
             ),
         };
 
-    /// <summary>IANA's names, and Go's older ones for two of them.</summary>
+    /// <summary>
+    /// Parses a cipher suite by its IANA name. Also accepts Go's legacy names for the two ChaCha20-Poly1305 suites.
+    /// </summary>
     static TlsCipherSuite Suite(string name)
     {
         var full = name is "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305" or "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"

@@ -4,19 +4,23 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>The flags of traces.</summary>
+/// <summary>Defines the distributed tracing flags.</summary>
 static class TraceFlags
 {
     public static readonly IReadOnlyList<Flag> All =
     [
-        Boolean("enable-distributed-tracing", "false", "Send traces over OTLP."),
-        Text("distributed-tracing-address", "localhost:4317", "Host and port of the collector."),
-        Text("distributed-tracing-service-name", "etcd", "Service name in traces."),
-        Text("distributed-tracing-instance-id", "", "Instance id in traces."),
-        Number("distributed-tracing-sampling-rate", "0", "Traces of a million calls that bring none."),
+        Boolean("enable-distributed-tracing", "false", "Export traces over OTLP."),
+        Text("distributed-tracing-address", "localhost:4317", "Host and port of the OTLP collector."),
+        Text("distributed-tracing-service-name", "etcd", "Service name reported in traces."),
+        Text("distributed-tracing-instance-id", "", "Service instance ID reported in traces."),
+        Number(
+            "distributed-tracing-sampling-rate",
+            "0",
+            "Number of requests to sample per million. Applies only to requests without a parent trace."
+        ),
     ];
 
-    /// <summary>Null: none.</summary>
+    /// <summary>Returns the tracing options, or <c>null</c> if tracing is disabled.</summary>
     public static TraceOptions? Read(FlagValues flags)
     {
         if (!flags["enable-distributed-tracing"].Boolean)

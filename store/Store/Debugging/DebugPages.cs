@@ -9,13 +9,12 @@ using Store.Telemetry.Logging;
 namespace Store.Debugging;
 
 /// <summary>
-/// What a member tells of itself while it runs, under etcd's paths: /debug/vars, and with --enable-pprof /debug/pprof/.
-/// `store debug` reads the same over a socket in the
-/// data directory.
+/// Serves a running member's diagnostics at etcd's paths: /debug/vars and, with --enable-pprof, /debug/pprof/. <c>store
+/// debug</c> reads the same pages over a socket in the data directory.
 /// </summary>
 sealed class DebugPages(RunningRequests running, INode loop)
 {
-    const string Folder = "/debug/pprof/";
+    const string PprofPrefix = "/debug/pprof/";
     const string Requests = "/debug/requests";
 
     const string Variables = "/debug/vars";
@@ -30,36 +29,36 @@ sealed class DebugPages(RunningRequests running, INode loop)
                     ExpvarWriter.Write(loop)
                 )
             ),
-            Page(Requests, RequestsNow),
-            Page(Folder[..^1], () => Contents),
-            Page(Folder, () => Contents),
-            Page(Folder + "cmdline", () => string.Join('\0', RedactedArguments.All)),
-            Page(Folder + "threads", ThreadList.Write),
-            // Scripts request Go's name for it.
-            Page(Folder + "goroutine", ThreadList.Write),
+            Page(Requests, FormatRequests),
+            Page(PprofPrefix[..^1], () => Contents),
+            Page(PprofPrefix, () => Contents),
+            Page(PprofPrefix + "cmdline", () => string.Join('\0', RedactedArguments.All)),
+            Page(PprofPrefix + "threads", ThreadList.Write),
+            // Serve the thread list under the name "goroutine" as well, because existing etcd scripts request that
+            // path.
+            Page(PprofPrefix + "goroutine", ThreadList.Write),
         ];
 
     static string Contents =>
         $"""
-            {Requests}                         requests that are running now
-            {Folder}threads                   threads, and what each waits for
-            {Folder}cmdline                   the command line
-            {Variables}                             memory, consensus
+            {Requests}                         in-flight requests
+            {PprofPrefix}threads                   threads and what each is waiting for
+            {PprofPrefix}cmdline                   the command line
+            {Variables}                             memory and Raft statistics
 
             """;
 
-    /// <summary>A table, the oldest first.</summary>
-    internal string RequestsNow()
+    /// <summary>Returns a table of the in-flight requests, oldest first.</summary>
+    internal string FormatRequests()
     {
         var diskWait = loop.Timings.DiskWait;
-        var requests = running.Now(request => RequestSteps.Now(request, loop.Timings));
+        var requests = running.GetSnapshot(request => RequestSteps.GetCurrentStep(request, loop.Timings));
         var text = new StringBuilder();
-        var more = requests.Count == RunningRequests.ListedMax ? " or more" : "";
-        text.Append($"Requests that are running: {requests.Count}{more}");
+        var more = requests.Count == RunningRequests.MaxListedRequests ? " or more" : "";
+        text.Append($"In-flight requests: {requests.Count}{more}");
         text.Append(
             diskWait > TimeSpan.Zero
-                ? "; a write to this member's log has been on its way to the disk for"
-                    + $" {GoDuration.Format(diskWait)}\n"
+                ? $"; a WAL write on this member has been waiting for the disk for {GoDuration.Format(diskWait)}\n"
                 : "\n"
         );
         if (requests.Count > 0)

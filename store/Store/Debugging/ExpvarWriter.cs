@@ -4,7 +4,9 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Debugging;
 
-/// <summary>The body of /debug/vars: Go's expvar as etcd fills it, with .NET's numbers under Go's names.</summary>
+/// <summary>
+/// Writes the body of /debug/vars in the Go expvar format that etcd uses, reporting .NET statistics under Go's names.
+/// </summary>
 static class ExpvarWriter
 {
     public static string Write(INode node) =>

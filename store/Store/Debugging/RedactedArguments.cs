@@ -1,12 +1,12 @@
 namespace Store.Debugging;
 
-/// <summary>The command line of this process, with passwords redacted.</summary>
+/// <summary>Provides the command line of this process with passwords redacted.</summary>
 static class RedactedArguments
 {
-    public static IReadOnlyList<string> All { get; } = [.. Hide(Environment.GetCommandLineArgs())];
+    public static IReadOnlyList<string> All { get; } = [.. Redact(Environment.GetCommandLineArgs())];
 
-    /// <summary>The value stands in the flag itself, or is the next argument.</summary>
-    internal static IEnumerable<string> Hide(IEnumerable<string> arguments)
+    /// <summary>Redacts passwords in both the "--flag=value" and the "--flag value" form.</summary>
+    internal static IEnumerable<string> Redact(IEnumerable<string> arguments)
     {
         var isSecret = false;
         foreach (var argument in arguments)

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace Store.Discovery;
 
-/// <summary>How the members of a new cluster find each other.</summary>
+/// <summary>Specifies how the members of a new cluster discover each other.</summary>
 public abstract record DiscoveryOptions
 {
     DiscoveryOptions() { }
 
-    /// <summary>Through keys in another etcd (v3 discovery).</summary>
+    /// <summary>Configures v3 discovery, which uses keys in another etcd cluster.</summary>
     public sealed record Service(
         ImmutableArray<Uri> Endpoints,
         string Token,
@@ -17,7 +17,7 @@ public abstract record DiscoveryOptions
         DiscoveryTlsOptions Tls
     ) : DiscoveryOptions;
 
-    /// <summary>Through SRV records.</summary>
-    /// <param name="ServiceName">Stands behind "etcd-server" in the record's name; may be empty.</param>
+    /// <summary>Configures discovery through DNS SRV records.</summary>
+    /// <param name="ServiceName">The suffix appended to "etcd-server" in the record name. May be empty.</param>
     public sealed record Srv(string Domain, string ServiceName) : DiscoveryOptions;
 }

@@ -12,12 +12,14 @@ using Store.Raft;
 namespace Store.Discovery;
 
 /// <summary>
-/// etcd's v3 discovery: another etcd, or store, keeps the list. An operator has put the size under
-/// "/_etcd/registry/TOKEN/_config/size"; each member puts itself under ".../members/ID" as "name=url", and the first
-/// ones by create revision are the cluster.
+/// Implements etcd's v3 discovery, in which another etcd or StoreCluster cluster stores the member list. An
+/// administrator writes the cluster size to "/_etcd/registry/TOKEN/_config/size". Each member registers itself at
+/// ".../members/ID" as "name=url", and the members with the lowest create revisions make up the cluster.
 /// </summary>
-/// <remarks>Members look once a second rather than watch: it is a matter of seconds, once in a cluster's life, and a
-/// look needs no state that could be lost.</remarks>
+/// <remarks>
+/// Members poll once per second instead of watching. Discovery takes seconds and happens once per cluster, and polling
+/// has no state that could be lost.
+/// </remarks>
 sealed class DiscoveryService(
     DiscoveryOptions.Service options,
     InitialMember self,
@@ -30,8 +32,8 @@ sealed class DiscoveryService(
 
     readonly string registry = $"/_etcd/registry/{options.Token}";
 
-    /// <summary>Returns when all members have registered.</summary>
-    /// <exception cref="BootException">The token is not there, or its cluster is full.</exception>
+    /// <summary>Registers this member, waits until all members have registered, and returns them.</summary>
+    /// <exception cref="BootException">The token does not exist, or its cluster is full.</exception>
     public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)
     {
         var lastError = "";
@@ -53,7 +55,7 @@ sealed class DiscoveryService(
         }
     }
 
-    /// <summary>Null while some are missing.</summary>
+    /// <summary>Polls the registry once. Returns the members, or <c>null</c> if some have not registered yet.</summary>
     async Task<ImmutableArray<InitialMember>?> PollAsync(Uri endpoint, CancellationToken cancellationToken)
     {
         using var channel = GrpcChannel.ForAddress(
@@ -69,8 +71,8 @@ sealed class DiscoveryService(
         var position = registered.FindIndex(member => member.Key == key);
         if (position < 0 && registered.Count >= size)
             throw new BootException(
-                $"discovery: cluster is full: {size} members have come to the token {options.Token} before;"
-                    + " take a new token, or join with --initial-cluster-state=existing"
+                $"discovery: cluster is full: {size} members have already registered with the token {options.Token};"
+                    + $" use a new token, or join with --initial-cluster-state=existing"
             );
         if (position < 0)
         {
@@ -81,10 +83,10 @@ sealed class DiscoveryService(
             position = registered.FindIndex(member => member.Key == key);
         }
 
-        // Several may register for the last position at once: the create revision tells who was first.
+        // Several members may register for the last slot concurrently. The create revision determines the winner.
         if (position >= size)
             throw new BootException(
-                $"discovery: cluster is full: the last place of the token {options.Token} went to another member"
+                $"discovery: cluster is full: another member took the last slot for the token {options.Token}"
             );
         return registered.Count < size
             ? null
@@ -104,8 +106,8 @@ sealed class DiscoveryService(
         if (options.User.Length == 0)
             return [];
         var request = new AuthenticateRequest { Name = options.User, Password = options.Password };
-        var answer = await new Auth.AuthClient(channel).AuthenticateAsync(request, null, Deadline, cancellationToken);
-        return new() { { "token", answer.Token } };
+        var response = await new Auth.AuthClient(channel).AuthenticateAsync(request, null, Deadline, cancellationToken);
+        return new() { { "token", response.Token } };
     }
 
     async Task<int> SizeAsync(KV.KVClient kv, CallOptions call)
@@ -113,14 +115,14 @@ sealed class DiscoveryService(
         var found = await kv.RangeAsync(new() { Key = ByteString.CopyFromUtf8(registry + "/_config/size") }, call);
         if (found.Kvs is not [var entry])
             throw new BootException(
-                $"discovery: size key not found: put the number of members under {registry}/_config/size first"
+                $"discovery: size key not found: write the number of members to {registry}/_config/size first"
             );
         return
             int.TryParse(entry.Value.ToStringUtf8(), NumberStyles.None, CultureInfo.InvariantCulture, out var size)
             && size > 0
             ? size
             : throw new BootException(
-                $"discovery: size key is bad: {registry}/_config/size must be a number of members, not"
+                $"discovery: size key is bad: {registry}/_config/size must be the number of members, not"
                     + $" '{entry.Value.ToStringUtf8()}'"
             );
     }
@@ -130,7 +132,7 @@ sealed class DiscoveryService(
         var range = new RangeRequest
         {
             Key = ByteString.CopyFromUtf8(registry + "/members/"),
-            RangeEnd = ByteString.CopyFromUtf8(registry + "/members0"), // The character behind the slash.
+            RangeEnd = ByteString.CopyFromUtf8(registry + "/members0"), // '0' follows '/', so this is a prefix range.
             SortTarget = RangeRequest.Types.SortTarget.Create,
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
         };
@@ -146,7 +148,8 @@ sealed class DiscoveryService(
             || parts.Select(part => part[0]).Distinct(StringComparer.Ordinal).Count() != 1
         )
             throw new BootException(
-                $"discovery: a member under {registry}/members/ has told '{contents}', which is not name=url,..."
+                $"discovery: the registration '{contents}' under {registry}/members/ does not have the form"
+                    + $" name=url,..."
             );
         return new(parts[0][0], [.. parts.Select(part => part[1]).Order(StringComparer.Ordinal)]);
     }

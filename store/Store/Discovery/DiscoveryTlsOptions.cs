@@ -3,18 +3,21 @@ using Store.Tls;
 
 namespace Store.Discovery;
 
-/// <summary>The TLS settings for --discovery-endpoints. Paths that are not configured are empty.</summary>
-public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CaFile, bool InsecureSkipVerify)
+/// <summary>Contains the TLS settings for --discovery-endpoints. Paths that are not configured are empty.</summary>
+public sealed record DiscoveryTlsOptions(string CertFile, string KeyFile, string CAFile, bool InsecureSkipVerify)
 {
     public static readonly DiscoveryTlsOptions None = new("", "", "", InsecureSkipVerify: false);
 
-    /// <exception cref="Protocol.ConfigurationException">A file cannot be used.</exception>
+    /// <summary>Creates an HTTP handler that connects to the endpoint with these settings.</summary>
+    /// <exception cref="Protocol.ConfigurationException">
+    /// A certificate or key file is unreadable or invalid.
+    /// </exception>
     public SocketsHttpHandler CreateHandler(Uri endpoint)
     {
         var certificate = PemFile
             .Read("--discovery-cert", CertFile)
             ?.WithKey(PemFile.Read("--discovery-key", KeyFile)!);
-        var trusted = PemFile.Read("--discovery-cacert", CaFile)?.Certificates();
+        var trusted = PemFile.Read("--discovery-cacert", CAFile)?.Certificates();
         return new()
         {
             SslOptions = TlsClient.Options(certificate, trusted is null ? null : () => trusted, server =>

@@ -7,13 +7,14 @@ using Store.Node.Peers;
 namespace Store.Discovery;
 
 /// <summary>
-/// The members as the records "_etcd-server._tcp.DOMAIN" and "_etcd-server-ssl._tcp.DOMAIN" name them. A record has no
-/// name of a member: this one recognizes itself by its peer URLs, the others are called "0", "1", ... until they tell
-/// their own names.
+/// Discovers members from the SRV records "_etcd-server._tcp.DOMAIN" and "_etcd-server-ssl._tcp.DOMAIN". SRV records do
+/// not contain member names. The local member is identified by its peer URLs, and the other members are named "0", "1"
+/// and so on until they publish their own names.
 /// </summary>
 sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvResolver records)
 {
-    /// <exception cref="BootException">There are no records, or none is this member's.</exception>
+    /// <summary>Resolves the SRV records and returns the members.</summary>
+    /// <exception cref="BootException">No records exist, or none matches this member.</exception>
     public async Task<ImmutableArray<InitialMember>> FindAsync(CancellationToken cancellationToken)
     {
         var suffix = options.ServiceName.Length > 0 ? "-" + options.ServiceName : "";
@@ -35,7 +36,7 @@ sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvR
                                 : "exists; check --discovery-srv"
                         )
                 );
-            return Named(urls);
+            return ToMembers(urls);
         }
         catch (IOException exception)
         {
@@ -43,26 +44,25 @@ sealed class SrvDiscovery(DiscoveryOptions.Srv options, InitialMember self, SrvR
         }
     }
 
-    ImmutableArray<InitialMember> Named(string[] urls)
+    ImmutableArray<InitialMember> ToMembers(string[] urls)
     {
         var own = self.PeerUrls.SelectMany(PeerUrls.AddressesOf).ToHashSet();
-        // Also under the url of the record, not of the flag: all members must compute the same ids from the same
-        // records.
-        var (others, mine) = (new List<InitialMember>(), new List<string>());
+        // Use the URL from the record for the local member too, so that all members compute the same IDs.
+        var (others, localUrls) = (new List<InitialMember>(), new List<string>());
         foreach (var url in urls)
         {
             if (self.PeerUrls.Contains(url) || own.Overlaps(PeerUrls.AddressesOf(url)))
-                mine.Add(url);
+                localUrls.Add(url);
             else
                 others.Add(new(others.Count.ToString(CultureInfo.InvariantCulture), [url]));
         }
 
-        if (mine.Count == 0)
+        if (localUrls.Count == 0)
             throw new BootException(
-                $"none of the DNS SRV records ({string.Join(", ", urls)}) is this member's: one must name the"
+                $"none of the DNS SRV records ({string.Join(", ", urls)}) matches this member; one record must have the"
                     + $" host and port of --initial-advertise-peer-urls={string.Join(',', self.PeerUrls)}"
             );
-        InitialMember named = new(self.Name, [.. mine.Order(StringComparer.Ordinal)]);
+        InitialMember named = new(self.Name, [.. localUrls.Order(StringComparer.Ordinal)]);
         return [.. others.Append(named).OrderBy(member => member.Name, StringComparer.Ordinal)];
     }
 }

@@ -5,19 +5,20 @@ using DnsClient.Protocol;
 
 namespace Store.Discovery;
 
-/// <summary>Where a service of a domain is (RFC 2782).</summary>
+/// <summary>The target host and port of an SRV record (RFC 2782).</summary>
 readonly record struct SrvTarget(string Host, int Port);
 
 /// <summary>
-/// Resolves SRV records. DnsClient sends the queries; this class adds the search domains, which it lacks.
+/// Resolves SRV records. DnsClient sends the queries, and this class adds support for search domains, which DnsClient
+/// lacks.
 /// </summary>
-/// <param name="domains">In which a name is looked for that does not exist as it stands.</param>
+/// <param name="domains">The search domains to try if a name does not resolve as given.</param>
 sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList<string> domains)
 {
     const int DnsPort = 53;
 
-    /// <summary>Uses the name servers and search domains of /etc/resolv.conf.</summary>
-    public static SrvResolver OfSystem()
+    /// <summary>Creates a resolver that uses the name servers and search domains in /etc/resolv.conf.</summary>
+    public static SrvResolver FromSystemConfiguration()
     {
         string[] lines = File.Exists("/etc/resolv.conf") ? File.ReadAllLines("/etc/resolv.conf") : [];
         var settings = lines.Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).ToList();
@@ -25,7 +26,7 @@ sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList
             .Where(words => words is ["nameserver", _, ..])
             .Select(words => IPAddress.TryParse(words[1], out var address) ? address : null)
             .OfType<IPAddress>();
-        // The last one counts.
+        // The last search or domain directive wins.
         var search = settings.LastOrDefault(words => words is ["search" or "domain", ..]) ?? [];
         return new(
             [.. servers.DefaultIfEmpty(IPAddress.Loopback).Select(address => new IPEndPoint(address, DnsPort))],
@@ -33,40 +34,47 @@ sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList
         );
     }
 
-    /// <summary>Why a name that was not found may exist all the same; null when the servers have said no each
-    /// time.</summary>
+    /// <summary>
+    /// The first DNS error from a lookup that found no records, or <c>null</c> if every query received a definitive
+    /// response. If this property is set, the name may exist even though it was not found.
+    /// </summary>
     public IOException? Failure { get; private set; }
 
-    /// <summary>Empty when the name does not exist. As for etcd it may lack its end: pods name a Service without the
-    /// domain of their Kubernetes.</summary>
-    /// <exception cref="IOException">No server has answered.</exception>
+    /// <summary>
+    /// Returns the SRV targets of a name, or an empty array if the name does not exist. As in etcd, the name may be
+    /// relative, because pods refer to a Service without the Kubernetes cluster domain.
+    /// </summary>
+    /// <exception cref="IOException">No server responded.</exception>
     public async Task<ImmutableArray<SrvTarget>> FindAsync(string name, CancellationToken cancellationToken)
     {
-        var (failure, isAnswered) = (default(IOException), false);
-        // A dot at the end says that nothing is missing there.
+        var (failure, gotResponse) = (default(IOException), false);
+        // A trailing dot marks a fully qualified name.
         string[] names = name.EndsWith('.') ? [name] : [name, .. domains.Select(domain => $"{name}.{domain}")];
-        foreach (var whole in names)
+        foreach (var candidate in names)
         {
             try
             {
-                if (await QueryAsync(whole, cancellationToken) is { IsEmpty: false } found)
+                if (await QueryAsync(candidate, cancellationToken) is { IsEmpty: false } found)
                     return found;
-                isAnswered = true;
+                gotResponse = true;
             }
             catch (IOException exception)
             {
-                // A server that reaches no others may know the next name.
+                // Try the next candidate name. The DNS server may be able to resolve it even if its upstream servers
+                // are unreachable.
                 failure ??= exception;
             }
         }
-        if (failure is not null && !isAnswered)
+        if (failure is not null && !gotResponse)
             throw failure;
         Failure ??= failure;
         return [];
     }
 
-    /// <summary>Returns the records of the first server that responds, by priority. The servers are tried here because
-    /// the client would also try the next one after NXDOMAIN, and fail if that one is down.</summary>
+    /// <summary>
+    /// Returns the records from the first server that responds, ordered by priority. This method iterates over the
+    /// servers itself, because DnsClient would also try the next server after NXDOMAIN and fail if that server is down.
+    /// </summary>
     async Task<ImmutableArray<SrvTarget>> QueryAsync(string name, CancellationToken cancellationToken)
     {
         var failure = "";
@@ -78,7 +86,7 @@ sealed class SrvResolver(IReadOnlyList<IPEndPoint> servers, params IReadOnlyList
                 var code = response.Header.ResponseCode;
                 if (code is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain)
                     return [.. response.Answers.SrvRecords().OrderBy(record => record.Priority).Select(TargetOf)];
-                failure = $"{server}: the server answered with error {(int)code}";
+                failure = $"{server}: the server returned error {(int)code}";
             }
             catch (DnsResponseParseException)
             {

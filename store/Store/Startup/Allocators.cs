@@ -3,10 +3,13 @@ using Store.Node.Memory;
 
 namespace Store.Startup;
 
-/// <summary>Makes the garbage collector and the C library keep freed memory within the budget.</summary>
+/// <summary>
+/// Configures the garbage collector and the C allocator. Both retain freed memory for reuse, and these settings keep
+/// that memory within the memory budget.
+/// </summary>
 static partial class Allocators
 {
-    // Parameters of glibc's mallopt.
+    // These are parameter IDs for glibc's mallopt.
     const int MmapThreshold = -3,
         ArenaMax = -8;
 
@@ -14,11 +17,13 @@ static partial class Allocators
     {
         if (!memory.IsLimit)
             return;
-        // The runtime's default, three quarters of a container's limit, leaves too little for RocksDB and the code.
+        // The runtime's default heap limit is 75% of the container's memory limit, which leaves too little memory for
+        // RocksDB and the executable code.
         var heap = Math.Min(memory.Heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         AppContext.SetData("GCHeapHardLimit", (ulong)heap);
         GC.RefreshMemoryLimit();
-        // By default each thread that calls RocksDB gets an arena, and each arena keeps its largest freed blocks.
+        // Limit the number of malloc arenas. By default, each thread that calls RocksDB gets its own arena, and each
+        // arena retains its largest freed blocks.
         _ = SetMallocOption(ArenaMax, 2);
         _ = SetMallocOption(MmapThreshold, 256 << 10);
     }

@@ -33,8 +33,9 @@ using Store.State;
 
 namespace Store.Startup;
 
-/// <summary>Wires up what a member serves to clients: the services, the method table, the pipeline and the HTTP
-/// routes.</summary>
+/// <summary>
+/// Assembles a member's client API: the services, the method table, the request pipeline and the HTTP routes.
+/// </summary>
 static class ClientApi
 {
     static TimeProvider Time => TimeProvider.System;
@@ -49,11 +50,11 @@ static class ClientApi
     {
         var node = member.Loop;
         var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Store.Requests");
-        ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var life }
-            ? new JsonWebTokens(node, key, life, Time)
+        ITokens tokens = options.AuthTokens is { Key: { } key, SignedTimeToLive: var timeToLive }
+            ? new JsonWebTokens(node, key, timeToLive, Time)
             : new SimpleTokens(node, options.AuthTokens.SimpleTimeToLive, options.Memory.Tokens, Time);
         var access = new AccessControl(node, tokens, options.ClientTls.ClientCertAuth, options.AuthRequirement);
-        audit?.Limiter.RequiresAuthentication = () => !access.IsOff || options.AuthRequirement is not null;
+        audit?.Limiter.RequiresAuthentication = () => !access.IsAuthDisabled || options.AuthRequirement is not null;
         var leaderLoss = new LeaderLossMonitor(
             () => node.ExpectsLeader,
             TimeSpan.FromMilliseconds(options.ElectionTimeoutMs),
@@ -64,15 +65,19 @@ static class ClientApi
         var table = new MethodTable(Methods(options, member, flow, access, tokens, logger));
         var running = new RunningRequests();
         var settings = new PipelineOptions(
-            options.RequestBytesMax,
-            options.MessageBytesMax,
+            options.MaxRequestBytes,
+            options.MaxMessageBytes,
             options.Warnings,
             host.Lifetime.ApplicationStopping
         );
         var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, logger);
         var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
 
-        var limits = new GatewayLimits(options.MessageBytesMax, TxnOperationCount.Most(options.TxnOperationsMax), flow);
+        var limits = new GatewayLimits(
+            options.MaxMessageBytes,
+            TxnOperationCount.MaxCount(options.MaxTxnOperations),
+            flow
+        );
         ImmutableArray<HttpRoute> routes =
         [
             .. options.Http.Gateway ? WebRoutes(new(table, grpc, limits), host.Services) : [],
@@ -86,9 +91,9 @@ static class ClientApi
     public static ApiOptions OptionsOf(ServerOptions options) =>
         new()
         {
-            RequestBytesMax = options.RequestBytesMax,
-            MessageBytesMax = options.MessageBytesMax,
-            TxnOperationsMax = options.TxnOperationsMax,
+            MaxRequestBytes = options.MaxRequestBytes,
+            MaxMessageBytes = options.MaxMessageBytes,
+            MaxTxnOperations = options.MaxTxnOperations,
             QuotaBytes = options.QuotaBytes,
             RequestTimeout = options.RequestTimeout,
             WatchProgressInterval = options.WatchProgressInterval,
@@ -98,9 +103,9 @@ static class ClientApi
     public static PeerSecurityCheck PeerSecurityOf(ServerOptions options, INode node)
     {
         var open = options.ListenPeerUrls.FirstOrDefault(url =>
-            PeerSecurityCheck.IsOpen(url, options.PeerTls.AsksForCertificate)
+            PeerSecurityCheck.AcceptsUnauthenticatedPeers(url, options.PeerTls.RequiresClientCertificate)
         );
-        return new(options.AllowsOpenPeers ? null : open, node);
+        return new(options.AllowsUnauthenticatedPeers ? null : open, node);
     }
 
     static ImmutableArray<RpcMethod> Methods(
@@ -113,7 +118,7 @@ static class ClientApi
     )
     {
         var (identity, node, api) = (member.Identity, member.Loop, OptionsOf(options));
-        var feed = WatchFeed.Of(node);
+        var feed = WatchFeed.Create(node);
         var peers = PeerSecurityOf(options, node);
         var kv = new KvService(api, identity, node, flow);
         var leases = new LeaseService(identity, node, flow.Bytes.Responses);
@@ -135,19 +140,19 @@ static class ClientApi
             () => member.Size,
             () => member.LastWrite,
             member.Defragment,
-            CompactionHashes.Of(node, Time),
+            CompactionHashes.Create(node, Time),
             flow
         );
         return
         [
-            .. EtcdMethods.Rows(kv, new(node, identity, api, flow)),
-            .. EtcdMethods.Rows(new WatchService(feed, node, identity, api, Time, flow)),
-            .. EtcdMethods.Rows(leases),
-            .. EtcdMethods.Rows(new ClusterService(identity, node, peers)),
-            .. EtcdMethods.Rows(maintenance, new(node, identity, flow, logger)),
-            .. EtcdMethods.Rows(auth),
-            .. EtcdMethods.Rows(new LockService(queue), new(queue), new(queue, node, identity, flow)),
-            .. EtcdMethods.Rows(
+            .. EtcdMethods.Methods(kv, new(node, identity, api, flow)),
+            .. EtcdMethods.Methods(new WatchService(feed, node, identity, api, Time, flow)),
+            .. EtcdMethods.Methods(leases),
+            .. EtcdMethods.Methods(new ClusterService(identity, node, peers)),
+            .. EtcdMethods.Methods(maintenance, new(node, identity, flow, logger)),
+            .. EtcdMethods.Methods(auth),
+            .. EtcdMethods.Methods(new LockService(queue), new(queue), new(queue, node, identity, flow)),
+            .. EtcdMethods.Methods(
                 new HealthService(node, EtcdMethods.Services.Select(service => service.FullName), Time)
             ),
             .. HistoryMethods.Create(api, identity, node, flow, access),

@@ -19,12 +19,16 @@ using Store.Rpc.Wire;
 
 namespace Store.Startup;
 
-/// <summary>The web server in front of one member: gRPC and HTTP/1.1 on the client ports, health and metrics on the
-/// metrics ports.</summary>
+/// <summary>
+/// Hosts a member's client-facing web servers: gRPC and HTTP/1.1 on the client ports, and health checks and metrics on
+/// the metrics ports.
+/// </summary>
 sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPorts ports) : IAsyncDisposable
 {
-    /// <summary>Starts the web server: metrics ports answer at once, client ports once <see cref="Admit"/> was
-    /// called.</summary>
+    /// <summary>
+    /// Starts the web servers. The metrics ports serve requests immediately. The client ports start serving after
+    /// <see cref="Admit"/> is called.
+    /// </summary>
     public static async Task<ClientServer> StartAsync(
         ServerOptions options,
         ClientPorts ports,
@@ -39,7 +43,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         var flow = new FlowController(
             options.FlowControl,
             options.Memory,
-            options.ReadResponseBytesMax,
+            options.MaxReadResponseBytes,
             TimeProvider.System
         );
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, flow));
@@ -63,20 +67,21 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = "store" });
         builder.Logging.AddProvider(logging).SetMinimumLevel(LogLevel.Trace);
-        // Where hosting may log at all it makes an activity and a scope for each request, though nothing of ours would
-        // write a line.
+        // If this category is enabled at any level, ASP.NET Core creates an activity and a logging scope for every
+        // request, even though nothing would be logged.
         builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         builder.WebHost.UseKestrelCore();
         builder.Services.AddSingleton<IConnectionListenerFactory, SharedPortListenerFactory>();
-        // Watches end at once when the host stops; what else is in flight is answered within its own bounds or given
-        // up.
+        // Watches are closed immediately at shutdown. Other in-flight requests complete within their own timeouts or
+        // are aborted.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
         return builder;
     }
 
     /// <summary>
-    /// The metrics ports have a server of their own, since everybody may reach them. There Kestrel's limits on slow
-    /// clients hold, with which long watches could not live.
+    /// Builds a separate server for the metrics ports, which may be reachable by untrusted clients. This server keeps
+    /// Kestrel's default limits on slow clients. The client ports cannot use those limits, because they would break
+    /// long-lived watches.
     /// </summary>
     static WebApplication BuildMetrics(
         ServerOptions options,
@@ -86,14 +91,15 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         ILoggerProvider logging
     )
     {
-        // Over HTTP/2 a short answer that is not taken lies in memory, and nobody but Kestrel knows of it.
-        const int streamsMax = 10;
+        // Allow only a few HTTP/2 streams, because Kestrel buffers small unread responses outside of StoreCluster's
+        // memory accounting.
+        const int maxStreams = 10;
         var builder = NewBuilder(logging);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.AllowAlternateSchemes = true;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = streamsMax;
+            kestrel.Limits.Http2.MaxStreamsPerConnection = maxStreams;
             foreach (var port in ports.Metrics)
                 Listen(kestrel, port, tls, Listener.Metrics);
         });
@@ -103,14 +109,17 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         return application;
     }
 
-    /// <summary>Lets clients in.</summary>
+    /// <summary>Starts accepting connections on the client ports.</summary>
     public void Admit()
     {
         foreach (var port in ports.Clients.Concat(ports.Http))
             port.Release();
     }
 
-    /// <summary>Long watches: no limit on slowness, pings in silence.</summary>
+    /// <summary>
+    /// Configures Kestrel for long-lived watches, with no minimum data rate and with keepalive pings on idle
+    /// connections.
+    /// </summary>
     static void Configure(
         KestrelServerOptions kestrel,
         ServerOptions options,
@@ -122,7 +131,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true;
         kestrel.RequestHeaderEncodingSelector = static header =>
-            AuthorityEncoding.Of(header) ?? ClientApiVersion.EncodingOf(header);
+            HostHeaderEncoding.Select(header) ?? ClientApiVersion.EncodingOf(header);
         var limits = kestrel.Limits;
         limits.MinRequestBodyDataRate = null;
         limits.MinResponseDataRate = null;
@@ -130,11 +139,11 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             options.KeepAliveInterval == Timeout.InfiniteTimeSpan
                 ? Timeout.InfiniteTimeSpan
                 : options.KeepAliveInterval + options.KeepAliveTimeout;
-        limits.MaxRequestBodySize = null; // A gRPC stream has no end; each message is bounded by its prefix.
-        limits.Http2.MaxStreamsPerConnection = options.StreamsPerConnectionMax;
-        // What a client sends ahead of its turn is bounded for each request, and the number of those for each client
-        // (BackpressureReader). If the connection window were the limit, queued requests would fill it, and
-        // those whose turn it is could not come.
+        limits.MaxRequestBodySize = null; // gRPC streams have no total size; messages are limited individually.
+        limits.Http2.MaxStreamsPerConnection = options.MaxStreamsPerConnection;
+        // Each queued request can buffer only a limited amount of data, and each client can queue only a limited number
+        // of requests (see BackpressureReader). Use a large connection window, because queued requests would otherwise
+        // fill the window and starve the requests that have been admitted.
         limits.Http2.InitialConnectionWindowSize = 128 << 20;
         limits.Http2.InitialStreamWindowSize = GrpcFrame.SmallMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
@@ -169,13 +178,13 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                 if (protocol == ClientProtocol.Tls)
                     tls!.Use(listen);
                 else
-                    FirstBytes.AdmitPlaintext(listen);
+                    InitialRead.AdmitPlaintext(listen);
                 clients?.Use(listen);
                 listen.Use(next =>
                     connection =>
                     {
                         connection.Features.Set(listener);
-                        connection.Features.Set(new MetricsEndpoint.Reader());
+                        connection.Features.Set(new MetricsEndpoint.ScrapeLimiter());
                         return next(connection);
                     }
                 );

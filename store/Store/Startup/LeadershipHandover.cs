@@ -8,8 +8,8 @@ using Store.Telemetry.Logging;
 namespace Store.Startup;
 
 /// <summary>
-/// A leader that stops gives its place to the follower that has the most of the log, so that the cluster is without a
-/// leader for one round trip and not for an election timeout.
+/// Transfers leadership to the most up-to-date follower when a leader shuts down, so that the cluster is leaderless for
+/// one round trip instead of an election timeout.
 /// </summary>
 static class LeadershipHandover
 {
@@ -22,15 +22,16 @@ static class LeadershipHandover
             StartupLog.TransferNotLeading(logger, self, leader);
             return;
         }
-        // Active is false for every follower for a moment after each quorum check.
+        // Active followers are preferred but not required, because each quorum check briefly resets the Active flag of
+        // every follower.
         var target = status
-            .Followers.Where(f => f is { Away: false, IsLearner: false })
+            .Followers.Where(f => f is { Unreachable: false, IsLearner: false })
             .Where(f => !loop.View.Cluster.Diverged.Contains(f.Id))
             .MaxBy(f => (f.Active, f.Match));
         if (target is null)
         {
             if (status.Config.Voters.Count == 1)
-                StartupLog.TransferAlone(logger, self, leader);
+                StartupLog.TransferSkippedSingleVoter(logger, self, leader);
             else
                 StartupLog.TransferFailed(logger, self, StatusMapping.ToStatus(StoreError.UnhealthyCluster).Detail);
             return;

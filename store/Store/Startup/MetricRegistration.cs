@@ -21,8 +21,10 @@ using Store.Telemetry.Metrics;
 
 namespace Store.Startup;
 
-/// <summary>Registers the metrics of every feature at startup. As in etcd, a series without labels exists before its
-/// first event, because alerts compare it with zero.</summary>
+/// <summary>
+/// Registers the metrics of every feature at startup. As in etcd, a metric without labels is exported before its first
+/// event occurs, because alerts compare its value with zero.
+/// </summary>
 static class MetricRegistration
 {
     public static void RegisterAll(IEnumerable<FeatureGate> gates)
@@ -35,11 +37,11 @@ static class MetricRegistration
             "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
             () =>
                 gates.Select(gate => new Sample(
-                    Labels.Of(("name", gate.Name), ("stage", gate.Stage)),
+                    Labels.Format(("name", gate.Name), ("stage", gate.Stage)),
                     gate.IsOn ? 1 : 0
                 ))
         );
-        // Native AOT supports this call only with a constant type, so it cannot be a loop.
+        // Native AOT supports RunClassConstructor only with a constant type, so these calls cannot be made in a loop.
         RuntimeHelpers.RunClassConstructor(typeof(LogMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(ConnectionMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(StorageMetrics).TypeHandle);

@@ -7,7 +7,7 @@ using Store.Node.Configuration;
 
 namespace Store.Startup;
 
-/// <summary>Starts a node with the peer TLS, discovery and peer port that the flags describe.</summary>
+/// <summary>Starts a node with the configured peer TLS, discovery and peer listener.</summary>
 static class NodeStartup
 {
     public static Task<StoreNode> StartAsync(
@@ -39,10 +39,16 @@ static class NodeStartup
         return options.Discovery switch
         {
             DiscoveryOptions.Service service => new(FindsRunningClusters: false, token =>
-                new DiscoveryService(service, Self(), InitialMembership.Of(options).Self, time, logger).FindAsync(token)
+                new DiscoveryService(
+                    service,
+                    Self(),
+                    InitialMembership.FromOptions(options).Self,
+                    time,
+                    logger
+                ).FindAsync(token)
             ),
             DiscoveryOptions.Srv srv => new(FindsRunningClusters: true, token =>
-                new SrvDiscovery(srv, Self(), SrvResolver.OfSystem()).FindAsync(token)
+                new SrvDiscovery(srv, Self(), SrvResolver.FromSystemConfiguration()).FindAsync(token)
             ),
             _ => null,
         };

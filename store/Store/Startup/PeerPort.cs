@@ -22,15 +22,18 @@ using Store.Rpc.Http;
 namespace Store.Startup;
 
 /// <summary>
-/// The peer port, with a server of its own: it opens before this member serves clients and closes after it has stopped
-/// to, so that leadership can be handed over in between. It speaks HTTP/1.1: the upgrade to the peer protocol,
-/// /members (how a new member finds itself), /version, /health, /raft/probing and /downgrade/enabled.
+/// Hosts the peer listener in a separate server. The listener opens before the member starts serving clients and closes
+/// after the member has stopped serving them, so that leadership can be transferred during shutdown.
+/// The listener uses HTTP/1.1 and accepts upgrades to the peer protocol. It also serves /members, /version, /health,
+/// /raft/probing and /downgrade/enabled. A joining member learns its identity from /members.
 /// </summary>
 static class PeerPort
 {
-    /// <summary>Whether the ports can be had is asked before anything is on disk: what a new cluster writes there holds
-    /// for ever, a wrong port too.</summary>
-    /// <exception cref="ConfigurationException">One cannot.</exception>
+    /// <summary>
+    /// Verifies that the peer ports are available. This check runs before anything is written to disk, because a new
+    /// cluster would permanently record a wrong port.
+    /// </summary>
+    /// <exception cref="ConfigurationException">A port cannot be bound.</exception>
     public static void RequireFree(ServerOptions options)
     {
         foreach (var url in options.ListenPeerUrls.Where(url => UnixSockets.EndPointOf(url) is null))
@@ -44,13 +47,16 @@ static class PeerPort
             }
             catch (SocketException exception)
             {
-                throw Taken($"{url.OriginalString}: {exception.Message.ToLowerInvariant()}");
+                throw CannotListen($"{url.OriginalString}: {exception.Message.ToLowerInvariant()}");
             }
         }
     }
 
-    static ConfigurationException Taken(string why) =>
-        new($"cannot listen on the peer URL: {why}; stop what uses the port, or change --listen-peer-urls");
+    static ConfigurationException CannotListen(string reason) =>
+        new(
+            $"cannot listen on the peer URL: {reason}; stop the process that uses the port, or change"
+                + $" --listen-peer-urls"
+        );
 
     public static async Task<IAsyncDisposable> OpenAsync(
         ServerOptions options,
@@ -75,8 +81,10 @@ static class PeerPort
             });
         builder.Services.AddRoutingCore();
         var application = builder.Build();
-        application.Use((http, next) => http.Features.GetRequiredFeature<ConnectionSlot>().Use.ServeAsync(http, next));
-        application.Run(http => AnswerAsync(http, node));
+        application.Use(
+            (http, next) => http.Features.GetRequiredFeature<ConnectionSlot>().Activity.ServeAsync(http, next)
+        );
+        application.Run(http => HandleRequestAsync(http, node));
         try
         {
             await application.StartAsync(cancellationToken);
@@ -84,7 +92,7 @@ static class PeerPort
         catch (IOException e)
         {
             await application.DisposeAsync();
-            throw Taken(e.Message);
+            throw CannotListen(e.Message);
         }
         foreach (var url in urls)
             StartupLog.ServingPeers(logger, url.ToString());
@@ -106,29 +114,29 @@ static class PeerPort
             if (url.Scheme is "https" or "unixs")
                 tls!.Use(listen);
             else
-                FirstBytes.AdmitPlaintext(listen);
+                InitialRead.AdmitPlaintext(listen);
         }
 
         if (UnixSockets.EndPointOf(url) is { } file)
         {
-            UnixSockets.RemoveAbandoned(file);
+            UnixSockets.RemoveStale(file);
             kestrel.Listen(file, Configure);
         }
         else if (url.Host is "localhost")
             kestrel.ListenLocalhost(url.Port, Configure);
-        // Also where there is IPv6 alone, which 0.0.0.0 by its letter is not for.
+        // Treat 0.0.0.0 as any address, so that it also works on IPv6-only hosts.
         else if (url.Host is "0.0.0.0")
             kestrel.ListenAnyIP(url.Port, Configure);
         else if (IPAddress.TryParse(url.DnsSafeHost, out var address))
             kestrel.Listen(address, url.Port, Configure);
         else
             throw new ConfigurationException(
-                $"--listen-peer-urls: expected an IP address in {url} to bind to (host names are for the"
-                    + " advertised URLs)"
+                $"--listen-peer-urls: expected an IP address to bind to in {url} (host names are allowed only in"
+                    + $" advertised URLs)"
             );
     }
 
-    static Task AnswerAsync(HttpContext http, StoreNode node)
+    static Task HandleRequestAsync(HttpContext http, StoreNode node)
     {
         Task TextAsync(string text, int status = StatusCodes.Status200OK) =>
             PlainResponse.WriteAsync(http, status, PlainResponse.Text, text);
@@ -144,7 +152,7 @@ static class PeerPort
                 return PlainResponse.WriteAsync(http, StatusCodes.Status200OK, PlainResponse.Json, body);
             case "/version":
                 return VersionEndpoint.ServeAsync(http, loop);
-            // Some probe members as etcd's do each other.
+            // etcd members probe each other at this endpoint, and some tools also use it.
             case "/raft/probing":
                 var now = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture);
                 return TextAsync($$"""{"OK":true,"Now":"{{now}}"}""" + "\n");

@@ -4,10 +4,12 @@ using Store.Telemetry.Logging;
 
 namespace Store.Startup;
 
-/// <summary>Gets the last lines of a process out, without letting a blocked output prevent the exit.</summary>
+/// <summary>
+/// Writes the final output of the process. A blocked output stream does not prevent the process from exiting.
+/// </summary>
 static class ProcessExit
 {
-    /// <summary>Prints one line to standard error. Gives up after <see cref="QueuedOutput.FlushTimeout"/>.</summary>
+    /// <summary>Prints one line to standard error, waiting at most <see cref="QueuedOutput.FlushTimeout"/>.</summary>
     public static void Print(string message, string program = "store")
     {
         var line = Encoding.UTF8.GetBytes($"{program}: {message}\n");
@@ -21,7 +23,7 @@ static class ProcessExit
         AppDomain.CurrentDomain.UnhandledException += (_, _) =>
         {
             flush();
-            // The runtime prints the exception next, which blocks forever if standard error is a full pipe.
+            // The runtime prints the exception next. That write blocks forever if standard error is a full pipe.
             new Thread(KillAfterTimeout) { IsBackground = true }.Start();
         };
 

@@ -2,10 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Store.Startup;
 
-/// <summary>Log messages of startup and shutdown. They match etcd's where operators search for them.</summary>
+/// <summary>
+/// Defines the startup and shutdown log messages. Messages that administrators commonly search for are identical to
+/// etcd's.
+/// </summary>
 static partial class StartupLog
 {
-    /// <summary>Not generated, because its fields have names that no parameter can have.</summary>
+    /// <summary>
+    /// Logs the effective configuration. This method is not source-generated, because its field names are not valid
+    /// parameter names.
+    /// </summary>
     public static void Starting(ILogger logger, KeyValuePair<string, object?>[] fields) =>
         logger.Log(LogLevel.Information, new EventId(0, nameof(Starting)), fields, null, (_, _) =>
             "starting an etcd server"
@@ -13,9 +19,9 @@ static partial class StartupLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "authentication is on, but members do not guard their peer ports"
+        Message = "authentication is enabled, but the peer ports accept unauthenticated connections"
     )]
-    public static partial void PeersOpen(ILogger logger, string reason);
+    public static partial void PeersUnauthenticated(ILogger logger, string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Running: ")]
     public static partial void Running(ILogger logger, IEnumerable<string> args);
@@ -56,9 +62,9 @@ static partial class StartupLog
     public static partial void Notified(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "failed to notify systemd for readiness")]
-    public static partial void NotNotified(ILogger logger, string error);
+    public static partial void NotifyFailed(ILogger logger, string error);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "found something odd in the configuration")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "configuration warning")]
     public static partial void ConfigurationNotice(ILogger logger, string notice);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "ready to serve client requests")]
@@ -101,7 +107,11 @@ static partial class StartupLog
         Level = LogLevel.Information,
         Message = "skipped leadership transfer for single voting member cluster"
     )]
-    public static partial void TransferAlone(ILogger logger, string localMemberId, string currentLeaderMemberId);
+    public static partial void TransferSkippedSingleVoter(
+        ILogger logger,
+        string localMemberId,
+        string currentLeaderMemberId
+    );
 
     [LoggerMessage(Level = LogLevel.Information, Message = "leadership transfer starting")]
     public static partial void TransferStarting(
@@ -128,7 +138,8 @@ static partial class StartupLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "clients are let in without the check at start: there is no leader, and nothing to compare with"
+        Message = "accepting clients without the initial corruption check because no leader is available to compare"
+            + " hashes with"
     )]
-    public static partial void ContentNotCompared(ILogger logger);
+    public static partial void InitialCorruptCheckSkipped(ILogger logger);
 }

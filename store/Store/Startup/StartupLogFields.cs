@@ -7,14 +7,16 @@ using Store.Telemetry.Logging;
 
 namespace Store.Startup;
 
-/// <summary>The fields of etcd's log line "starting an etcd server": the effective values of the settings that affect
-/// storage, replication and serving.</summary>
+/// <summary>
+/// Builds the fields of etcd's "starting an etcd server" log entry. The fields contain the effective values of the
+/// settings that affect storage, replication and serving.
+/// </summary>
 static class StartupLogFields
 {
-    public static KeyValuePair<string, object?>[] Of(ServerOptions options, bool isInitialized) =>
+    public static KeyValuePair<string, object?>[] Create(ServerOptions options, bool isInitialized) =>
         [
             new("etcd-version", ServerVersion.Etcd),
-            new("store-version", ServerVersion.Own),
+            new("store-version", ServerVersion.Product),
             new("git-sha", ""),
             new("go-version", $"dotnet{Environment.Version}"),
             new("go-os", "linux"),
@@ -63,7 +65,7 @@ static class StartupLogFields
             new("initial-cluster-state", options.InitialClusterState == InitialClusterState.New ? "new" : "existing"),
             new("initial-cluster-token", options.InitialClusterToken),
             new("local-address", options.PeerLocalAddress?.ToString() ?? ""),
-            new("max-learners", options.LearnersMax),
+            new("max-learners", options.MaxLearners),
             new("strict-reconfig-check", options.StrictReconfigCheck),
         ];
 
@@ -75,9 +77,9 @@ static class StartupLogFields
             new("listen-metrics-urls", Texts(options.ListenMetricsUrls)),
             new("cors", options.Http.Origins),
             new("host-whitelist", options.Http.Hosts),
-            new("max-request-bytes", options.RequestBytesMax),
-            new("max-txn-ops", options.TxnOperationsMax),
-            new("max-concurrent-streams", options.StreamsPerConnectionMax),
+            new("max-request-bytes", options.MaxRequestBytes),
+            new("max-txn-ops", options.MaxTxnOperations),
+            new("max-concurrent-streams", options.MaxStreamsPerConnection),
             new("watch-progress-notify-interval", GoDuration.Format(options.WatchProgressInterval)),
             new("warning-apply-duration", GoDuration.Format(options.Warnings.Apply)),
             new("warning-unary-request-duration", GoDuration.Format(options.Warnings.Request)),
@@ -91,7 +93,7 @@ static class StartupLogFields
             new("feature-gates", options.FeatureGates.Select(gate => $"{gate.Name}={(gate.IsOn ? "true" : "false")}")),
         ];
 
-    /// <summary>Never the password.</summary>
+    /// <summary>Returns the discovery fields. The password is never logged.</summary>
     static IEnumerable<KeyValuePair<string, object?>> Discovery(ServerOptions options) =>
         options.Discovery switch
         {
@@ -103,7 +105,7 @@ static class StartupLogFields
                 new("discovery-request-timeout", GoDuration.Format(service.RequestTimeout)),
                 new("discovery-cert", service.Tls.CertFile),
                 new("discovery-key", service.Tls.KeyFile),
-                new("discovery-cacert", service.Tls.CaFile),
+                new("discovery-cacert", service.Tls.CAFile),
                 new("discovery-insecure-skip-tls-verify", service.Tls.InsecureSkipVerify),
             ],
             DiscoveryOptions.Srv srv => [new("discovery-srv", srv.Domain), new("discovery-srv-name", srv.ServiceName)],

@@ -2,14 +2,18 @@ using System.Runtime.InteropServices;
 
 namespace Store.Startup;
 
-/// <summary>Turns SIGTERM and SIGINT into cancellation. A second signal does not kill: shutdown is bounded.</summary>
+/// <summary>
+/// Converts SIGTERM and SIGINT into cancellation. A second signal does not kill the process, because shutdown time is
+/// bounded.
+/// </summary>
 sealed class StopSignals : IDisposable
 {
     readonly CancellationTokenSource stopping = new();
     readonly PosixSignalRegistration terminate,
         interrupt;
 
-    /// <param name="received">Gets Go's name for the signal.</param>
+    /// <summary>Registers the signal handlers.</summary>
+    /// <param name="received">Called with the Go name of the received signal.</param>
     public StopSignals(Action<string>? received = null)
     {
         terminate = Register(PosixSignal.SIGTERM, "terminated");

@@ -21,9 +21,9 @@ using Store.Telemetry.Tracing;
 namespace Store.Startup;
 
 /// <summary>
-/// One member from flags to exit code: ports, then the member itself (data directory, log, engine, state, loop, peers),
-/// then clients, when the cluster has heard of this member. SIGTERM and SIGINT undo it in the opposite order after
-/// leadership was handed over.
+/// Runs a member process with the given options and returns its exit code. At startup, the process binds the ports and
+/// starts the node (data directory, WAL, engine, state, event loop and peers). It accepts clients once the member is
+/// registered in the cluster. On SIGTERM or SIGINT, the process transfers leadership and shuts down in reverse order.
 /// </summary>
 public sealed class StoreProcess(ServerOptions options, ILogger logger, CancellationToken stopping)
 {
@@ -31,8 +31,9 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
 
     public static async Task<int> RunAsync(ServerOptions options)
     {
-        // Else the collector stops everything as soon as two thirds of its oldest small objects are holes. That is
-        // usual here, and little memory: most stands in slabs. ConserveMemory in Store.csproj bounds all holes.
+        // In the default latency mode, the GC runs a blocking collection as soon as the gen 2 small object heap is
+        // two-thirds fragmented. Such fragmentation is common in this process and wastes little memory, because most
+        // data is in slabs. The ConserveMemory setting in Store.csproj limits the total fragmentation.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         Allocators.Limit(options.Memory);
         try
@@ -55,8 +56,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         }
     }
 
-    /// <summary>Reports why the process exits.</summary>
-    /// <returns>The exit code.</returns>
+    /// <summary>Reports why the process is exiting and returns the exit code.</summary>
     public static async Task<int> ExitAsync(NodeExit end)
     {
         // Kubernetes copies this file into the pod's status, where the operator shows it to users.
@@ -69,7 +69,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The exit code still reports the cause.
+            // Even without the termination log, the exit code identifies the cause.
         }
         return (int)end.ExitCode;
     }
@@ -85,7 +85,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         }
         catch (OperationCanceledException) when (signals.Stopping.IsCancellationRequested)
         {
-            return 0; // Stopped before it had started.
+            return 0; // The process was stopped during startup.
         }
     }
 
@@ -151,14 +151,17 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         return 0;
     }
 
-    /// <summary>Null when told to stop, else why the member cannot go on.</summary>
+    /// <summary>
+    /// Serves clients until shutdown. Returns the reason that the member cannot continue, or <c>null</c> if a signal
+    /// requested the shutdown.
+    /// </summary>
     async Task<NodeExit?> ServeAsync(ClientPorts ports, StoreNode node, ClientServer server)
     {
         try
         {
-            await UnlessEndedAsync(ReadyAsync(node), node);
+            await WaitUnlessExitedAsync(ReadyAsync(node), node);
             if (!node.Ended.IsCompleted && options.Integrity.AtStart)
-                await UnlessEndedAsync(CompareContentAsync(node), node);
+                await WaitUnlessExitedAsync(CompareContentAsync(node), node);
             if (!node.Ended.IsCompleted && !stopping.IsCancellationRequested)
             {
                 server.Admit();
@@ -167,7 +170,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
                 foreach (var port in ports.Metrics)
                     StartupLog.ServingMetrics(logger, port.EndPoint.ToString()!);
                 if (ClientApi.PeerSecurityOf(options, node.Loop).Warning is { } warning)
-                    StartupLog.PeersOpen(logger, warning);
+                    StartupLog.PeersUnauthenticated(logger, warning);
                 LogServing(node.Identity);
                 StartupLog.Ready(logger);
                 SystemdNotifier.NotifyReady(logger);
@@ -181,12 +184,13 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         }
     }
 
-    /// <summary>Waits for the work, or for the end of the member. What fails in the work is thrown.</summary>
-    static async Task UnlessEndedAsync(Task work, StoreNode node) => await await Task.WhenAny(work, node.Ended);
+    /// <summary>Waits until the task completes or the node exits. Exceptions from the task are propagated.</summary>
+    static async Task WaitUnlessExitedAsync(Task work, StoreNode node) => await await Task.WhenAny(work, node.Ended);
 
     /// <summary>
-    /// Before clients are let in. The leader may be lost on the way, and is asked again. Without a quorum there is
-    /// nothing to compare: then clients are let in as <see cref="ReadyAsync"/> does it.
+    /// Runs the initial corruption check before clients are accepted, and retries the check if the leader is lost.
+    /// Without a quorum, there is no leader to compare the data with. In that case, the check is skipped as soon as
+    /// <see cref="ReadyAsync"/> stops waiting for a leader.
     /// </summary>
     async Task CompareContentAsync(StoreNode node)
     {
@@ -196,7 +200,7 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
             await ReadyAsync(node);
             if (node.Loop.HasLeader)
                 continue;
-            StartupLog.ContentNotCompared(logger);
+            StartupLog.InitialCorruptCheckSkipped(logger);
             return;
         }
     }
@@ -222,20 +226,22 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         );
 
     /// <summary>
-    /// The cluster knows this member's name and addresses, and it has a leader. Without a quorum a member that comes
-    /// back does not see one: then clients are let in after a while all the same, for serializable reads and for probes
-    /// that tell them why. Who has never been let into the cluster has nothing to serve, as in etcd: the others may
-    /// refuse its certificate.
+    /// Waits until the cluster has a leader and has registered this member's name and URLs.
+    /// A restarted member that cannot reach a quorum starts to accept clients after a timeout. It can then serve
+    /// serializable reads, and health probes can report why it is unhealthy.
+    /// As in etcd, a member that has never joined the cluster keeps waiting, because it has no data to serve. This can
+    /// happen if its peers reject its certificate, for example.
     /// </summary>
     async Task ReadyAsync(StoreNode node)
     {
         var started = Stopwatch.GetTimestamp();
-        while (!node.Ended.IsCompleted && (!IsKnown() || (!node.Loop.HasLeader && IsEarly())))
+        while (!node.Ended.IsCompleted && (!IsKnown() || (!node.Loop.HasLeader && IsWithinTimeout())))
             await Task.Delay(ReadyPollInterval, stopping);
 
-        bool IsEarly() => Stopwatch.GetElapsedTime(started) < options.ClusterReadyTimeout;
+        bool IsWithinTimeout() => Stopwatch.GetElapsedTime(started) < options.ClusterReadyTimeout;
 
-        // The flags of a new cluster name its members. Only the member itself tells the others its client URLs.
+        // The bootstrap flags already list every member, so presence in the member list does not prove registration.
+        // Client URLs appear only after the member itself has published them.
         bool IsKnown() =>
             node.Loop.View.Cluster.Members.TryGetValue(node.Identity.MemberId, out var self)
             && !self.ClientUrls.IsDefaultOrEmpty;
@@ -253,14 +259,14 @@ public sealed class StoreProcess(ServerOptions options, ILogger logger, Cancella
         StartupLog.PeerListeners(logger, options.ListenPeerUrls.Select(url => url.OriginalString));
         StartupLog.ClientListeners(logger, options.ListenClientUrls.Select(url => url.OriginalString));
         var isInitialized = Directory.Exists(Path.Combine(options.DataDirectory, "member"));
-        StartupLog.Starting(logger, StartupLogFields.Of(options, isInitialized));
-        if (options.QuotaBytes == ServerOptions.QuotaDefaultBytes)
-            StartupLog.DefaultQuota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
+        StartupLog.Starting(logger, StartupLogFields.Create(options, isInitialized));
+        if (options.QuotaBytes == ServerOptions.DefaultQuotaBytes)
+            StartupLog.DefaultQuota(logger, options.QuotaBytes, ByteSize.Format(options.QuotaBytes));
         else if (options.QuotaBytes > 0)
-            StartupLog.Quota(logger, options.QuotaBytes, ByteSize.Of(options.QuotaBytes));
+            StartupLog.Quota(logger, options.QuotaBytes, ByteSize.Format(options.QuotaBytes));
     }
 
-    /// <summary>Mistyped ones do nothing, and nobody would notice.</summary>
+    /// <summary>Returns the unrecognized ETCD_ environment variables, so that typos do not go unnoticed.</summary>
     static IEnumerable<string> UnknownVariables() =>
         Environment
             .GetEnvironmentVariables()

@@ -5,7 +5,9 @@ using Store.Telemetry.Logging;
 
 namespace Store.Startup;
 
-/// <summary>Reports readiness to systemd. etcd's units have Type=notify, and time out without it.</summary>
+/// <summary>
+/// Reports readiness to systemd. etcd's unit files use Type=notify and time out without this notification.
+/// </summary>
 static class SystemdNotifier
 {
     public static void NotifyReady(ILogger logger)
@@ -18,14 +20,14 @@ static class SystemdNotifier
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
             // A service manager that does not read its socket must not block the member.
             socket.SendTimeout = (int)QueuedOutput.FlushTimeout.TotalMilliseconds;
-            // '@' stands for the zero byte before an abstract name.
+            // A leading '@' represents the null byte that starts an abstract socket name.
             socket.Connect(new UnixDomainSocketEndPoint(name[0] == '@' ? '\0' + name[1..] : name));
             socket.Send(Encoding.ASCII.GetBytes("READY=1"));
             StartupLog.Notified(logger);
         }
         catch (SocketException exception)
         {
-            StartupLog.NotNotified(logger, exception.Message);
+            StartupLog.NotifyFailed(logger, exception.Message);
         }
     }
 }

@@ -10,11 +10,14 @@ using Store.Protocol;
 
 namespace Store.Startup;
 
-/// <summary>Loads the certificates that the flags name. This comes first, so that a bad file fails the start
-/// early.</summary>
+/// <summary>
+/// Loads the configured certificates. They are loaded first, so that startup fails early if a file is invalid.
+/// </summary>
 static class TlsStartup
 {
-    /// <summary>Returns null if no certificate is configured.</summary>
+    /// <summary>
+    /// Returns the TLS acceptor for client connections, or <c>null</c> if no certificate is configured.
+    /// </summary>
     public static TlsAcceptor? ForClients(ServerOptions options, TimeProvider time, ILogger logger)
     {
         var urls = options
@@ -27,7 +30,10 @@ static class TlsStartup
             : null;
     }
 
-    /// <summary>Both directions use the same files. The acceptor is null if no certificate is configured.</summary>
+    /// <summary>
+    /// Returns the TLS acceptor and the dialer for peer connections. Both use the same certificate files. The acceptor
+    /// is <c>null</c> if no certificate is configured.
+    /// </summary>
     public static (TlsAcceptor? Acceptor, HttpDialer Dialer) ForPeers(
         ServerOptions options,
         TimeProvider time,
@@ -54,7 +60,7 @@ static class TlsStartup
         ILogger logger
     ) =>
         tls.IsConfigured
-            ? CertificateStore.Open(SelfSignedCertificate.Provide(tls, dataDirectory, urls, time), time, logger)
+            ? CertificateStore.Open(SelfSignedCertificate.EnsureCreated(tls, dataDirectory, urls, time), time, logger)
             : null;
 
     static void WarnIfPlaintext(TlsOptions tls, string flag, IEnumerable<Uri> urls, ILogger logger)
@@ -62,11 +68,14 @@ static class TlsStartup
         foreach (var url in urls.Where(url => tls.IsConfigured && url.Scheme == "http"))
             TlsLog.CertificatesUnused(
                 logger,
-                $"--{flag} has {url.OriginalString}, which is served in clear; write https://"
+                $"--{flag} contains {url.OriginalString}, which is served in plaintext; use https:// to enable TLS"
             );
     }
 
-    /// <summary>A member behind NAT could not bind to its advertised address, and would fail every dial.</summary>
+    /// <summary>
+    /// Verifies that the source address is local. A member behind NAT cannot bind to its advertised address, so every
+    /// outgoing peer connection would fail.
+    /// </summary>
     static void RequireLocal(IPAddress? address)
     {
         if (address is null)
@@ -79,8 +88,8 @@ static class TlsStartup
         catch (SocketException)
         {
             throw new ConfigurationException(
-                $"--set-member-localaddr: {address}, the first IP address in --initial-advertise-peer-urls, is"
-                    + " not one of this machine; remove the flag or correct the URLs"
+                $"--set-member-localaddr: {address}, the first IP address in --initial-advertise-peer-urls, is not a"
+                    + $" local address; remove the flag or correct the URLs"
             );
         }
     }

@@ -5,9 +5,10 @@ using EndToEnd.Tests;
 namespace Benchmarks;
 
 /// <summary>
-/// Three clients that want a member for themselves, each from an address of its own:
-/// `Benchmarks attack PORT SECONDS [KINDS]`. A program of its own, so that it can run with the lowest priority:
-/// attackers have machines of their own, and only what they do to the member is to be measured.
+/// Simulates three abusive clients that try to monopolize a member, each from its own IP address. The command line is
+/// <c>Benchmarks attack PORT SECONDS [KINDS]</c>.
+/// The clients run in a separate process with the lowest priority. Real attackers use their own machines, so the
+/// benchmark should measure only the effect on the member and not the CPU usage of the clients.
 /// </summary>
 sealed class BadClients(int port, TimeSpan time) : IDisposable
 {
@@ -15,13 +16,17 @@ sealed class BadClients(int port, TimeSpan time) : IDisposable
     const int Connections = 10;
     const int SilentConnections = 500;
     const int GreedyConnections = 20;
-    const int ReadsOfConnection = 100;
+    const int ReadsPerConnection = 100;
 
     readonly CancellationTokenSource stop = new(time);
 
     public void Dispose() => stop.Dispose();
 
-    /// <param name="kinds">Some of "flood", "read" and "silent"; anything else does nothing, for comparison.</param>
+    /// <summary>Runs the selected attacks.</summary>
+    /// <param name="kinds">
+    /// Any combination of "flood", "read" and "silent". With any other value, the method only waits, which provides a
+    /// baseline measurement.
+    /// </param>
     public async Task RunAsync(string kinds)
     {
         var all = new List<Task>();
@@ -31,15 +36,17 @@ sealed class BadClients(int port, TimeSpan time) : IDisposable
             all.Add(OnThread(() => KeepInFlight(new GetWorkload())));
         }
         if (kinds.Contains("read", StringComparison.Ordinal))
-            all.Add(ReadWithoutTakingAsync());
+            all.Add(RequestWithoutReadingAsync());
         if (kinds.Contains("silent", StringComparison.Ordinal))
-            all.Add(SayNothingAsync());
+            all.Add(OpenIdleConnectionsAsync());
         if (all.Count == 0)
             await Task.Delay(time);
         await Task.WhenAll(all);
     }
 
-    /// <summary>Half of them are puts, half are gets. Thrown out by the member, it comes again.</summary>
+    /// <summary>
+    /// Runs one half of the flood attack, either the puts or the gets. Reconnects if the member closes the connection.
+    /// </summary>
     void KeepInFlight(IWorkload workload)
     {
         while (!stop.IsCancellationRequested)
@@ -63,8 +70,8 @@ sealed class BadClients(int port, TimeSpan time) : IDisposable
         }
     }
 
-    /// <summary>Asks for everything, again and again, and takes no byte of it.</summary>
-    async Task ReadWithoutTakingAsync()
+    /// <summary>Repeatedly requests all keys and never reads the responses.</summary>
+    async Task RequestWithoutReadingAsync()
     {
         byte[] everything = [0, 0, 0, 0, 6, 0x0a, 1, 0, 0x12, 1, 0];
         var open = new Queue<RawConnection>();
@@ -76,7 +83,7 @@ sealed class BadClients(int port, TimeSpan time) : IDisposable
                 IPAddress.Parse("127.0.0.3")
             );
             open.Enqueue(connection);
-            for (var read = 0; read < ReadsOfConnection; read++)
+            for (var read = 0; read < ReadsPerConnection; read++)
             {
                 var stream = 2 * read + 1;
                 byte[] request =
@@ -100,7 +107,7 @@ sealed class BadClients(int port, TimeSpan time) : IDisposable
             connection.Dispose();
     }
 
-    async Task SayNothingAsync()
+    async Task OpenIdleConnectionsAsync()
     {
         var open = new Queue<RawConnection>();
         while (!stop.IsCancellationRequested)

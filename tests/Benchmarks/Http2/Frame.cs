@@ -25,7 +25,7 @@ enum FrameFlags : byte
     Padded = 8,
 }
 
-/// <summary>The nine bytes before every HTTP/2 frame (RFC 9113, section 4.1).</summary>
+/// <summary>The nine-byte header of an HTTP/2 frame (RFC 9113, section 4.1).</summary>
 readonly record struct FrameHeader(int Length, FrameType Type, FrameFlags Flags, int Stream)
 {
     public const int Size = 9;

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Benchmarks;
 
-/// <summary>gRPC's own framing inside a body: one byte "compressed", four bytes length, the message.</summary>
+/// <summary>
+/// Reads and writes gRPC message framing: a one-byte compression flag and a four-byte length, followed by the message.
+/// </summary>
 static class Grpc
 {
     public const int PrefixSize = 5;

@@ -4,25 +4,29 @@ using System.Net.Sockets;
 
 namespace Benchmarks;
 
-/// <summary>Hears what happens on a connection's streams, on the thread that calls
-/// <see cref="Http2Connection.ReadAvailable"/>.</summary>
+/// <summary>
+/// Handles the stream events of a connection, on the thread that calls <see cref="Http2Connection.ReadAvailable"/>.
+/// </summary>
 interface IStreamHandler
 {
-    /// <summary>A piece of a stream's response body; gRPC messages may be cut anywhere.</summary>
+    /// <summary>Handles a chunk of a stream's response body. A gRPC message may be split at any byte.</summary>
     void Received(int tag, ReadOnlySpan<byte> body);
 
-    /// <param name="reset">The server reset the stream instead of ending it.</param>
+    /// <summary>Handles the end of a stream.</summary>
+    /// <param name="reset">Whether the server reset the stream instead of closing it normally.</param>
     void Ended(int tag, bool reset);
 }
 
 /// <summary>
-/// The client's half of one cleartext HTTP/2 connection, cut down to what gRPC calls need and made by hand so that a
-/// request costs the generator microseconds (a full client costs more than the servers under test). Response headers
-/// are not decoded: whether a call succeeded shows in its body, see <see cref="LoadLoop"/>. One thread.
+/// A minimal cleartext HTTP/2 client connection for gRPC calls. It is handwritten so that the load generator spends
+/// only microseconds on each request. A full client would use more CPU than the servers under test. Response headers
+/// are not decoded, because the body shows whether a call succeeded (see <see cref="LoadLoop"/>). This class is not
+/// thread-safe.
 /// </summary>
 sealed class Http2Connection : IDisposable
 {
-    // So large that only the refill below is ever sent; a stream never lives long enough to use up its own.
+    // The receive window size. It is so large that no stream exhausts its window, so only the connection window needs
+    // updates.
     const int ReceiveWindow = 1 << 30;
     const int DefaultWindow = 65_535;
 
@@ -40,7 +44,8 @@ sealed class Http2Connection : IDisposable
     long sendWindow = DefaultWindow;
     int receivedSinceRefill;
 
-    /// <param name="from">The client's own address; null: the system chooses.</param>
+    /// <summary>Connects to the server.</summary>
+    /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
     public Http2Connection(IPEndPoint server, string path, IStreamHandler handler, IPAddress? from = null)
     {
         this.handler = handler;
@@ -61,13 +66,15 @@ sealed class Http2Connection : IDisposable
 
     public int Handle => (int)socket.Handle;
 
-    /// <summary>Bytes wait for the socket to take them.</summary>
-    public bool WantsToWrite => outgoingCount > 0;
+    /// <summary>Whether buffered bytes are waiting to be written to the socket.</summary>
+    public bool HasPendingWrites => outgoingCount > 0;
 
-    /// <summary>Opens a stream with this body (a gRPC frame: flag, length, message). False when the connection's window
-    /// is used up for now.</summary>
-    /// <param name="tag">Handed back to the handler with everything that arrives on the stream.</param>
-    /// <param name="endStream">False for a stream that stays open in our direction, as a watch does.</param>
+    /// <summary>
+    /// Opens a stream and sends the body, which is a framed gRPC message. Returns <c>false</c> if the connection's send
+    /// window is currently exhausted.
+    /// </summary>
+    /// <param name="tag">A value that is passed to the handler with every event of the stream.</param>
+    /// <param name="endStream"><c>false</c> to keep the client side of the stream open, as a watch does.</param>
     public bool TryOpen(int tag, ReadOnlySpan<byte> body, bool endStream)
     {
         if (sendWindow < body.Length)
@@ -75,13 +82,18 @@ sealed class Http2Connection : IDisposable
         var stream = nextStream;
         nextStream += 2;
         tags.Add(stream, tag);
-        WriteFrame(FrameType.Headers, FrameFlags.EndHeaders, stream, stream == 1 ? headers.First : headers.Later);
+        WriteFrame(
+            FrameType.Headers,
+            FrameFlags.EndHeaders,
+            stream,
+            stream == 1 ? headers.FirstBlock : headers.SubsequentBlock
+        );
         WriteFrame(FrameType.Data, endStream ? FrameFlags.EndStreamOrAck : FrameFlags.None, stream, body);
         sendWindow -= body.Length;
         return true;
     }
 
-    /// <summary>Hands what was written to the socket, as much as it takes.</summary>
+    /// <summary>Writes as many buffered bytes as the socket accepts.</summary>
     public void Flush()
     {
         var sent = 0;
@@ -91,14 +103,14 @@ sealed class Http2Connection : IDisposable
             if (error == SocketError.WouldBlock)
                 break;
             if (error != SocketError.Success)
-                throw new IOException($"The connection to {socket.RemoteEndPoint} broke while sending: {error}");
+                throw new IOException($"Sending to {socket.RemoteEndPoint} failed: {error}");
             sent += count;
         }
         outgoing.AsSpan(sent, outgoingCount - sent).CopyTo(outgoing);
         outgoingCount -= sent;
     }
 
-    /// <summary>Takes everything the socket holds and reports it to the handler.</summary>
+    /// <summary>Reads all available data from the socket and dispatches it to the handler.</summary>
     public void ReadAvailable()
     {
         while (true)
@@ -126,19 +138,19 @@ sealed class Http2Connection : IDisposable
             var frame = FrameHeader.Read(incoming.AsSpan(read));
             if (incomingCount - read < FrameHeader.Size + frame.Length)
                 break;
-            Take(frame, incoming.AsSpan(read + FrameHeader.Size, frame.Length));
+            HandleFrame(frame, incoming.AsSpan(read + FrameHeader.Size, frame.Length));
             read += FrameHeader.Size + frame.Length;
         }
         incoming.AsSpan(read, incomingCount - read).CopyTo(incoming);
         incomingCount -= read;
     }
 
-    void Take(FrameHeader frame, ReadOnlySpan<byte> payload)
+    void HandleFrame(FrameHeader frame, ReadOnlySpan<byte> payload)
     {
         switch (frame.Type)
         {
             case FrameType.Data:
-                TakeData(frame, payload);
+                HandleData(frame, payload);
                 break;
             case FrameType.Headers when frame.Flags.HasFlag(FrameFlags.EndStreamOrAck):
                 End(frame.Stream, reset: false);
@@ -163,7 +175,7 @@ sealed class Http2Connection : IDisposable
         }
     }
 
-    void TakeData(FrameHeader frame, ReadOnlySpan<byte> payload)
+    void HandleData(FrameHeader frame, ReadOnlySpan<byte> payload)
     {
         receivedSinceRefill += payload.Length;
         if (receivedSinceRefill > ReceiveWindow / 2)

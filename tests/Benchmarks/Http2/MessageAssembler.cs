@@ -1,45 +1,49 @@
 namespace Benchmarks;
 
-/// <summary>Takes a gRPC message, without its prefix.</summary>
-delegate void MessageTaker(ReadOnlySpan<byte> message);
+/// <summary>Handles a gRPC message without its prefix.</summary>
+delegate void MessageHandler(ReadOnlySpan<byte> message);
 
-/// <summary>Puts the messages of one stream together again from DATA frames that cut them anywhere; a message that came
-/// whole is not copied.</summary>
+/// <summary>
+/// Reassembles the gRPC messages of one stream from DATA frames. A frame boundary may fall anywhere in a message. A
+/// message that arrives in one piece is not copied.
+/// </summary>
 sealed class MessageAssembler
 {
-    byte[] kept = new byte[4096];
-    int keptCount;
+    byte[] pending = new byte[4096];
+    int pendingCount;
 
-    public void Take(ReadOnlySpan<byte> body, MessageTaker taker)
+    public void Append(ReadOnlySpan<byte> body, MessageHandler handler)
     {
-        if (keptCount == 0)
+        if (pendingCount == 0)
         {
-            Keep(TakeWhole(body, taker));
+            BufferBytes(DispatchComplete(body, handler));
             return;
         }
-        Keep(body);
-        var rest = TakeWhole(kept.AsSpan(0, keptCount), taker);
-        rest.CopyTo(kept);
-        keptCount = rest.Length;
+        BufferBytes(body);
+        var rest = DispatchComplete(pending.AsSpan(0, pendingCount), handler);
+        rest.CopyTo(pending);
+        pendingCount = rest.Length;
     }
 
-    /// <returns>What is left: less than one message.</returns>
-    static ReadOnlySpan<byte> TakeWhole(ReadOnlySpan<byte> bytes, MessageTaker taker)
+    /// <summary>
+    /// Dispatches all complete messages. Returns the remaining bytes, which belong to an incomplete message.
+    /// </summary>
+    static ReadOnlySpan<byte> DispatchComplete(ReadOnlySpan<byte> bytes, MessageHandler handler)
     {
         while (bytes.Length >= Grpc.PrefixSize && bytes.Length >= Grpc.PrefixSize + Grpc.MessageLength(bytes))
         {
             var end = Grpc.PrefixSize + Grpc.MessageLength(bytes);
-            taker(bytes[Grpc.PrefixSize..end]);
+            handler(bytes[Grpc.PrefixSize..end]);
             bytes = bytes[end..];
         }
         return bytes;
     }
 
-    void Keep(ReadOnlySpan<byte> bytes)
+    void BufferBytes(ReadOnlySpan<byte> bytes)
     {
-        if (kept.Length - keptCount < bytes.Length)
-            Array.Resize(ref kept, Math.Max(kept.Length * 2, keptCount + bytes.Length));
-        bytes.CopyTo(kept.AsSpan(keptCount));
-        keptCount += bytes.Length;
+        if (pending.Length - pendingCount < bytes.Length)
+            Array.Resize(ref pending, Math.Max(pending.Length * 2, pendingCount + bytes.Length));
+        bytes.CopyTo(pending.AsSpan(pendingCount));
+        pendingCount += bytes.Length;
     }
 }

@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Benchmarks;
 
-/// <summary>poll(2) over all connections: one thread serves them, so the generator never competes with itself for the
-/// cores.</summary>
+/// <summary>
+/// Calls poll(2) on all connections. A single thread serves all connections, so that the load generator has no threads
+/// that compete for CPU cores.
+/// </summary>
 sealed partial class Poller(IReadOnlyList<Http2Connection> connections)
 {
     const short PollIn = 1;
@@ -11,19 +13,20 @@ sealed partial class Poller(IReadOnlyList<Http2Connection> connections)
 
     readonly PollEntry[] entries = [.. connections.Select(c => new PollEntry { Handle = c.Handle })];
 
-    /// <summary>Waits up to the timeout, reads from every connection with something to say and sends what piled
-    /// up.</summary>
-    public void Turn(int timeoutMilliseconds)
+    /// <summary>
+    /// Waits up to the timeout, then reads from every readable connection and flushes pending writes.
+    /// </summary>
+    public void Poll(int timeoutMilliseconds)
     {
         for (var i = 0; i < entries.Length; i++)
-            entries[i].Wanted = connections[i].WantsToWrite ? (short)(PollIn | PollOut) : PollIn;
+            entries[i].Events = connections[i].HasPendingWrites ? (short)(PollIn | PollOut) : PollIn;
         if (poll(ref entries[0], (nuint)entries.Length, timeoutMilliseconds) <= 0)
             return;
         for (var i = 0; i < entries.Length; i++)
         {
-            if ((entries[i].Happened & ~PollOut) != 0)
+            if ((entries[i].ReturnedEvents & ~PollOut) != 0)
                 connections[i].ReadAvailable();
-            if (connections[i].WantsToWrite)
+            if (connections[i].HasPendingWrites)
                 connections[i].Flush();
         }
     }
@@ -32,8 +35,8 @@ sealed partial class Poller(IReadOnlyList<Http2Connection> connections)
     struct PollEntry
     {
         public int Handle;
-        public short Wanted;
-        public short Happened;
+        public short Events;
+        public short ReturnedEvents;
     }
 
     [LibraryImport("libc")]

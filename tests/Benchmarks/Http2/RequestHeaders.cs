@@ -3,9 +3,9 @@ using System.Text;
 namespace Benchmarks;
 
 /// <summary>
-/// The HPACK block of a gRPC request, built once a connection. As with any real client the first request puts its
-/// headers into the dynamic table and every later one is seven index bytes, so the server decodes what it would decode
-/// in service.
+/// The HPACK header block of a gRPC request, built once per connection. As with a real client, the first request adds
+/// its headers to the dynamic table, and each later request sends only seven one-byte indexes. The server therefore
+/// does the same decoding work as in production.
 /// </summary>
 sealed class RequestHeaders
 {
@@ -29,9 +29,9 @@ sealed class RequestHeaders
         Text(first, "te");
         Text(first, "trailers");
         Literal(first, UserAgent, "benchmarks");
-        First = [.. first];
-        // The dynamic table counts from the newest entry: user-agent is 62, path is 66.
-        Later =
+        FirstBlock = [.. first];
+        // The dynamic table is indexed from the newest entry: user-agent is 62 and path is 66.
+        SubsequentBlock =
         [
             MethodPost,
             SchemeHttp,
@@ -39,8 +39,8 @@ sealed class RequestHeaders
         ];
     }
 
-    public byte[] First { get; }
-    public byte[] Later { get; }
+    public byte[] FirstBlock { get; }
+    public byte[] SubsequentBlock { get; }
 
     static void Literal(List<byte> block, byte staticName, string value)
     {
@@ -55,7 +55,7 @@ sealed class RequestHeaders
             throw new ArgumentOutOfRangeException(
                 nameof(text),
                 text,
-                "Lengths above 126 need a prefix continuation, which nothing here has."
+                "Strings longer than 126 bytes need a multi-byte HPACK length, which is not implemented."
             );
         block.Add((byte)bytes.Length);
         block.AddRange(bytes);

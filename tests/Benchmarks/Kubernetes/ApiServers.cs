@@ -6,53 +6,56 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
-/// <summary>One API server beside each member. They write as Kubernetes does: a compare-and-swap on the revision that
-/// was read last.</summary>
+/// <summary>
+/// Simulates one API server per member. As in Kubernetes, each write is a compare-and-swap against the last revision
+/// that was read.
+/// </summary>
 sealed class ApiServers(LoopbackCluster cluster, Latencies latencies)
 {
     const int Nodes = 2_000;
     const int LeaseBytes = 512;
-    const int KeysOfPage = 500;
-    static readonly TimeSpan LifeOfPod = TimeSpan.FromSeconds(10);
+    const int KeysPerPage = 500;
+    static readonly TimeSpan PodLifetime = TimeSpan.FromSeconds(10);
 
     readonly KV.KVClient[] members = [.. cluster.Members.Select(member => new KV.KVClient(member.Channel))];
     readonly long[] leases = new long[Nodes];
     readonly byte[] lease = Keys.Value(new Random(7), LeaseBytes);
     readonly byte[] pod = Keys.Value(new Random(8), Pods.ValueBytes);
 
-    /// <summary>Of the next node. The first renewal creates the lease.</summary>
+    /// <summary>Renews the lease of the next node. The first renewal creates the lease.</summary>
     public async Task RenewLeaseAsync(int number)
     {
         var node = number % Nodes;
         var key = ByteString.CopyFromUtf8($"{Watches.Leases}node-{node:D4}");
-        leases[node] = await SwapAsync("a lease renewed", number, key, leases[node], lease) ?? leases[node];
+        leases[node] = await SwapAsync("lease renewal", number, key, leases[node], lease) ?? leases[node];
     }
 
-    /// <summary>Created, bound to a node, and deleted after a while.</summary>
+    /// <summary>Creates a pod, binds it to a node, and deletes it after a delay.</summary>
     public async Task RunPodAsync(int number, CancellationToken end)
     {
-        var key = ByteString.CopyFrom(Pods.KeyOf(Pods.Standing + number));
+        var key = ByteString.CopyFrom(Pods.KeyOf(Pods.InitialCount + number));
         if (
-            await SwapAsync("a pod created", number, key, 0, pod) is not { } created
-            || await SwapAsync("a pod bound", number, key, created, pod) is not { } bound
+            await SwapAsync("pod creation", number, key, 0, pod) is not { } created
+            || await SwapAsync("pod binding", number, key, created, pod) is not { } bound
         )
             return;
-        await Task.Delay(LifeOfPod, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(PodLifetime, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!end.IsCancellationRequested)
-            await SwapAsync("a pod deleted", number, key, bound, null);
+            await SwapAsync("pod deletion", number, key, bound, null);
     }
 
-    /// <summary>Page after page, all as of one revision.</summary>
+    /// <summary>Lists all pods with pagination, at a single revision.</summary>
     public async Task ListPodsAsync(int number)
     {
         var request = new RangeRequest
         {
             Key = ByteString.CopyFromUtf8(Pods.Prefix),
             RangeEnd = ByteString.CopyFromUtf8(Pods.EndOf(Pods.Prefix)),
-            Limit = KeysOfPage,
+            Limit = KeysPerPage,
         };
         while (
-            await latencies.MeasureAsync("500 pods listed", Member(number).RangeAsync(request)) is { } page && page.More
+            await latencies.MeasureAsync("pod list (page of 500)", Member(number).RangeAsync(request)) is { } page
+            && page.More
         )
         {
             if (request.Revision == 0)
@@ -61,22 +64,29 @@ sealed class ApiServers(LoopbackCluster cluster, Latencies latencies)
         }
     }
 
-    /// <summary>Everything older than half of the run, as an API server does it every five minutes.</summary>
+    /// <summary>
+    /// Waits for the time specified by <paramref name="after"/>, and then compacts all revisions that were created
+    /// before the wait. An API server does the same every five minutes.
+    /// </summary>
     public async Task CompactAsync(TimeSpan after, CancellationToken end)
     {
         var revision = (await cluster[0].StatusAsync(end)).Header.Revision;
         await Task.Delay(after, end);
         await latencies.MeasureAsync(
-            "a compaction",
+            "compaction",
             Member(0).CompactAsync(new() { Revision = revision }, cancellationToken: end)
         );
     }
 
-    /// <param name="value">It begins with the time, for the watches; null: the key is deleted.</param>
-    /// <returns>The key's new revision; null if the request failed.</returns>
+    /// <summary>Updates or deletes a key if it still has the given revision.</summary>
+    /// <param name="value">
+    /// The new value, or <c>null</c> to delete the key. The first bytes of the value are replaced with a timestamp,
+    /// which the watchers use to compute their latency.
+    /// </param>
+    /// <returns>The key's new revision, or <c>null</c> if the request failed.</returns>
     async Task<long?> SwapAsync(string kind, int number, ByteString key, long revision, byte[]? value)
     {
-        var put = value is null ? null : new PutRequest { Key = key, Value = Stamped(value) };
+        var put = value is null ? null : new PutRequest { Key = key, Value = WithTimestamp(value) };
         var request = new TxnRequest
         {
             Compare =
@@ -96,14 +106,14 @@ sealed class ApiServers(LoopbackCluster cluster, Latencies latencies)
             },
             Failure = { new RequestOp { RequestRange = new() { Key = key } } },
         };
-        var answer = await latencies.MeasureAsync(kind, Member(number).TxnAsync(request));
-        // Not changed: an earlier request that failed had come through after all.
-        return answer is { Succeeded: false }
-            ? answer.Responses[0].ResponseRange.Kvs.FirstOrDefault()?.ModRevision
-            : answer?.Header.Revision;
+        var response = await latencies.MeasureAsync(kind, Member(number).TxnAsync(request));
+        // A failed comparison means that an earlier request was applied even though it returned an error.
+        return response is { Succeeded: false }
+            ? response.Responses[0].ResponseRange.Kvs.FirstOrDefault()?.ModRevision
+            : response?.Header.Revision;
     }
 
-    static ByteString Stamped(byte[] value)
+    static ByteString WithTimestamp(byte[] value)
     {
         var stamped = value.ToArray();
         BinaryPrimitives.WriteInt64LittleEndian(stamped, Stopwatch.GetTimestamp());

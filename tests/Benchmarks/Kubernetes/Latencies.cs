@@ -3,7 +3,10 @@ using Grpc.Core;
 
 namespace Benchmarks;
 
-/// <summary>How long requests took, by kind. One that fails counts as long as it took, and is told.</summary>
+/// <summary>
+/// Records request latencies by request type. Failed requests are included in the latencies and are also reported
+/// separately.
+/// </summary>
 sealed class Latencies
 {
     readonly Lock gate = new();
@@ -12,7 +15,7 @@ sealed class Latencies
 
     public IReadOnlyDictionary<string, Histogram> Kinds => kinds;
 
-    /// <returns>The answer; null if the request failed.</returns>
+    /// <summary>Records the latency of a call. Returns its response, or <c>null</c> if the call failed.</summary>
     public async Task<T?> MeasureAsync<T>(string kind, AsyncUnaryCall<T> call)
         where T : class
     {
@@ -33,7 +36,10 @@ sealed class Latencies
         }
     }
 
-    /// <param name="started">A timestamp of <see cref="Stopwatch"/>.</param>
+    /// <summary>
+    /// Records the time that has elapsed since <paramref name="started"/>, which is a <see cref="Stopwatch"/>
+    /// timestamp.
+    /// </summary>
     public void Record(string kind, long started)
     {
         var nanoseconds = Histogram.NanosecondsSince(started);

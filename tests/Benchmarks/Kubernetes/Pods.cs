@@ -3,14 +3,14 @@ using System.Text;
 
 namespace Benchmarks;
 
-/// <summary>Names and sizes of the pods: as many as nodes of ten pods each would have.</summary>
+/// <summary>Defines the names and sizes of the simulated pods. There are ten pods per simulated node.</summary>
 static class Pods
 {
-    /// <summary>Each has a watch.</summary>
+    /// <summary>The number of namespaces. Each namespace has its own watch.</summary>
     public const int Namespaces = 10_000;
 
-    /// <summary>Those that are there from the start and stay.</summary>
-    public const int Standing = 20_000;
+    /// <summary>The number of pods that exist for the whole run.</summary>
+    public const int InitialCount = 20_000;
 
     public const int ValueBytes = 2_048;
 
@@ -21,10 +21,10 @@ static class Pods
             string.Create(CultureInfo.InvariantCulture, $"{NamespaceOf(number % Namespaces)}pod-{number:D8}")
         );
 
-    /// <summary>With the slash at its end, as a watch of one namespace asks for it.</summary>
+    /// <summary>Returns the key prefix that a watch on one namespace uses, including the trailing slash.</summary>
     public static string NamespaceOf(int number) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}namespace-{number:D4}/");
 
-    /// <summary>The first key behind all that begin with the prefix, which ends with a slash.</summary>
+    /// <summary>Returns the range end for a prefix that ends with a slash.</summary>
     public static string EndOf(string prefix) => prefix[..^1] + (char)(prefix[^1] + 1);
 }

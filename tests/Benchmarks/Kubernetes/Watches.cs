@@ -7,12 +7,15 @@ using Store.Protocol.Mvccpb;
 
 namespace Benchmarks;
 
-/// <summary>A watch on the pods of each namespace, and on all pods and all leases, spread over the members.</summary>
+/// <summary>
+/// Runs one pod watch per namespace, one watch on all pods, and one watch on all leases. The watches are distributed
+/// across the members.
+/// </summary>
 sealed class Watches : IAsyncDisposable
 {
     public const string Leases = "/registry/leases/kube-node-lease/";
 
-    const int StreamsOfMember = 10;
+    const int StreamsPerMember = 10;
 
     readonly Latencies latencies;
     readonly CancellationTokenSource stop = new();
@@ -28,11 +31,11 @@ sealed class Watches : IAsyncDisposable
     {
         var watches = new Watches(latencies);
         string[] prefixes = [Pods.Prefix, Leases, .. Enumerable.Range(0, Pods.Namespaces).Select(Pods.NamespaceOf)];
-        foreach (var some in prefixes.Chunk(prefixes.Length / (StreamsOfMember * cluster.Members.Count) + 1))
+        foreach (var chunk in prefixes.Chunk(prefixes.Length / (StreamsPerMember * cluster.Members.Count) + 1))
         {
             var member = cluster[watches.reading.Count % cluster.Members.Count];
             var stream = new Watch.WatchClient(member.Channel).Watch(cancellationToken: watches.stop.Token);
-            foreach (var prefix in some)
+            foreach (var prefix in chunk)
             {
                 var create = new WatchCreateRequest
                 {
@@ -56,13 +59,13 @@ sealed class Watches : IAsyncDisposable
             await foreach (var response in stream.ResponseStream.ReadAllAsync(stop.Token))
             foreach (var change in response.Events.Where(change => change.Type == Event.Types.EventType.Put))
                 latencies.Record(
-                    "an event from write to watch",
+                    "watch event (from write to delivery)",
                     BinaryPrimitives.ReadInt64LittleEndian(change.Kv.Value.Span)
                 );
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && stop.IsCancellationRequested)
         {
-            // The measurement is over.
+            // The measurement has finished.
         }
     }
 

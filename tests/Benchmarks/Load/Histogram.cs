@@ -4,8 +4,8 @@ using System.Numerics;
 namespace Benchmarks;
 
 /// <summary>
-/// Latencies in buckets that grow with the value: 64 to each power of two, so that any quantile is within 1.6 % at any
-/// scale and recording costs a few nanoseconds.
+/// A latency histogram with 64 buckets per power of two. Quantiles are accurate to 1.6% at any scale, and recording a
+/// value takes a few nanoseconds.
 /// </summary>
 sealed class Histogram
 {
@@ -29,15 +29,15 @@ sealed class Histogram
         Count += other.Count;
     }
 
-    /// <param name="quantile">0.5 is the median.</param>
+    /// <summary>Returns the latency at a quantile, such as 0.5 for the median.</summary>
     public TimeSpan At(double quantile)
     {
-        var wanted = (long)Math.Ceiling(Count * quantile);
+        var targetCount = (long)Math.Ceiling(Count * quantile);
         long seen = 0;
         for (var bucket = 0; bucket < counts.Length; bucket++)
         {
             seen += counts[bucket];
-            if (seen >= wanted && seen > 0)
+            if (seen >= targetCount && seen > 0)
                 return TimeSpan.FromMicroseconds(LowerEdge(bucket) / 1000.0);
         }
         return TimeSpan.Zero;
@@ -46,7 +46,10 @@ sealed class Histogram
     public static long NanosecondsSince(long timestamp) =>
         (Stopwatch.GetTimestamp() - timestamp) * (1_000_000_000 / Stopwatch.Frequency);
 
-    /// <example>0..63 have a bucket each; 64..127 too; 128..255 share one by two, and so on.</example>
+    /// <summary>
+    /// Returns the bucket index. Each value from 0 to 127 has its own bucket. From 128 to 255, two values share each
+    /// bucket, and the bucket width doubles with each further power of two.
+    /// </summary>
     static int BucketOf(ulong value)
     {
         if (value < SubBuckets)

@@ -3,20 +3,24 @@ using System.Net;
 
 namespace Benchmarks;
 
-/// <param name="Answered">Calls that succeeded within the measured time.</param>
-/// <param name="Failed">Calls that ended without an answer or with one that the workload rejects, at any time.</param>
-sealed record LoadResult(long Answered, long Failed, TimeSpan Elapsed, Histogram Latency)
+/// <summary>The result of one load measurement.</summary>
+/// <param name="Succeeded">The number of calls that succeeded during the measurement period.</param>
+/// <param name="Failed">
+/// The number of calls that failed in any phase of the run. A call fails if it receives no response or if the workload
+/// rejects the response.
+/// </param>
+sealed record LoadResult(long Succeeded, long Failed, TimeSpan Elapsed, Histogram Latency)
 {
-    /// <summary>The longest time in which no call was answered.</summary>
+    /// <summary>The longest interval without a successful response.</summary>
     public TimeSpan LongestPause { get; init; }
 
-    public double PerSecond => Answered / Elapsed.TotalSeconds;
+    public double PerSecond => Succeeded / Elapsed.TotalSeconds;
 }
 
 /// <summary>
-/// A closed loop: every slot sends its next request as soon as its last was answered. One thread drives all
-/// connections. A unary gRPC call that succeeded carries exactly one message and a failed one none, so the loop need
-/// not decode trailers.
+/// A closed-loop load generator. Each slot represents one request in flight and sends its next request as soon as it
+/// receives the previous response. One thread drives all connections. A successful unary gRPC call returns exactly one
+/// message and a failed call returns none, so trailers do not need to be decoded.
 /// </summary>
 sealed class LoadLoop : IStreamHandler, IDisposable
 {
@@ -30,15 +34,16 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     readonly byte[] request = new byte[64 * 1024];
     Histogram latency = new();
     long failed;
-    long lastAnswer;
+    long lastResponse;
     long longestPause;
     bool measuring;
     bool issuing;
     int outstanding;
     long budget = long.MaxValue;
 
-    /// <param name="servers">Connections are spread over them.</param>
-    /// <param name="from">The client's own address; null: the system chooses.</param>
+    /// <summary>Opens the connections.</summary>
+    /// <param name="servers">The servers across which the connections are distributed.</param>
+    /// <param name="from">The local address to bind to, or <c>null</c> to let the operating system choose.</param>
     public LoadLoop(
         IReadOnlyList<IPEndPoint> servers,
         IWorkload workload,
@@ -60,24 +65,35 @@ sealed class LoadLoop : IStreamHandler, IDisposable
             slots[i] = new Slot(connections[i % connectionCount]);
     }
 
-    /// <param name="onMeasureStart">Called when the ramp is over; onMeasureEnd when the time is up. For CPU
-    /// samples.</param>
+    /// <summary>
+    /// Runs the load for the ramp-up period and then for the measurement period. The callbacks run at the start and end
+    /// of the measurement period, so that the caller can sample CPU time.
+    /// </summary>
     public LoadResult Run(TimeSpan ramp, TimeSpan measured, Action onMeasureStart, Action onMeasureEnd) =>
         RunWhile(ramp, elapsed => elapsed < measured, onMeasureStart, onMeasureEnd);
 
-    /// <param name="goesOn">Is told for how long the load has been measured.</param>
-    public LoadResult RunWhile(TimeSpan ramp, Func<TimeSpan, bool> goesOn, Action onMeasureStart, Action onMeasureEnd)
+    /// <summary>
+    /// Runs the load for the ramp-up period and then measures while <paramref name="shouldContinue"/> returns
+    /// <c>true</c>.
+    /// </summary>
+    /// <param name="shouldContinue">Receives the elapsed measurement time.</param>
+    public LoadResult RunWhile(
+        TimeSpan ramp,
+        Func<TimeSpan, bool> shouldContinue,
+        Action onMeasureStart,
+        Action onMeasureEnd
+    )
     {
         (latency, failed, measuring, issuing) = (new Histogram(), 0, false, true);
         for (var slot = 0; slot < slots.Length; slot++)
             Issue(slot);
         FlushAll();
-        TurnWhile(elapsed => elapsed < ramp);
+        PollWhile(elapsed => elapsed < ramp);
         onMeasureStart();
         measuring = true;
         var started = Stopwatch.GetTimestamp();
-        (lastAnswer, longestPause) = (started, 0);
-        TurnWhile(goesOn);
+        (lastResponse, longestPause) = (started, 0);
+        PollWhile(shouldContinue);
         var elapsed = Stopwatch.GetElapsedTime(started);
         onMeasureEnd();
         measuring = false;
@@ -88,8 +104,8 @@ sealed class LoadLoop : IStreamHandler, IDisposable
         };
     }
 
-    /// <summary>Sends that many requests and waits for their answers.</summary>
-    /// <exception cref="IOException">One of them failed.</exception>
+    /// <summary>Sends the given number of requests and waits for their responses.</summary>
+    /// <exception cref="IOException">A request failed.</exception>
     public void Fill(int requests)
     {
         (failed, issuing, budget) = (0, true, requests);
@@ -97,7 +113,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
             Issue(slot);
         FlushAll();
         while (outstanding > 0 || waitingForWindow.Count > 0)
-            Turn();
+            Poll();
         if (failed > 0)
             throw new IOException($"{failed} of {requests} requests to {workload.Path} failed.");
     }
@@ -152,19 +168,19 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     {
         latency.Record(Histogram.NanosecondsSince(started));
         var now = Stopwatch.GetTimestamp();
-        (lastAnswer, longestPause) = (now, Math.Max(longestPause, now - lastAnswer));
+        (lastResponse, longestPause) = (now, Math.Max(longestPause, now - lastResponse));
     }
 
-    void TurnWhile(Func<TimeSpan, bool> goesOn)
+    void PollWhile(Func<TimeSpan, bool> shouldContinue)
     {
         var started = Stopwatch.GetTimestamp();
-        while (goesOn(Stopwatch.GetElapsedTime(started)))
-            Turn();
+        while (shouldContinue(Stopwatch.GetElapsedTime(started)))
+            Poll();
     }
 
-    void Turn()
+    void Poll()
     {
-        poller.Turn(timeoutMilliseconds: 20);
+        poller.Poll(timeoutMilliseconds: 20);
         for (var waiting = waitingForWindow.Count; waiting > 0; waiting--)
             Issue(waitingForWindow.Dequeue());
         FlushAll();
@@ -176,7 +192,7 @@ sealed class LoadLoop : IStreamHandler, IDisposable
         waitingForWindow.Clear();
         var started = Stopwatch.GetTimestamp();
         while (outstanding > 0 && Stopwatch.GetElapsedTime(started) < DrainTime)
-            Turn();
+            Poll();
         failed += outstanding;
         outstanding = 0;
     }
@@ -202,14 +218,15 @@ sealed class LoadLoop : IStreamHandler, IDisposable
     {
         foreach (var connection in connections)
         {
-            if (connection.WantsToWrite)
+            if (connection.HasPendingWrites)
                 connection.Flush();
         }
     }
 
     struct Slot(Http2Connection connection)
     {
-        // Enough for a response header and the first key-value's numbers; the rest of a body is only counted.
+        // The first bytes of the response. The buffer is large enough for the response header and the revisions of the
+        // first key-value pair. The remaining bytes of the body are counted but not stored.
         public readonly byte[] Head = new byte[512];
         public readonly Http2Connection Connection = connection;
         public int HeadCount;

@@ -4,29 +4,29 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
-/// <summary>Members come and go as an operator has them do it.</summary>
+/// <summary>Adds and removes members in the same way as an operator.</summary>
 static class Membership
 {
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Ends the member's process, and removes it from its cluster.</summary>
+    /// <summary>Kills the member's process and removes the member from its cluster.</summary>
     public static async Task RemoveAsync(MemberProcess member, MemberProcess leader, CancellationToken stop)
     {
         var id = (await member.StatusAsync(stop)).Header.MemberId;
         member.Kill();
-        await RepeatAsync(leader, cluster => cluster.MemberRemoveAsync(new() { ID = id }), stop);
+        await RetryAsync(leader, cluster => cluster.MemberRemoveAsync(new() { ID = id }), stop);
     }
 
-    /// <summary>Adds a member without data, and starts it.</summary>
+    /// <summary>Adds a learner with an empty data directory and starts it.</summary>
     public static async Task<MemberProcess> AddLearnerAsync(
         LoopbackCluster cluster,
         MemberProcess leader,
         CancellationToken stop
     )
     {
-        var (clientPort, peerPort) = (Ports.Take(), Ports.Take());
+        var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
         var request = new MemberAddRequest { IsLearner = true, PeerURLs = { $"http://127.0.0.1:{peerPort}" } };
-        var added = await RepeatAsync(leader, members => members.MemberAddAsync(request), stop);
+        var added = await RetryAsync(leader, members => members.MemberAddAsync(request), stop);
         var learner = cluster.Join("empty", clientPort, peerPort);
         var all = added.Members.Select(member =>
             $"{(member.Name is "" ? learner.Name : member.Name)}={member.PeerURLs[0]}"
@@ -38,29 +38,32 @@ static class Membership
     public static async Task PromoteAsync(MemberProcess learner, MemberProcess leader, CancellationToken stop)
     {
         var id = (await learner.StatusAsync(stop)).Header.MemberId;
-        await RepeatAsync(leader, cluster => cluster.MemberPromoteAsync(new() { ID = id }), stop);
+        await RetryAsync(leader, cluster => cluster.MemberPromoteAsync(new() { ID = id }), stop);
     }
 
-    /// <summary>Waits until the member has applied all that the leader had a moment before.</summary>
+    /// <summary>
+    /// Waits until the member has caught up with the leader. The member's applied index must reach the applied index
+    /// that the leader reported one polling interval earlier.
+    /// </summary>
     public static async Task CatchUpAsync(MemberProcess member, MemberProcess leader, CancellationToken stop)
     {
         while (true)
         {
-            var wanted = (await leader.StatusAsync(stop)).RaftAppliedIndex;
+            var targetIndex = (await leader.StatusAsync(stop)).RaftAppliedIndex;
             await Task.Delay(Interval, stop);
             try
             {
-                if ((await member.StatusAsync(stop)).RaftAppliedIndex >= wanted)
+                if ((await member.StatusAsync(stop)).RaftAppliedIndex >= targetIndex)
                     return;
             }
             catch (RpcException) when (member.IsRunning && !stop.IsCancellationRequested)
             {
-                // It does not serve yet.
+                // The member is not serving yet.
             }
         }
     }
 
-    static async Task<T> RepeatAsync<T>(
+    static async Task<T> RetryAsync<T>(
         MemberProcess leader,
         Func<Cluster.ClusterClient, AsyncUnaryCall<T>> change,
         CancellationToken stop
@@ -72,15 +75,18 @@ static class Membership
             {
                 return await change(new(leader.Channel));
             }
-            catch (RpcException e) when (IsTooEarly(e.Status.Detail))
+            catch (RpcException e) when (IsTransient(e.Status.Detail))
             {
                 await Task.Delay(Interval, stop);
             }
         }
     }
 
-    /// <summary>A member has come back a moment ago, or the learner is still behind.</summary>
-    static bool IsTooEarly(string refusal) =>
-        refusal.Contains("unhealthy cluster", StringComparison.Ordinal)
-        || refusal.Contains("in sync with leader", StringComparison.Ordinal);
+    /// <summary>
+    /// Returns whether the error is transient. Transient errors occur when a member has only just reconnected or the
+    /// learner has not caught up yet.
+    /// </summary>
+    static bool IsTransient(string rejection) =>
+        rejection.Contains("unhealthy cluster", StringComparison.Ordinal)
+        || rejection.Contains("in sync with leader", StringComparison.Ordinal);
 }

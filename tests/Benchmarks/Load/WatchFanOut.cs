@@ -4,16 +4,17 @@ using System.Net;
 namespace Benchmarks;
 
 /// <summary>
-/// Many watchers of one key, spread over a few connections with one watch stream each (as etcd's own client multiplexes
-/// them). A writer sends its next put when its last one has reached every watcher, so a server can neither run ahead of
-/// its watchers nor leave them a backlog, and with several writers it is free to batch. Latency is from sending a put
-/// until the last watcher has it.
+/// Measures the fan-out of events to many watchers of one key. As in etcd's client, the watchers are multiplexed over a
+/// few connections, each with one watch stream.
+/// A writer sends its next put only after its previous put has reached every watcher. A server therefore cannot build
+/// up a backlog of undelivered events, but it can batch events if there are several writers. Latency is the time from
+/// sending a put until the last watcher receives the event.
 /// </summary>
 sealed class WatchFanOut : IStreamHandler, IDisposable
 {
     const int RecentRevisions = 1024;
-    static readonly byte[] Key = Keys.Make("watched", 0);
-    static readonly TimeSpan PatienceForOne = TimeSpan.FromSeconds(10);
+    static readonly byte[] Key = Keys.Create("watched", 0);
+    static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
 
     readonly int watchers;
     readonly Http2Connection[] connections;
@@ -24,7 +25,8 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
     readonly byte[] request = new byte[4096];
     readonly byte[] value = Keys.Value(new Random(5));
 
-    // By revision modulo their number: how many watchers have it, and whose put it was.
+    // These arrays are indexed by the revision modulo the array length. For each revision, they record how many
+    // watchers have received it and which writer created it.
     readonly int[] delivered = new int[RecentRevisions];
     readonly Writer?[] owners = new Writer?[RecentRevisions];
     Histogram latency = new();
@@ -47,7 +49,7 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
         writers = [.. Enumerable.Range(0, writerCount).Select(n => new Writer(connectionCount + n))];
         for (var connection = 0; connection < connectionCount; connection++)
             OpenWatches(connection, watchers / connectionCount);
-        RunUntil(() => created == watchers, PatienceForOne, "not every watch was created");
+        RunUntil(() => created == watchers, StepTimeout, "not all watches were created");
     }
 
     /// <inheritdoc cref="LoadLoop.Run"/>
@@ -65,27 +67,27 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
         onMeasureEnd();
         var delivering = events;
         (measuring, issuing) = (false, false);
-        RunUntil(() => writers.All(w => !w.Outstanding), PatienceForOne, "a put did not reach every watcher");
+        RunUntil(() => writers.All(w => !w.Outstanding), StepTimeout, "a put did not reach every watcher");
         return new LoadResult(delivering, 0, elapsed, latency);
     }
 
     public void Received(int tag, ReadOnlySpan<byte> body)
     {
         if (tag < assemblers.Length)
-            assemblers[tag].Take(body, TakeWatchResponse);
+            assemblers[tag].Append(body, HandleWatchResponse);
         else
-            writers[tag - assemblers.Length].Answer.Take(body, message => TakePutResponse(tag, message));
+            writers[tag - assemblers.Length].Response.Append(body, message => HandlePutResponse(tag, message));
     }
 
     public void Ended(int tag, bool reset)
     {
         if (tag < assemblers.Length)
-            throw new IOException("The server ended a watch stream.");
-        // The next put may be on its way before the last one's trailers are here, so answers are counted, not
-        // remembered.
+            throw new IOException("The server closed a watch stream.");
+        // The next put may be sent before the trailers of the previous one arrive, so responses are counted instead of
+        // being tracked with a flag.
         var writer = writers[tag - assemblers.Length];
-        if (reset || ++writer.Ended > writer.Answered)
-            throw new IOException("A put for the watchers failed.");
+        if (reset || ++writer.Ended > writer.ResponseCount)
+            throw new IOException("A put to the watched key failed.");
     }
 
     public void Dispose()
@@ -116,11 +118,11 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
         Grpc.WritePrefix(request, message.Length);
         (writer.Outstanding, writer.StartedAt) = (true, Stopwatch.GetTimestamp());
         if (!writerConnection.TryOpen(writer.Tag, request.AsSpan(0, Grpc.PrefixSize + message.Length), endStream: true))
-            throw new IOException("The server gives back no window for sixteen small puts.");
+            throw new IOException("The server's flow control window is too small for 16 small puts.");
         writerConnection.Flush();
     }
 
-    void TakeWatchResponse(ReadOnlySpan<byte> message)
+    void HandleWatchResponse(ReadOnlySpan<byte> message)
     {
         var response = new ProtobufReader(message);
         while (response.Next())
@@ -128,16 +130,16 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
             if (response.Field == 3 && response.Number != 0)
                 created++;
             else if (response.Field == 11)
-                TakeEvent(response.Content);
+                HandleEvent(response.Content);
         }
     }
 
-    void TakeEvent(ReadOnlySpan<byte> content)
+    void HandleEvent(ReadOnlySpan<byte> content)
     {
         events++;
-        var place = (int)(ModRevision(content) % RecentRevisions);
-        if (++delivered[place] == watchers)
-            FinishIfDone(place);
+        var index = (int)(ModRevision(content) % RecentRevisions);
+        if (++delivered[index] == watchers)
+            FinishIfDone(index);
     }
 
     static long ModRevision(ReadOnlySpan<byte> content)
@@ -154,10 +156,10 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
                     return (long)keyValue.Number;
             }
         }
-        throw new IOException("An event without a mod_revision.");
+        throw new IOException("A watch event has no mod_revision.");
     }
 
-    void TakePutResponse(int tag, ReadOnlySpan<byte> message)
+    void HandlePutResponse(int tag, ReadOnlySpan<byte> message)
     {
         var writer = writers[tag - assemblers.Length];
         long revision = 0;
@@ -173,20 +175,22 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
                     revision = (long)header.Number;
             }
         }
-        writer.Answered++;
-        var place = (int)(revision % RecentRevisions);
-        owners[place] = writer;
-        FinishIfDone(place);
+        writer.ResponseCount++;
+        var index = (int)(revision % RecentRevisions);
+        owners[index] = writer;
+        FinishIfDone(index);
     }
 
-    /// <summary>The put's own answer and the last watcher's event come in either order; the later one finishes the
-    /// round.</summary>
-    void FinishIfDone(int place)
+    /// <summary>
+    /// Completes a put once its response has arrived and the last watcher has received its event. These can happen in
+    /// either order.
+    /// </summary>
+    void FinishIfDone(int index)
     {
-        if (delivered[place] < watchers || owners[place] is not { } writer)
+        if (delivered[index] < watchers || owners[index] is not { } writer)
             return;
-        delivered[place] = 0;
-        owners[place] = null;
+        delivered[index] = 0;
+        owners[index] = null;
         writer.Outstanding = false;
         if (measuring)
             latency.Record(Histogram.NanosecondsSince(writer.StartedAt));
@@ -198,25 +202,25 @@ sealed class WatchFanOut : IStreamHandler, IDisposable
     {
         var end = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
         while (Stopwatch.GetTimestamp() < end)
-            poller.Turn(timeoutMilliseconds: 20);
+            poller.Poll(timeoutMilliseconds: 20);
     }
 
-    void RunUntil(Func<bool> condition, TimeSpan patience, string otherwise)
+    void RunUntil(Func<bool> condition, TimeSpan timeout, string failureMessage)
     {
         var started = Stopwatch.GetTimestamp();
         while (!condition())
         {
-            if (Stopwatch.GetElapsedTime(started) > patience)
-                throw new TimeoutException($"Watch fan-out: {otherwise} within {patience.TotalSeconds} s.");
-            poller.Turn(timeoutMilliseconds: 20);
+            if (Stopwatch.GetElapsedTime(started) > timeout)
+                throw new TimeoutException($"Watch fan-out: {failureMessage} within {timeout.TotalSeconds} s.");
+            poller.Poll(timeoutMilliseconds: 20);
         }
     }
 
     sealed class Writer(int tag)
     {
         public readonly int Tag = tag;
-        public readonly MessageAssembler Answer = new();
-        public long Answered;
+        public readonly MessageAssembler Response = new();
+        public long ResponseCount;
         public long Ended;
         public bool Outstanding;
         public long StartedAt;

@@ -7,13 +7,14 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Benchmarks;
 
-/// <param name="WithoutAnswer">The longest time in which no client had an answer.</param>
-/// <param name="SlowestPut">From the first try to the answer.</param>
-readonly record struct Pause(TimeSpan WithoutAnswer, TimeSpan SlowestPut);
+/// <summary>The worst write delays during a period.</summary>
+/// <param name="WithoutResponse">The longest interval in which no client received a response.</param>
+/// <param name="SlowestPut">The longest time from the first attempt of a put to its response.</param>
+readonly record struct Pause(TimeSpan WithoutResponse, TimeSpan SlowestPut);
 
 /// <summary>
-/// Four clients that write one put after another. Each has a member of its own, and goes to the next one when that
-/// fails it. No put has a deadline: how long a server keeps a client waiting is what is measured.
+/// Four clients that each send puts sequentially. Each client uses one member and switches to the next member when a
+/// request fails. Puts have no deadline, because the purpose is to measure how long a server keeps a client waiting.
 /// </summary>
 sealed class Writers : IAsyncDisposable
 {
@@ -22,14 +23,14 @@ sealed class Writers : IAsyncDisposable
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     readonly MemberProcess[] members;
-    readonly byte[][] keys = Keys.Many("written", KeyCount);
+    readonly byte[][] keys = Keys.CreateMany("written", KeyCount);
     readonly Lock gate = new();
 
-    /// <summary>When each client began the last put that was answered.</summary>
-    readonly long[] begun = new long[Count];
+    /// <summary>The start time of each client's last successful put.</summary>
+    readonly long[] lastPutStartedAt = new long[Count];
     readonly CancellationTokenSource stop = new();
     readonly Task writing;
-    long lastAnswer = Stopwatch.GetTimestamp();
+    long lastResponse = Stopwatch.GetTimestamp();
     Pause worst;
 
     public Writers(IEnumerable<MemberProcess> members)
@@ -38,22 +39,22 @@ sealed class Writers : IAsyncDisposable
         writing = Task.WhenAll(Enumerable.Range(0, Count).Select(client => Task.Run(() => WriteAsync(client))));
     }
 
-    /// <summary>The worst since the last call.</summary>
-    public Pause Take()
+    /// <summary>Returns the worst delays since the previous call and resets them.</summary>
+    public Pause GetAndReset()
     {
         lock (gate)
         {
-            var taken = worst;
+            var result = worst;
             worst = default;
-            return taken;
+            return result;
         }
     }
 
-    /// <summary>Waits until each client has the answer to a put that it began after this call.</summary>
-    public async Task AllAnsweredAsync(CancellationToken cancellationToken)
+    /// <summary>Waits until each client has completed a put that started after this call.</summary>
+    public async Task WaitForAllClientsAsync(CancellationToken cancellationToken)
     {
         var now = Stopwatch.GetTimestamp();
-        while (!AllBegunAfter(now))
+        while (!AllStartedAfter(now))
         {
             if (writing.IsCompleted)
                 await writing;
@@ -61,10 +62,10 @@ sealed class Writers : IAsyncDisposable
         }
     }
 
-    bool AllBegunAfter(long timestamp)
+    bool AllStartedAfter(long timestamp)
     {
         lock (gate)
-            return begun.All(last => last > timestamp);
+            return lastPutStartedAt.All(last => last > timestamp);
     }
 
     async Task WriteAsync(int client)
@@ -84,12 +85,12 @@ sealed class Writers : IAsyncDisposable
                     member++;
                     await Task.Delay(Interval, stop.Token);
                 }
-                Answered(client, started);
+                RecordResponse(client, started);
             }
         }
         catch (OperationCanceledException)
         {
-            // Measured.
+            // The measurement has finished.
         }
         finally
         {
@@ -112,20 +113,20 @@ sealed class Writers : IAsyncDisposable
         }
     }
 
-    void Answered(int client, long started)
+    void RecordResponse(int client, long started)
     {
         lock (gate)
         {
             var now = Stopwatch.GetTimestamp();
             worst = new(
-                Longer(worst.WithoutAnswer, Stopwatch.GetElapsedTime(lastAnswer, now)),
-                Longer(worst.SlowestPut, Stopwatch.GetElapsedTime(started, now))
+                Max(worst.WithoutResponse, Stopwatch.GetElapsedTime(lastResponse, now)),
+                Max(worst.SlowestPut, Stopwatch.GetElapsedTime(started, now))
             );
-            (lastAnswer, begun[client]) = (now, started);
+            (lastResponse, lastPutStartedAt[client]) = (now, started);
         }
     }
 
-    static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
+    static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     public async ValueTask DisposeAsync()
     {

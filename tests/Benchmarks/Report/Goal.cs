@@ -1,13 +1,13 @@
 namespace Benchmarks;
 
-/// <summary>A bound that a figure is to keep.</summary>
+/// <summary>An upper or lower bound that a result should meet.</summary>
 readonly record struct Goal(double Bound, bool IsUpper)
 {
     public static Goal AtLeast(double bound) => new(bound, IsUpper: false);
 
     public static Goal AtMost(double bound) => new(bound, IsUpper: true);
 
-    public bool IsMetBy(double figure) => IsUpper ? figure <= Bound : figure >= Bound;
+    public bool IsMetBy(double value) => IsUpper ? value <= Bound : value >= Bound;
 
-    public override string ToString() => $"{Bound:#,0.#} at {(IsUpper ? "most" : "least")}";
+    public override string ToString() => $"at {(IsUpper ? "most" : "least")} {Bound:#,0.#}";
 }

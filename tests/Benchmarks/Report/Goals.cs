@@ -3,19 +3,22 @@ using LocalCluster;
 
 namespace Benchmarks;
 
-/// <summary>What three members on two cores are to reach against etcd in the same run, and whether they did.</summary>
+/// <summary>
+/// Reports whether the store meets its performance goals for three members on two cores. Each goal is expressed
+/// relative to etcd's result in the same run.
+/// </summary>
 static class Goals
 {
-    const int JudgedMembers = 3;
+    const int GoalClusterSize = 3;
 
-    static readonly Figure Throughput = new("throughput", m => m.PerSecond);
-    static readonly Figure P50 = new("p50", m => m.Latency.At(0.5).TotalMilliseconds);
-    static readonly Figure P99 = new("p99", m => m.Latency.At(0.99).TotalMilliseconds);
-    static readonly Figure Cpu = new("CPU", m => m.CpuSeconds);
-    static readonly Figure EventsForCpu = new("events for a second of CPU", m => 1 / m.CpuSeconds);
-    static readonly Figure Resident = new("resident memory", m => m.ResidentBytes);
+    static readonly Metric Throughput = new("throughput", m => m.PerSecond);
+    static readonly Metric P50 = new("p50", m => m.Latency.At(0.5).TotalMilliseconds);
+    static readonly Metric P99 = new("p99", m => m.Latency.At(0.99).TotalMilliseconds);
+    static readonly Metric Cpu = new("CPU", m => m.CpuSeconds);
+    static readonly Metric EventsPerCpuSecond = new("events per CPU second", m => 1 / m.CpuSeconds);
+    static readonly Metric Resident = new("resident memory", m => m.ResidentBytes);
 
-    static readonly (string Workload, int[] Outstanding, Figure Figure, Goal Goal)[] All =
+    static readonly (string Workload, int[] Outstanding, Metric Metric, Goal Goal)[] All =
     [
         ("start", [1], P50, Goal.AtMost(1)),
         ("put", [1], P50, Goal.AtMost(0.7)),
@@ -28,16 +31,16 @@ static class Goals
         ("range", [64, 256], Throughput, Goal.AtLeast(2)),
         ("range", [64, 256], Cpu, Goal.AtMost(0.2)),
         ("watch", [1, 16], Throughput, Goal.AtLeast(1)),
-        ("watch", [1, 16], EventsForCpu, Goal.AtLeast(3)),
+        ("watch", [1, 16], EventsPerCpuSecond, Goal.AtLeast(3)),
         ("memory", [300_000], Resident, Goal.AtMost(1)),
     ];
 
     public static string Render(IReadOnlyList<Measurement> results)
     {
         var text = new StringBuilder(
-            "\n### Goals, three members\n\n| | goal, times etcd's | reached | |\n|---|---|---|---|\n"
+            "\n### Goals for three members\n\n| metric | goal (store / etcd) | measured | result |\n|---|---|---|---|\n"
         );
-        foreach (var (workload, counts, figure, goal) in All)
+        foreach (var (workload, counts, metric, goal) in All)
         foreach (var outstanding in counts)
         {
             if (
@@ -45,17 +48,20 @@ static class Goals
                 || Find(results, Product.Etcd, workload, outstanding) is not { } etcd
             )
                 continue;
-            var ratio = figure.Of(store) / figure.Of(etcd);
+            var ratio = metric.Of(store) / metric.Of(etcd);
             var verdict = goal.IsMetBy(ratio) ? "pass" : "**miss**";
-            text.AppendLine($"| {workload} {outstanding}: {figure.Name} | {goal} | {ratio:F2} | {verdict} |");
+            text.AppendLine($"| {workload} {outstanding}: {metric.Name} | {goal} | {ratio:F2} | {verdict} |");
         }
         return text.ToString();
     }
 
     static Measurement? Find(IReadOnlyList<Measurement> results, Product product, string workload, int outstanding) =>
         results.FirstOrDefault(r =>
-            r.Members == JudgedMembers && r.Product == product && r.Workload == workload && r.Outstanding == outstanding
+            r.Members == GoalClusterSize
+            && r.Product == product
+            && r.Workload == workload
+            && r.Outstanding == outstanding
         );
 
-    sealed record Figure(string Name, Func<Measurement, double> Of);
+    sealed record Metric(string Name, Func<Measurement, double> Of);
 }

@@ -3,7 +3,10 @@ using LocalCluster;
 
 namespace Benchmarks;
 
-/// <summary>The figures as Markdown: absolute ones a target, then the store's in ratio to etcd's.</summary>
+/// <summary>
+/// Renders the results as Markdown. The output lists the absolute values for each target, followed by the store's
+/// results relative to etcd's.
+/// </summary>
 static class Tables
 {
     public static string Render(IReadOnlyList<Measurement> results)
@@ -13,8 +16,8 @@ static class Tables
         {
             text.AppendLine($"\n### {members.Key} member{(members.Key == 1 ? "" : "s")}\n");
             text.AppendLine(
-                "| workload | out | server | per second | p50 ms | p99 ms | CPU s / 10,000 (watch: 100,000"
-                    + " events) | resident MiB | failed |"
+                "| workload | in flight | server | per second | p50 ms | p99 ms | CPU s per 10,000 requests (watch:"
+                    + " 100,000 events) | resident MiB | failed |"
             );
             text.AppendLine("|---|---|---|---|---|---|---|---|---|");
             foreach (var r in members)
@@ -22,9 +25,10 @@ static class Tables
                     r.Workload switch
                     {
                         "memory" => $"| 300,000 keys | | {Name(r)} | | | | | {Mebibytes(r):F0} | |",
-                        "start" => $"| start until the first put | | {Name(r)} | | {P50(r):F0} | {P99(r):F0} | |"
-                            + $" {Mebibytes(r):F0} | |",
-                        _ => $"| {r.Workload} | {Out(r)} | {Name(r)} | {r.PerSecond:N0} | {P50(r):F2} |"
+                        "start" =>
+                            $"| time to first put | | {Name(r)} | | {P50(r):F0} | {P99(r):F0} | | {Mebibytes(r):F0} |"
+                                + $" |",
+                        _ => $"| {r.Workload} | {InFlight(r)} | {Name(r)} | {r.PerSecond:N0} | {P50(r):F2} |"
                             + $" {P99(r):F2} | {r.CpuSeconds:F2} | {Mebibytes(r):F0} | {r.Failed} |",
                     }
                 );
@@ -33,13 +37,13 @@ static class Tables
         return text.ToString();
     }
 
-    /// <summary>One measurement in one line, for progress.</summary>
+    /// <summary>Formats a measurement as a single line of progress output.</summary>
     public static string Line(Measurement r) =>
         r.Workload switch
         {
             "memory" => $"{Name(r)} x{r.Members} 300,000 keys: {Mebibytes(r):F0} MiB",
-            "start" => $"{Name(r)} x{r.Members} start until the first put: p50 {P50(r):F0} ms, p99 {P99(r):F0} ms",
-            _ => $"{Name(r)} x{r.Members} {r.Workload} {Out(r)}: {r.PerSecond:N0}/s, p50 {P50(r):F2} ms, p99"
+            "start" => $"{Name(r)} x{r.Members} time to first put: p50 {P50(r):F0} ms, p99 {P99(r):F0} ms",
+            _ => $"{Name(r)} x{r.Members} {r.Workload} {InFlight(r)}: {r.PerSecond:N0}/s, p50 {P50(r):F2} ms, p99"
                 + $" {P99(r):F2} ms, CPU {r.CpuSeconds:F2} s, failed {r.Failed}",
         };
 
@@ -59,8 +63,10 @@ static class Tables
             .ToArray();
         if (pairs.Length == 0)
             return;
-        text.AppendLine("\nStore / etcd (throughput: more is better; the others: less is better)\n");
-        text.AppendLine("| workload | out | throughput | p50 | p99 | CPU | resident |");
+        text.AppendLine(
+            "\nRatio of the store to etcd (higher is better for throughput; lower is better for all other columns)\n"
+        );
+        text.AppendLine("| workload | in flight | throughput | p50 | p99 | CPU | resident memory |");
         text.AppendLine("|---|---|---|---|---|---|---|");
         foreach (var (s, e) in pairs)
         {
@@ -69,9 +75,9 @@ static class Tables
                 s.Workload switch
                 {
                     "memory" => $"| 300,000 keys | | | | | | {resident:F2} |",
-                    "start" => $"| start until the first put | | | {P50(s) / P50(e!):F2} | {P99(s) / P99(e!):F2} | |"
-                        + $" {resident:F2} |",
-                    _ => $"| {s.Workload} | {Out(s)} | {s.PerSecond / e!.PerSecond:F2} | {P50(s) / P50(e):F2} |"
+                    "start" =>
+                        $"| time to first put | | | {P50(s) / P50(e!):F2} | {P99(s) / P99(e!):F2} | | {resident:F2} |",
+                    _ => $"| {s.Workload} | {InFlight(s)} | {s.PerSecond / e!.PerSecond:F2} | {P50(s) / P50(e):F2} |"
                         + $" {P99(s) / P99(e):F2} | {s.CpuSeconds / e.CpuSeconds:F2} | {resident:F2} |",
                 }
             );
@@ -80,7 +86,7 @@ static class Tables
 
     static string Name(Measurement r) => r.Product == Product.Etcd ? "etcd" : "store";
 
-    static string Out(Measurement r) =>
+    static string InFlight(Measurement r) =>
         r.Workload == "watch" ? $"{r.Outstanding} writer{(r.Outstanding == 1 ? "" : "s")}" : $"{r.Outstanding}";
 
     static double P50(Measurement r) => r.Latency.At(0.5).TotalMilliseconds;

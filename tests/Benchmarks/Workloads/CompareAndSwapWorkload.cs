@@ -1,8 +1,9 @@
 namespace Benchmarks;
 
 /// <summary>
-/// Writes as Kubernetes does: Txn If(ModRevision(key) == what I read last) Then(Put) Else(Range key). Every slot has
-/// keys of its own, so no swap ever fails; one that does takes the revision from the answer and counts as failed.
+/// Writes keys with the transaction that Kubernetes uses: <c>If(ModRevision(key) == last known revision) Then(Put)
+/// Else(Range key)</c>. Each slot has its own keys, so no swap should fail. If a swap does fail, it is counted as a
+/// failure and the known revision is updated from the response.
 /// </summary>
 sealed class CompareAndSwapWorkload : IWorkload
 {
@@ -24,7 +25,7 @@ sealed class CompareAndSwapWorkload : IWorkload
         var message = new ProtobufWriter(to);
 
         var compare = new ProtobufWriter(inner);
-        compare.Number(2, 2); // target: MOD; the result EQUAL is zero
+        compare.Number(2, 2); // Compare.target is MOD. Compare.result defaults to EQUAL.
         compare.Bytes(3, key);
         compare.Number(6, keys.ModRevision[keys.Current]);
         message.Bytes(1, inner[..compare.Length]);
@@ -56,14 +57,14 @@ sealed class CompareAndSwapWorkload : IWorkload
             switch (response.Field)
             {
                 case 1:
-                    revision = NumberIn(response.Content, 3);
+                    revision = ReadNumberField(response.Content, 3);
                     break;
                 case 2:
                     succeeded = response.Number != 0;
                     break;
                 case 3:
                     // ResponseOp { response_range { kvs { mod_revision } } }
-                    found = NumberIn(ContentOf(ContentOf(response.Content, 1), 2), 3);
+                    found = ReadNumberField(ContentOf(ContentOf(response.Content, 1), 2), 3);
                     break;
             }
         }
@@ -71,7 +72,7 @@ sealed class CompareAndSwapWorkload : IWorkload
         return succeeded;
     }
 
-    static long NumberIn(ReadOnlySpan<byte> message, int field)
+    static long ReadNumberField(ReadOnlySpan<byte> message, int field)
     {
         var reader = new ProtobufReader(message);
         while (reader.Next())
@@ -97,7 +98,7 @@ sealed class CompareAndSwapWorkload : IWorkload
     {
         public readonly byte[][] Keys =
         [
-            .. Enumerable.Range(0, KeysPerSlot).Select(n => Benchmarks.Keys.Make("cas", (slot * KeysPerSlot) + n)),
+            .. Enumerable.Range(0, KeysPerSlot).Select(n => Benchmarks.Keys.Create("cas", (slot * KeysPerSlot) + n)),
         ];
         public readonly long[] ModRevision = new long[KeysPerSlot];
         public int Current;

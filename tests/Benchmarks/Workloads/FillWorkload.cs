@@ -1,6 +1,6 @@
 namespace Benchmarks;
 
-/// <summary>Puts new keys one after the other.</summary>
+/// <summary>Writes new keys in sequential order.</summary>
 sealed class FillWorkload(string family) : IWorkload
 {
     readonly byte[] value = Keys.Value(new Random(7));
@@ -11,7 +11,7 @@ sealed class FillWorkload(string family) : IWorkload
     public int Write(int slot, Span<byte> to)
     {
         var message = new ProtobufWriter(to);
-        message.Bytes(1, Keys.Make(family, next++));
+        message.Bytes(1, Keys.Create(family, next++));
         message.Bytes(2, value);
         return message.Length;
     }

@@ -1,9 +1,9 @@
 namespace Benchmarks;
 
-/// <summary>Linearizable gets of single keys that exist.</summary>
+/// <summary>Sends linearizable reads, each for one existing key.</summary>
 sealed class GetWorkload : IWorkload
 {
-    public static readonly byte[][] StoredKeys = Keys.Many("get", 10_000);
+    public static readonly byte[][] StoredKeys = Keys.CreateMany("get", 10_000);
 
     readonly Random random = new(2);
 

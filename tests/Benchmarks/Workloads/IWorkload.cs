@@ -1,16 +1,19 @@
 namespace Benchmarks;
 
-/// <summary>Makes requests and judges answers for <see cref="LoadLoop"/>. A slot has at most one request outstanding.
-/// One thread.</summary>
+/// <summary>
+/// Creates requests and validates responses for <see cref="LoadLoop"/>. Each slot has at most one request in flight.
+/// Implementations do not need to be thread-safe.
+/// </summary>
 interface IWorkload
 {
-    /// <summary>The gRPC method, "/etcdserverpb.KV/Put".</summary>
+    /// <summary>The gRPC method path, such as "/etcdserverpb.KV/Put".</summary>
     string Path { get; }
 
-    /// <summary>Writes the slot's next request message (without gRPC's prefix); returns its length.</summary>
+    /// <summary>Writes the slot's next request message, without the gRPC prefix, and returns its length.</summary>
     int Write(int slot, Span<byte> to);
 
-    /// <param name="head">The message's first bytes, at most 507.</param>
-    /// <param name="length">The whole message's length.</param>
+    /// <summary>Returns whether the response indicates success.</summary>
+    /// <param name="head">The first bytes of the response message, at most 507.</param>
+    /// <param name="length">The length of the whole message.</param>
     bool Accept(int slot, ReadOnlySpan<byte> head, int length);
 }

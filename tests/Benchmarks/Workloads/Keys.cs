@@ -2,14 +2,14 @@ using System.Text;
 
 namespace Benchmarks;
 
-/// <summary>Keys and values as long as those Kubernetes writes.</summary>
+/// <summary>Generates keys and values with sizes that are typical for Kubernetes.</summary>
 static class Keys
 {
     public const int KeyBytes = 64;
     public const int ValueBytes = 512;
 
-    /// <example>/registry/put/000000000000000000000000000000000000000000000000017 (64 bytes)</example>
-    public static byte[] Make(string family, int number)
+    /// <summary>Returns a 64-byte key that ends with the zero-padded number, such as /registry/put/000...017.</summary>
+    public static byte[] Create(string family, int number)
     {
         var prefix = $"/registry/{family}/";
         return Encoding.ASCII.GetBytes(
@@ -20,11 +20,12 @@ static class Keys
         );
     }
 
-    public static byte[][] Many(string family, int count) =>
-        [.. Enumerable.Range(0, count).Select(n => Make(family, n))];
+    public static byte[][] CreateMany(string family, int count) =>
+        [.. Enumerable.Range(0, count).Select(n => Create(family, n))];
 
-    /// <summary>Random bytes, so that no compression on the way makes a server look better than real values
-    /// would.</summary>
+    /// <summary>
+    /// Returns random bytes, so that compression cannot make a server look faster than it would be with real values.
+    /// </summary>
     public static byte[] Value(Random random, int length = ValueBytes)
     {
         var value = new byte[length];

@@ -1,6 +1,6 @@
 namespace Benchmarks;
 
-/// <summary>Writes protobuf fields into a span: just the shapes that the workloads send.</summary>
+/// <summary>Writes protobuf fields to a span. Only the wire types that the workloads send are supported.</summary>
 ref struct ProtobufWriter(Span<byte> to)
 {
     readonly Span<byte> to = to;
@@ -32,18 +32,19 @@ ref struct ProtobufWriter(Span<byte> to)
     }
 }
 
-/// <summary>Walks a message's top-level fields; stops where the bytes end, also in the middle of a field whose head
-/// alone was kept.</summary>
+/// <summary>
+/// Reads the top-level fields of a message. The input may be truncated, even in the middle of a field.
+/// </summary>
 ref struct ProtobufReader(ReadOnlySpan<byte> from)
 {
     ReadOnlySpan<byte> rest = from;
 
     public int Field { get; private set; }
 
-    /// <summary>A varint field's value; for a length-delimited field its length.</summary>
+    /// <summary>The value of a varint field, or the length of a length-delimited field.</summary>
     public ulong Number { get; private set; }
 
-    /// <summary>A length-delimited field's content, possibly cut.</summary>
+    /// <summary>The content of a length-delimited field, which may be truncated.</summary>
     public ReadOnlySpan<byte> Content { get; private set; }
 
     public bool Next()

@@ -1,15 +1,18 @@
 namespace Benchmarks;
 
-/// <summary>Puts to random keys of a fixed set: most are overwrites, as in service.</summary>
+/// <summary>
+/// Writes keys that are chosen at random from a fixed set. As in production, most puts therefore overwrite an existing
+/// key.
+/// </summary>
 sealed class PutWorkload(int keys, Func<int, byte[]> keyOf) : IWorkload
 {
-    static readonly byte[][] Busy = Keys.Many("put", 10_000);
+    static readonly byte[][] HotKeys = Keys.CreateMany("put", 10_000);
 
     readonly Random random = new(1);
     readonly byte[] value = Keys.Value(new(1));
 
     public PutWorkload()
-        : this(Busy.Length, number => Busy[number]) { }
+        : this(HotKeys.Length, number => HotKeys[number]) { }
 
     public string Path => "/etcdserverpb.KV/Put";
 

@@ -1,15 +1,17 @@
 namespace Benchmarks;
 
-/// <summary>Linearizable ranges of 500 keys: one page of a Kubernetes list, about 300 KB.</summary>
+/// <summary>
+/// Sends linearizable range requests for 500 keys (about 300 KB), which is one page of a Kubernetes list.
+/// </summary>
 sealed class RangeWorkload : IWorkload
 {
     public const int PageKeys = 500;
     const int Pages = 10;
 
-    public static readonly byte[][] StoredKeys = Keys.Many("range", PageKeys * Pages);
+    public static readonly byte[][] StoredKeys = Keys.CreateMany("range", PageKeys * Pages);
 
     readonly Random random = new(3);
-    readonly byte[] end = Keys.Make("range", PageKeys * Pages);
+    readonly byte[] end = Keys.Create("range", PageKeys * Pages);
 
     public string Path => "/etcdserverpb.KV/Range";
 

@@ -9,8 +9,9 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Sets users and roles up on a member of etcd or of the store, always in the same order, and looks at
-/// them.</summary>
+/// <summary>
+/// Creates and inspects users and roles on an etcd or store member. The requests are always sent in the same order.
+/// </summary>
 sealed class Administrator(MemberProcess member)
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -19,8 +20,11 @@ sealed class Administrator(MemberProcess member)
 
     public KV.KVClient Keys => new(member.Channel);
 
-    /// <summary>Root ("r"), alice ("a") who reads and writes [a, c) and everything from "x" on and reads the key
-    /// "single", and a machine without a password; keys; authentication is on.</summary>
+    /// <summary>
+    /// Creates three users and some keys, and enables authentication. The users are <c>root</c> (password <c>r</c>),
+    /// <c>machine</c> (no password) and <c>alice</c> (password <c>a</c>). Alice may read the key <c>single</c>, and may
+    /// read and write the range [a, c) and all keys from <c>x</c> onward.
+    /// </summary>
     public async Task SetUpAsync()
     {
         foreach (var name in new[] { "root", "alice" })
@@ -61,7 +65,7 @@ sealed class Administrator(MemberProcess member)
         await Users.AuthEnableAsync(new(), cancellationToken: Token);
     }
 
-    public async Task<Metadata> LogInAsync(string name, string password) =>
+    public async Task<Metadata> AuthenticateAsync(string name, string password) =>
         new()
         {
             {
@@ -72,12 +76,17 @@ sealed class Administrator(MemberProcess member)
             },
         };
 
-    /// <summary>Alice may do what <see cref="SetUpAsync"/> says, and nothing else, and others nothing.</summary>
+    /// <summary>
+    /// Verifies that <c>alice</c> has exactly the permissions that <see cref="SetUpAsync"/> grants, and that clients
+    /// without valid credentials are rejected.
+    /// </summary>
     public async Task CheckAliceAsync(string password)
     {
-        var alice = await LogInAsync("alice", password);
-        async Task<StatusCode> GetAsync(string key, Metadata who) =>
-            await CodeOfAsync(Keys.RangeAsync(new() { Key = Text(key) }, who, cancellationToken: Token).ResponseAsync);
+        var alice = await AuthenticateAsync("alice", password);
+        async Task<StatusCode> GetAsync(string key, Metadata credentials) =>
+            await CodeOfAsync(
+                Keys.RangeAsync(new() { Key = Text(key) }, credentials, cancellationToken: Token).ResponseAsync
+            );
         async Task<StatusCode> PutAsync(string key) =>
             await CodeOfAsync(Keys.PutAsync(new() { Key = Text(key) }, alice, cancellationToken: Token).ResponseAsync);
         foreach (var key in new[] { "a", "bzz", "single", "x", "y" })
@@ -89,11 +98,11 @@ sealed class Administrator(MemberProcess member)
             (await PutAsync("a"), await PutAsync("y"), await PutAsync("single"))
         );
         Assert.Equal(StatusCode.InvalidArgument, await GetAsync("a", []));
-        Assert.Equal(StatusCode.InvalidArgument, await CodeOfAsync(LogInAsync("alice", "wrong")));
-        Assert.Equal(StatusCode.Unknown, await CodeOfAsync(LogInAsync("machine", "")));
+        Assert.Equal(StatusCode.InvalidArgument, await CodeOfAsync(AuthenticateAsync("alice", "wrong")));
+        Assert.Equal(StatusCode.Unknown, await CodeOfAsync(AuthenticateAsync("machine", "")));
     }
 
-    /// <summary>All that can be seen of users and roles, with the auth revision.</summary>
+    /// <summary>Returns all users, their roles, the permissions of each role and the auth revision as text.</summary>
     public async Task<string> DumpAsync(Metadata root)
     {
         var text = new StringBuilder();

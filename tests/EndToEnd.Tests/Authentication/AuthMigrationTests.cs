@@ -3,17 +3,19 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Users, roles and passwords go with a snapshot from etcd to the store and back.</summary>
+/// <summary>
+/// Verifies that users, roles and passwords are preserved when a snapshot is migrated from etcd to the store and back.
+/// </summary>
 public sealed class AuthMigrationTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("auth-migration-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("auth-migration-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Fact]
-    public async Task Users_roles_and_passwords_move_to_the_store_and_back_while_authentication_is_on()
+    public async Task Users_roles_and_passwords_migrate_to_the_store_and_back_with_authentication_enabled()
     {
         string before,
             after;
@@ -21,14 +23,14 @@ public sealed class AuthMigrationTests : IDisposable
         {
             var administrator = new Administrator(etcd[0]);
             await administrator.SetUpAsync();
-            before = await administrator.DumpAsync(await administrator.LogInAsync("root", "r"));
+            before = await administrator.DumpAsync(await administrator.AuthenticateAsync("root", "r"));
             await SaveAsync(etcd[0], "from-etcd.db", "--user", "root:r");
         }
 
         await using (var store = await RestoreAsync(Product.Store, "from-etcd.db"))
         {
             var administrator = new Administrator(store[0]);
-            var root = await administrator.LogInAsync("root", "r");
+            var root = await administrator.AuthenticateAsync("root", "r");
             Assert.Equal(before, await administrator.DumpAsync(root));
             await administrator.CheckAliceAsync("a");
             await administrator.Users.UserChangePasswordAsync(
@@ -37,7 +39,7 @@ public sealed class AuthMigrationTests : IDisposable
                 cancellationToken: Token
             );
             await administrator.Users.RoleDeleteAsync(new() { Role = "none" }, root, cancellationToken: Token);
-            // Nobody has made this role, and etcd takes it for any other.
+            // The store:backup role was never created in this cluster, and it has no special meaning in etcd.
             await administrator.Users.UserGrantRoleAsync(
                 new() { User = "alice", Role = "store:backup" },
                 root,
@@ -51,12 +53,12 @@ public sealed class AuthMigrationTests : IDisposable
 
         await using var back = await RestoreAsync(Product.Etcd, "from-store.db");
         var last = new Administrator(back[0]);
-        Assert.Equal(after, await last.DumpAsync(await last.LogInAsync("root", "r")));
+        Assert.Equal(after, await last.DumpAsync(await last.AuthenticateAsync("root", "r")));
         await last.CheckAliceAsync("new");
     }
 
     [Fact]
-    public async Task Users_stay_when_authentication_is_off_and_it_can_be_turned_on_afterwards()
+    public async Task Users_migrate_with_authentication_disabled_and_etcd_can_enable_it_afterward()
     {
         await using (var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token))
         {
@@ -64,7 +66,7 @@ public sealed class AuthMigrationTests : IDisposable
             await administrator.SetUpAsync();
             await administrator.Users.AuthDisableAsync(
                 new(),
-                await administrator.LogInAsync("root", "r"),
+                await administrator.AuthenticateAsync("root", "r"),
                 cancellationToken: Token
             );
             await SaveAsync(store[0], "off.db");
@@ -77,9 +79,9 @@ public sealed class AuthMigrationTests : IDisposable
         await users.CheckAliceAsync("a");
     }
 
-    /// <summary>Up to what etcd can keep; at a longer name it ends.</summary>
+    /// <summary>Covers names up to the maximum length that etcd can store. A longer name would crash etcd.</summary>
     [Fact]
-    public async Task Names_near_and_over_the_size_of_a_page_move_to_etcd()
+    public async Task Names_near_and_above_the_page_size_migrate_to_etcd()
     {
         string[] names =
         [
@@ -106,18 +108,18 @@ public sealed class AuthMigrationTests : IDisposable
                     cancellationToken: Token
                 );
             }
-            var refused = await Assert.ThrowsAsync<Grpc.Core.RpcException>(() =>
+            var rejected = await Assert.ThrowsAsync<Grpc.Core.RpcException>(() =>
                 administrator
                     .Users.RoleAddAsync(new() { Name = new('n', 32_769) }, cancellationToken: Token)
                     .ResponseAsync
             );
-            Assert.Equal("etcdserver: request is too large", refused.Status.Detail);
+            Assert.Equal("etcdserver: request is too large", rejected.Status.Detail);
             await SaveAsync(store[0], "long-names.db");
         }
 
         var status = await Shell.RunAsync(
             Binaries.Etcdutl,
-            ["snapshot", "status", Path.Combine(folder, "long-names.db")],
+            ["snapshot", "status", Path.Combine(directory, "long-names.db")],
             null,
             TimeSpan.FromSeconds(20),
             cancellationToken: Token
@@ -142,7 +144,7 @@ public sealed class AuthMigrationTests : IDisposable
         var result = await Etcdctl.RunAsync(
             "3.5",
             member.Endpoint,
-            [.. user, "snapshot", "save", Path.Combine(folder, file)]
+            [.. user, "snapshot", "save", Path.Combine(directory, file)]
         );
         Assert.True(result.ExitCode == 0, $"{result}\n{member.LogTail()}");
     }
@@ -150,7 +152,7 @@ public sealed class AuthMigrationTests : IDisposable
     async Task<LoopbackCluster> RestoreAsync(Product product, string file)
     {
         var cluster = LoopbackCluster.Create(product, 1);
-        await SnapshotRestore.RunAsync(cluster, cluster[0], Path.Combine(folder, file));
+        await SnapshotRestore.RunAsync(cluster, cluster[0], Path.Combine(directory, file));
         cluster[0].Start();
         await cluster.WaitUntilReadyAsync(Token);
         return cluster;

@@ -6,30 +6,34 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>With the same keys and the same users, a token of etcd is good at the store, and one of the store at
-/// etcd.</summary>
+/// <summary>
+/// Verifies that etcd and the store accept each other's JWTs when they have the same signing keys and users.
+/// </summary>
 public sealed class SignedTokenTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("token-keys-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("token-keys-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Theory]
     [InlineData("HS256")]
     [InlineData("RS512")]
     [InlineData("PS256")]
     [InlineData("ES384")]
-    public async Task Etcd_and_the_store_take_each_others_tokens(string method)
+    public async Task Etcd_and_the_store_accept_each_others_tokens(string method)
     {
         var flag = $"--auth-token=jwt,sign-method={method},{WriteKeys(method)},ttl=10m";
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token, null, flag);
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, flag);
-        var (theirs, ours) = (new Administrator(etcd[0]), new Administrator(store[0]));
-        await theirs.SetUpAsync();
-        await ours.SetUpAsync();
-        var (fromEtcd, fromStore) = (await theirs.LogInAsync("alice", "a"), await ours.LogInAsync("alice", "a"));
+        var (etcdAdmin, storeAdmin) = (new Administrator(etcd[0]), new Administrator(store[0]));
+        await etcdAdmin.SetUpAsync();
+        await storeAdmin.SetUpAsync();
+        var (fromEtcd, fromStore) = (
+            await etcdAdmin.AuthenticateAsync("alice", "a"),
+            await storeAdmin.AuthenticateAsync("alice", "a")
+        );
         foreach (var member in store.Members)
             await CheckAsync(member, fromEtcd);
         foreach (var member in store.Members)
@@ -53,17 +57,17 @@ public sealed class SignedTokenTests : IDisposable
 
     string WriteKeys(string method)
     {
-        var (secret, open) = (Path.Combine(folder, "secret"), Path.Combine(folder, "open"));
+        var (privateKeyFile, publicKeyFile) = (Path.Combine(directory, "secret"), Path.Combine(directory, "open"));
         if (method[0] == 'H')
         {
-            File.WriteAllBytes(secret, RandomNumberGenerator.GetBytes(50));
-            return $"priv-key={secret}";
+            File.WriteAllBytes(privateKeyFile, RandomNumberGenerator.GetBytes(50));
+            return $"priv-key={privateKeyFile}";
         }
 
         using AsymmetricAlgorithm key =
             method[0] == 'E' ? ECDsa.Create(ECCurve.NamedCurves.nistP384) : RSA.Create(2048);
-        File.WriteAllText(secret, key.ExportPkcs8PrivateKeyPem());
-        File.WriteAllText(open, key.ExportSubjectPublicKeyInfoPem());
-        return $"pub-key={open},priv-key={secret}";
+        File.WriteAllText(privateKeyFile, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(publicKeyFile, key.ExportSubjectPublicKeyInfoPem());
+        return $"pub-key={publicKeyFile},priv-key={privateKeyFile}";
     }
 }

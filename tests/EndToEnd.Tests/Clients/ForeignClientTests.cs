@@ -7,29 +7,31 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Clients that others wrote, unchanged.</summary>
+/// <summary>Runs unmodified third-party etcd clients against the store.</summary>
 public sealed class ForeignClientTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Keys, leases, watches, locks, elections, users: see conversation.js. etcd must hear the same, or the
-    /// conversation would be wrong.</summary>
+    /// <summary>
+    /// Runs conversation.js, which covers keys, leases, watches, locks, elections and users. The script also runs
+    /// against etcd to prove that its expectations are correct.
+    /// </summary>
     [Theory]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
-    public async Task Microsofts_client_for_Node_gets_what_it_expects(Product product)
+    public async Task The_Microsoft_etcd3_client_for_Node_works_unmodified(Product product)
     {
-        var folder = await NodeProgram.InstallAsync("Clients/etcd3", Token);
+        var directory = await NodeProgram.InstallAsync("Clients/etcd3", Token);
         await using var cluster = await LoopbackCluster.StartAsync(product, 1, Token);
         var result = await Shell.RunAsync(
             "node",
-            [Path.Combine(folder, "conversation.js"), cluster[0].ClientUrl],
+            [Path.Combine(directory, "conversation.js"), cluster[0].ClientUrl],
             null,
             TimeSpan.FromSeconds(60),
             cancellationToken: Token
         );
         Assert.True(
-            result.ExitCode == 0 && result.Output.EndsWith("all said\n", StringComparison.Ordinal),
+            result.ExitCode == 0 && result.Output.EndsWith("all checks passed\n", StringComparison.Ordinal),
             result.ToString()
         );
     }
@@ -37,7 +39,7 @@ public sealed class ForeignClientTests
     [Theory]
     [InlineData(Product.Etcd)]
     [InlineData(Product.Store)]
-    public async Task The_client_for_NET_gets_what_it_expects(Product product)
+    public async Task The_dotnet_etcd_client_works_unmodified(Product product)
     {
         await using var cluster = await LoopbackCluster.StartAsync(product, 1, Token);
         using var client = new EtcdClient(cluster[0].ClientUrl, configureChannelOptions: options =>
@@ -51,24 +53,24 @@ public sealed class ForeignClientTests
         var lease = (await client.LeaseGrantAsync(new() { TTL = 60 }, cancellationToken: Token)).ID;
         var held = await client.LockAsync("mutex", lease, cancellationToken: Token);
         Assert.Equal($"mutex/{lease:x}", held.Key.ToStringUtf8());
-        using (var impatient = CancellationTokenSource.CreateLinkedTokenSource(Token))
+        using (var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token))
         {
             var other = (await client.LeaseGrantAsync(new() { TTL = 60 }, cancellationToken: Token)).ID;
-            var second = client.LockAsync("mutex", other, cancellationToken: impatient.Token);
+            var second = client.LockAsync("mutex", other, cancellationToken: cancellation.Token);
             Assert.NotSame(second, await Task.WhenAny(second, Task.Delay(300, Token)));
-            await impatient.CancelAsync();
+            await cancellation.CancelAsync();
             await Assert.ThrowsAnyAsync<Exception>(() => second);
         }
 
         await client.UnlockAsync(held.Key.ToStringUtf8(), cancellationToken: Token);
-        var office = await client.CampaignAsync("office", lease, "one", cancellationToken: Token);
+        var campaign = await client.CampaignAsync("office", lease, "one", cancellationToken: Token);
         Assert.Equal("one", (await client.LeaderAsync("office", cancellationToken: Token)).Kv.Value.ToStringUtf8());
-        await client.ProclaimAsync(office.Leader, "one, still", cancellationToken: Token);
+        await client.ProclaimAsync(campaign.Leader, "one, updated", cancellationToken: Token);
         Assert.Equal(
-            "one, still",
+            "one, updated",
             (await client.LeaderAsync("office", cancellationToken: Token)).Kv.Value.ToStringUtf8()
         );
-        await client.ResignAsync(office.Leader, cancellationToken: Token);
+        await client.ResignAsync(campaign.Leader, cancellationToken: Token);
 
         var seen = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new WatchRequest { CreateRequest = new() { Key = ByteString.CopyFromUtf8("watched") } };
@@ -81,7 +83,8 @@ public sealed class ForeignClientTests
             },
             cancellationToken: Token
         );
-        // The client does not say when the watch stands; a put that it missed is repeated.
+        // The client does not report when the watch is established, so the put is repeated until the watch receives its
+        // event.
         while (!seen.Task.IsCompleted)
         {
             await client.PutAsync("watched", "one", cancellationToken: Token);

@@ -9,29 +9,34 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Programs that others wrote write and watch while the leader is killed. What they were told is written is
-/// there, and their watches tell it.</summary>
+/// <summary>
+/// Kills the leader while third-party clients write and watch. Every acknowledged write must be stored and must be
+/// delivered to the client's watch.
+/// </summary>
 public sealed class LeaderKillTests(ITestOutputHelper output)
 {
-    /// <summary>Each writer gets so far before the kill, while the leader is away, and after it is back.</summary>
-    const int Stage = 5;
+    /// <summary>
+    /// The number of keys that each client must write in each phase: before the kill, while the old leader is down, and
+    /// after it restarts.
+    /// </summary>
+    const int KeysPerPhase = 5;
 
-    static readonly string[] WithWatch = ["etcd3 for Node", "etcdctl 3.4", "etcdctl 3.5"];
+    static readonly string[] WatchingClients = ["etcd3 for Node", "etcdctl 3.4", "etcdctl 3.5"];
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    readonly ConcurrentDictionary<string, ConcurrentQueue<string>> put = new(StringComparer.Ordinal);
-    readonly ConcurrentQueue<string> seen = new();
+    readonly ConcurrentDictionary<string, ConcurrentQueue<string>> writtenKeys = new(StringComparer.Ordinal);
+    readonly ConcurrentQueue<string> watchedKeys = new();
     readonly List<Process> programs = [];
 
     [Fact]
-    public async Task Writes_and_watches_of_foreign_programs_go_on_when_the_leader_is_killed()
+    public async Task Writes_and_watches_of_third_party_clients_continue_when_the_leader_is_killed()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var leader = await cluster.LeaderAsync(Token);
         var follower = cluster.Members.First(member => member != leader);
         var all = string.Join(',', cluster.Members.Select(member => member.Endpoint));
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
         try
         {
             var node = await NodeProgram.InstallAsync("Clients/etcd3", Token);
@@ -40,7 +45,7 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
                 "node",
                 [Path.Combine(node, "writer.js"), "etcd3 for Node/", .. cluster.Members.Select(one => one.ClientUrl)]
             );
-            // Debian's, which knows one endpoint.
+            // Debian's Python client supports only one endpoint.
             Start(
                 "python3-etcd3",
                 "/usr/bin/python3",
@@ -52,19 +57,19 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
             );
             Task[] writing =
             [
-                WriteWithEtcdctlAsync("3.4", all, enough.Token),
-                WriteWithEtcdctlAsync("3.5", all, enough.Token),
-                WriteWithDotnetEtcdAsync(cluster, enough.Token),
+                WriteWithEtcdctlAsync("3.4", all, stop.Token),
+                WriteWithEtcdctlAsync("3.5", all, stop.Token),
+                WriteWithDotnetEtcdAsync(cluster, stop.Token),
             ];
-            await EachGoesOnAsync(cluster);
+            await WaitForProgressAsync(cluster);
             leader.Kill();
-            await EachGoesOnAsync(cluster);
+            await WaitForProgressAsync(cluster);
             leader.Start();
             await leader.WaitUntilReadyAsync(Token);
-            await EachGoesOnAsync(cluster);
-            await enough.CancelAsync();
+            await WaitForProgressAsync(cluster);
+            await stop.CancelAsync();
             await Task.WhenAll(writing);
-            await NothingIsLostAsync(leader);
+            await AssertNoWriteLostAsync(leader);
         }
         finally
         {
@@ -76,28 +81,28 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Of a program that says "put KEY" and "seen KEY".</summary>
+    /// <summary>Starts a client program that prints lines of the form "put KEY" and "seen KEY".</summary>
     void Start(string name, string program, IReadOnlyList<string> arguments)
     {
-        put[name] = new();
+        writtenKeys[name] = new();
         var process = Shell.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true });
         programs.Add(process);
         process.OutputDataReceived += (_, line) =>
         {
-            if (line.Data?.Split(' ', 2) is not [var what, var key])
+            if (line.Data?.Split(' ', 2) is not [var kind, var key])
                 return;
-            if (what == "put")
-                put[name].Enqueue(key);
+            if (kind == "put")
+                writtenKeys[name].Enqueue(key);
             else
-                seen.Enqueue(key);
+                watchedKeys.Enqueue(key);
         };
         process.BeginOutputReadLine();
     }
 
-    async Task WriteWithEtcdctlAsync(string version, string endpoints, CancellationToken enough)
+    async Task WriteWithEtcdctlAsync(string version, string endpoints, CancellationToken stop)
     {
         var name = $"etcdctl {version}";
-        // It prints PUT, the key and the value, each on a line of its own.
+        // etcdctl prints PUT, the key and the value on separate lines.
         var watch = Shell.Start(
             new ProcessStartInfo(
                 Binaries.EtcdctlOf(version),
@@ -109,33 +114,34 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
             }
         );
         programs.Add(watch);
-        watch.OutputDataReceived += (_, line) => seen.Enqueue(line.Data ?? "");
+        watch.OutputDataReceived += (_, line) => watchedKeys.Enqueue(line.Data ?? "");
         watch.BeginOutputReadLine();
-        put[name] = new();
-        // The watch begins some time after its program: the first key is written until it has been seen.
-        for (var number = 0; !enough.IsCancellationRequested; number += seen.Contains($"{name}/0") ? 1 : 0)
+        writtenKeys[name] = new();
+        // The watch is established some time after etcdctl starts, so the first key is rewritten until the watch
+        // reports it.
+        for (var number = 0; !stop.IsCancellationRequested; number += watchedKeys.Contains($"{name}/0") ? 1 : 0)
         {
             var key = $"{name}/{number}";
             var result = await Etcdctl.RunAsync(version, endpoints, ["put", key, "x"]);
             if (result.ExitCode == 0)
-                put[name].Enqueue(key);
+                writtenKeys[name].Enqueue(key);
         }
     }
 
-    async Task WriteWithDotnetEtcdAsync(LoopbackCluster cluster, CancellationToken enough)
+    async Task WriteWithDotnetEtcdAsync(LoopbackCluster cluster, CancellationToken stop)
     {
         const string name = "dotnet-etcd";
-        put[name] = new();
+        writtenKeys[name] = new();
         using var client = new EtcdClient(
             string.Join(',', cluster.Members.Select(member => member.ClientUrl)),
             configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure
         );
-        for (var number = 0; !enough.IsCancellationRequested; number++)
+        for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             try
             {
                 await client.PutAsync($"{name}/{number}", "x", cancellationToken: Token);
-                put[name].Enqueue($"{name}/{number}");
+                writtenKeys[name].Enqueue($"{name}/{number}");
             }
             catch (RpcException)
             {
@@ -144,43 +150,46 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
         }
     }
 
-    async Task EachGoesOnAsync(LoopbackCluster cluster)
+    async Task WaitForProgressAsync(LoopbackCluster cluster)
     {
         var clock = Stopwatch.StartNew();
-        var before = put.ToDictionary(pair => pair.Key, pair => pair.Value.Count, StringComparer.Ordinal);
-        while (put.FirstOrDefault(pair => pair.Value.Count < before[pair.Key] + Stage) is { Key: { } late })
+        var before = writtenKeys.ToDictionary(pair => pair.Key, pair => pair.Value.Count, StringComparer.Ordinal);
+        while (
+            writtenKeys.FirstOrDefault(pair => pair.Value.Count < before[pair.Key] + KeysPerPhase) is { Key: { } late }
+        )
         {
             Assert.True(
                 clock.Elapsed < TimeSpan.FromMinutes(1),
-                $"{late} has written {put[late].Count - before[late]} keys in a minute\n{cluster.Logs()}"
+                $"{late} wrote only {writtenKeys[late].Count - before[late]} keys in one minute\n{cluster.Logs()}"
             );
             await Task.Delay(50, Token);
         }
-        output.WriteLine($"each has written {Stage} keys after {clock.Elapsed.TotalSeconds:0.0} s");
+        output.WriteLine($"every client wrote {KeysPerPhase} keys within {clock.Elapsed.TotalSeconds:0.0} s");
     }
 
-    async Task NothingIsLostAsync(MemberProcess member)
+    async Task AssertNoWriteLostAsync(MemberProcess member)
     {
         var kv = new KV.KVClient(member.Channel);
-        var told = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var (name, keys) in put)
+        var expectedEvents = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var (name, keys) in writtenKeys)
         {
+            // acknowledged before it started.
             var range = new RangeRequest
             {
                 Key = ByteString.CopyFromUtf8($"{name}/"),
                 RangeEnd = ByteString.CopyFromUtf8($"{name}0"),
                 KeysOnly = true,
             };
-            var there = (await kv.RangeAsync(range, cancellationToken: Token)).Kvs.Select(pair =>
+            var stored = (await kv.RangeAsync(range, cancellationToken: Token)).Kvs.Select(pair =>
                 pair.Key.ToStringUtf8()
             );
-            Assert.Empty(keys.Except(there));
-            if (WithWatch.Contains(name))
-                told.UnionWith(keys);
+            Assert.Empty(keys.Except(stored));
+            if (WatchingClients.Contains(name))
+                expectedEvents.UnionWith(keys);
         }
         var clock = Stopwatch.StartNew();
-        while (told.Except(seen).Any() && clock.Elapsed < TimeSpan.FromSeconds(20))
+        while (expectedEvents.Except(watchedKeys).Any() && clock.Elapsed < TimeSpan.FromSeconds(20))
             await Task.Delay(50, Token);
-        Assert.Empty(told.Except(seen));
+        Assert.Empty(expectedEvents.Except(watchedKeys));
     }
 }

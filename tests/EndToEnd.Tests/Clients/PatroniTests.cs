@@ -7,28 +7,28 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Patroni keeps two PostgreSQL servers as leader and replica, and asks the store who leads.</summary>
+/// <summary>Runs a PostgreSQL primary and replica under Patroni, which uses the store for leader election.</summary>
 public sealed class PatroniTests(ITestOutputHelper output)
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Two_PostgreSQL_servers_change_roles_and_go_on_when_either_leader_is_killed()
+    public async Task Patroni_switches_over_and_survives_the_loss_of_the_store_leader_and_of_the_primary()
     {
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         await using var first = await PatroniServer.StartAsync("one", store);
-        await RoleAsync(first, "leader");
+        await WaitForRoleAsync(first, "leader");
         await using var second = await PatroniServer.StartAsync("two", store);
-        await RoleAsync(second, "sync_standby");
+        await WaitForRoleAsync(second, "sync_standby");
         await first.QueryAsync("create table kept (n int)");
         await first.QueryAsync("insert into kept values (1)");
 
         await first.SwitchOverAsync(second);
-        await RoleAsync(second, "leader");
-        await RoleAsync(first, "sync_standby");
+        await WaitForRoleAsync(second, "leader");
+        await WaitForRoleAsync(first, "sync_standby");
         await second.QueryAsync("insert into kept values (2)");
 
-        // The store's leader goes. PostgreSQL's stays, and goes on.
+        // Killing the store's leader must not affect the PostgreSQL primary.
         var leader = await store.LeaderAsync(Token);
         leader.Kill();
         await second.QueryAsync("insert into kept values (3)");
@@ -38,48 +38,52 @@ public sealed class PatroniTests(ITestOutputHelper output)
         leader.Start();
 
         second.Kill();
-        await RoleAsync(first, "leader");
+        await WaitForRoleAsync(first, "leader");
         await first.QueryAsync("insert into kept values (5)");
         Assert.Equal("1 2 3 4 5", await first.QueryAsync("select string_agg(n::text, ' ' order by n) from kept"));
     }
 
-    async Task RoleAsync(PatroniServer server, string wanted)
+    async Task WaitForRoleAsync(PatroniServer server, string expectedRole)
     {
         var clock = Stopwatch.StartNew();
-        // Patroni calls it the leader before PostgreSQL has ended its recovery and takes writes.
+        // Patroni reports a server as the leader while PostgreSQL is still in recovery and does not accept writes yet.
         for (
             var role = "";
-            role != wanted || (wanted == "leader" && await server.QueryAsync("select pg_is_in_recovery()") != "f");
+            role != expectedRole
+                || (expectedRole == "leader" && await server.QueryAsync("select pg_is_in_recovery()") != "f");
             role = await server.RoleAsync()
         )
         {
             Assert.True(
                 clock.Elapsed < TimeSpan.FromMinutes(2),
-                $"{server.Name} is {role} instead of {wanted}:\n{server.Log}"
+                $"{server.Name} has the role '{role}', expected '{expectedRole}':\n{server.Log}"
             );
             await Task.Delay(200, Token);
         }
-        output.WriteLine($"{server.Name} is {wanted} after {clock.Elapsed.TotalSeconds:0.0} s");
+        output.WriteLine($"{server.Name} became {expectedRole} after {clock.Elapsed.TotalSeconds:0.0} s");
     }
 }
 
-/// <summary>One Patroni with its PostgreSQL, under the user postgres, which PostgreSQL wants.</summary>
+/// <summary>
+/// Runs one Patroni instance and its PostgreSQL server as the user <c>postgres</c>, because PostgreSQL does not run as
+/// root.
+/// </summary>
 sealed class PatroniServer : IAsyncDisposable
 {
     public static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(20);
 
     static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
 
-    readonly string folder = Directory.CreateTempSubdirectory("patroni-").FullName;
-    readonly int rest = Ports.Take(),
-        port = Ports.Take();
+    readonly string directory = Directory.CreateTempSubdirectory("patroni-").FullName;
+    readonly int rest = Ports.Allocate(),
+        port = Ports.Allocate();
     Process? process;
 
     PatroniServer(string name) => Name = name;
 
     public string Name { get; }
 
-    public string Log => File.Exists($"{folder}/log") ? File.ReadAllText($"{folder}/log") : "";
+    public string Log => File.Exists($"{directory}/log") ? File.ReadAllText($"{directory}/log") : "";
 
     Uri Api => new($"http://127.0.0.1:{rest}/");
 
@@ -88,18 +92,20 @@ sealed class PatroniServer : IAsyncDisposable
         var programs = Directory.GetDirectories("/usr/lib/postgresql").Order(StringComparer.Ordinal).LastOrDefault();
         Assert.SkipWhen(
             programs is null || Environment.UserName != "root",
-            "needs Debian's packages patroni and postgresql, and root"
+            "requires root and the Debian packages patroni and postgresql"
         );
         var server = new PatroniServer(name);
         await File.WriteAllTextAsync(
-            $"{server.folder}/patroni.yml",
+            $"{server.directory}/patroni.yml",
             server.Settings($"{programs}/bin", store.Members.Select(member => member.Endpoint))
         );
-        (await Shell.RunAsync("chown", ["-R", "postgres", server.folder], null, TimeSpan.FromSeconds(10))).Succeeded();
+        (
+            await Shell.RunAsync("chown", ["-R", "postgres", server.directory], null, TimeSpan.FromSeconds(10))
+        ).Succeeded();
         server.process = Shell.Start(
             new(
                 "runuser",
-                ["-u", "postgres", "--", "sh", "-c", $"cd {server.folder} && exec patroni patroni.yml >log 2>&1"]
+                ["-u", "postgres", "--", "sh", "-c", $"cd {server.directory} && exec patroni patroni.yml >log 2>&1"]
             )
         );
         return server;
@@ -120,15 +126,17 @@ sealed class PatroniServer : IAsyncDisposable
             postgresql:
               listen: "127.0.0.1:{{port}}"
               connect_address: "127.0.0.1:{{port}}"
-              data_dir: {{folder}}/data
+              data_dir: {{directory}}/data
               bin_dir: {{programs}}
-              pgpass: {{folder}}/pgpass
+              pgpass: {{directory}}/pgpass
               authentication: {superuser: {username: postgres}, replication: {username: replicator} }
-              parameters: {unix_socket_directories: "{{folder}}", fsync: "off", shared_buffers: 16MB}
+              parameters: {unix_socket_directories: "{{directory}}", fsync: "off", shared_buffers: 16MB}
             """
         );
 
-    /// <summary>As Patroni's own list of members has it; empty while it does not answer.</summary>
+    /// <summary>
+    /// Returns the server's role in Patroni's member list, or an empty string if Patroni does not respond.
+    /// </summary>
     public async Task<string> RoleAsync()
     {
         try
@@ -153,10 +161,10 @@ sealed class PatroniServer : IAsyncDisposable
 
     public async Task SwitchOverAsync(PatroniServer successor)
     {
-        // Patroni wants to know the length beforehand.
+        // Patroni requires a Content-Length header.
         using var request = new StringContent($$"""{"leader": "{{Name}}", "candidate": "{{successor.Name}}"}""");
-        using var answer = await Http.PostAsync(new Uri(Api, "switchover"), request);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await Http.PostAsync(new Uri(Api, "switchover"), request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     public async Task<string> QueryAsync(string sql) =>
@@ -171,16 +179,16 @@ sealed class PatroniServer : IAsyncDisposable
             .Succeeded()
             .Output.Trim();
 
-    /// <summary>Patroni and PostgreSQL at once, as when their machine goes.</summary>
+    /// <summary>Kills Patroni and PostgreSQL together to simulate a host failure.</summary>
     public void Kill()
     {
-        var server = $"{folder}/data/postmaster.pid";
+        var server = $"{directory}/data/postmaster.pid";
         if (process is null)
             return;
         process.Kill(entireProcessTree: true);
         process.Dispose();
         process = null;
-        // PostgreSQL has left Patroni's tree.
+        // PostgreSQL has detached from Patroni's process tree, so it must be killed separately.
         if (File.Exists(server) && int.TryParse(File.ReadLines(server).First(), out var id))
             Shell.Run("kill", "-KILL", id.ToString(CultureInfo.InvariantCulture));
     }
@@ -188,7 +196,7 @@ sealed class PatroniServer : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Kill();
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
         return ValueTask.CompletedTask;
     }
 }

@@ -1,4 +1,7 @@
-"""writer.py PREFIX HOST PORT: puts numbered keys until it is killed, and prints "put KEY" for each that was acknowledged."""
+"""Writes numbered keys until it is killed, and prints "put KEY" for each acknowledged write.
+
+Usage: writer.py PREFIX HOST PORT
+"""
 
 import itertools
 import sys

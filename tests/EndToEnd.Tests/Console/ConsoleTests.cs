@@ -5,48 +5,50 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The console in a real browser; what is done there stands in visit.js. Pictures of every page are in
-/// out/console.</summary>
+/// <summary>
+/// Tests the web console in a real browser. The scenario is in visit.js, which saves a screenshot of every page in
+/// out/console.
+/// </summary>
 public sealed class ConsoleTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task People_log_in_edit_find_a_deletion_and_undo_it_and_other_sites_are_kept_out()
+    public async Task Users_can_log_in_edit_keys_and_undo_deletions_and_cross_site_requests_are_rejected()
     {
-        var folder = await NodeProgram.InstallAsync("Console", Token);
+        var directory = await NodeProgram.InstallAsync("Console", Token);
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
         var kv = new KV.KVClient(member.Channel);
-        foreach (var key in new[] { "/app/colour", "/app/db/pool", "/secret/key", "/config/a", "/config/b" })
+        foreach (var key in new[] { "/app/color", "/app/db/pool", "/secret/key", "/config/a", "/config/b" })
             await kv.PutAsync(
                 new() { Key = Text(key), Value = Text("{\"of\": \"" + key + "\"}") },
                 cancellationToken: Token
             );
-        await ProtectAsync(new(member.Channel));
+        await EnableAuthAsync(new(member.Channel));
         using var agent = new BackupAgent(member.ClientUrl);
         var visit = await Shell.RunAsync(
             "node",
-            [Path.Combine(folder, "visit.js"), member.ClientUrl, folder],
+            [Path.Combine(directory, "visit.js"), member.ClientUrl, directory],
             null,
             TimeSpan.FromMinutes(15),
             cancellationToken: Token
         );
         Assert.True(
-            visit.ExitCode == 0 && visit.Output.EndsWith("all seen\n", StringComparison.Ordinal),
+            visit.ExitCode == 0 && visit.Output.EndsWith("all checks passed\n", StringComparison.Ordinal),
             visit.ToString()
         );
     }
 
-    /// <summary>Beside the member, for as long as the visit lasts.</summary>
+    /// <summary>Runs a backup agent for the member for the duration of the test.</summary>
     sealed class BackupAgent : IDisposable
     {
-        readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("console-test-");
+        readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("console-test-");
         readonly Process process;
 
         public BackupAgent(string endpoint)
         {
-            var password = Path.Combine(folder.FullName, "password");
+            var password = Path.Combine(directory.FullName, "password");
             File.WriteAllText(password, "secret");
             string[] arguments =
             [
@@ -54,10 +56,10 @@ public sealed class ConsoleTests
                 $"--endpoint={endpoint}",
                 "--user=root",
                 $"--password-file={password}",
-                $"--location={folder.CreateSubdirectory("backups").FullName}",
-                $"--scratch-dir={Path.Combine(folder.FullName, "scratch")}",
-                $"--listen-metrics-urls=http://127.0.0.1:{Ports.Take()}",
-                "--drill-interval=1s",
+                $"--location={directory.CreateSubdirectory("backups").FullName}",
+                $"--scratch-dir={Path.Combine(directory.FullName, "scratch")}",
+                $"--listen-metrics-urls=http://127.0.0.1:{Ports.Allocate()}",
+                "--verification-interval=1s",
             ];
             process = Shell.Start(new(Binaries.Store, arguments) { RedirectStandardError = true });
             process.BeginErrorReadLine();
@@ -68,11 +70,11 @@ public sealed class ConsoleTests
             process.Kill();
             process.WaitForExit();
             process.Dispose();
-            folder.Delete(recursive: true);
+            directory.Delete(recursive: true);
         }
     }
 
-    static async Task ProtectAsync(Auth.AuthClient auth)
+    static async Task EnableAuthAsync(Auth.AuthClient auth)
     {
         await auth.UserAddAsync(new() { Name = "root", Password = "secret" }, cancellationToken: Token);
         await auth.UserGrantRoleAsync(new() { User = "root", Role = "root" }, cancellationToken: Token);

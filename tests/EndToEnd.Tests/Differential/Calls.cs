@@ -10,10 +10,12 @@ using Store.Protocol.V3lockpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Any unary request of any service to one member, over gRPC or as JSON, with a user's login.</summary>
+/// <summary>
+/// Sends any unary request to one member, over gRPC or the JSON gateway, with the auth token of a given user.
+/// </summary>
 sealed class Calls(MemberProcess member) : IDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
     static readonly Dictionary<MessageDescriptor, MethodDescriptor> Methods = RpcReflection
         .Descriptor.Services.Concat(LockReflection.Descriptor.Services)
@@ -22,7 +24,7 @@ sealed class Calls(MemberProcess member) : IDisposable
         .Where(method => !method.IsClientStreaming && !method.IsServerStreaming)
         .ToDictionary(method => method.InputType);
 
-    /// <summary>Where the path is not the method's name.</summary>
+    /// <summary>The gateway paths that cannot be derived from the method name.</summary>
     static readonly Dictionary<string, string> Paths = new(StringComparer.Ordinal)
     {
         ["Compact"] = "kv/compaction",
@@ -37,14 +39,17 @@ sealed class Calls(MemberProcess member) : IDisposable
 
     static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default);
 
-    readonly Dictionary<string, string> tokens = new(StringComparer.Ordinal) { [Step.Stranger] = "abcdefghijklmnop.7" };
-    readonly HttpClient http = new() { BaseAddress = new(member.ClientUrl), Timeout = Patience };
+    readonly Dictionary<string, string> tokens = new(StringComparer.Ordinal)
+    {
+        [Step.UnknownUser] = "abcdefghijklmnop.7",
+    };
+    readonly HttpClient http = new() { BaseAddress = new(member.ClientUrl), Timeout = CallTimeout };
 
     public GrpcChannel Channel { get; } = member.NewChannel();
 
     public MemberProcess Member => member;
 
-    /// <exception cref="RpcException">It was refused.</exception>
+    /// <exception cref="RpcException">The member rejected the request.</exception>
     public async Task<IMessage> CallAsync(IMessage request, string? user)
     {
         var method = Methods[request.Descriptor];
@@ -61,12 +66,14 @@ sealed class Calls(MemberProcess member) : IDisposable
         return response;
     }
 
-    /// <summary>Status, form and content of the gateway's answer, without what must differ.</summary>
-    public async Task<Answer> CallAsJsonAsync(IMessage request, string? user)
+    /// <summary>
+    /// Sends a request through the gateway and returns the normalized status, structure and content of the response.
+    /// </summary>
+    public async Task<Reply> CallAsJsonAsync(IMessage request, string? user)
     {
         var method = Methods[request.Descriptor];
         using var response = await PostAsync(PathOf(method), request, user);
-        var answer = JsonAnswer.Read(
+        var reply = JsonResponse.Read(
             response.StatusCode,
             await response.Content.ReadAsStringAsync(),
             method.OutputType,
@@ -74,11 +81,11 @@ sealed class Calls(MemberProcess member) : IDisposable
         );
         if (login.Length > 0)
             tokens[((AuthenticateRequest)request).Name] = login;
-        return answer;
+        return reply;
     }
 
-    /// <summary>The first line that a stream says, and hangs up.</summary>
-    public async Task<Answer> ReadLineAsync(IMessage request, string? user)
+    /// <summary>Opens a stream through the gateway, reads its first line and closes the stream.</summary>
+    public async Task<Reply> ReadLineAsync(IMessage request, string? user)
     {
         var (path, type) =
             request is WatchRequest
@@ -87,9 +94,9 @@ sealed class Calls(MemberProcess member) : IDisposable
         using var response = await PostAsync(path, request, user);
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync());
         var line = await body.ReadLineAsync() ?? "";
-        return line.StartsWith(JsonAnswer.Result, StringComparison.Ordinal)
-            ? JsonAnswer.Read(response.StatusCode, line[JsonAnswer.Result.Length..^1], type, out _)
-            : JsonAnswer.Refusal(response.StatusCode, line);
+        return line.StartsWith(JsonResponse.Result, StringComparison.Ordinal)
+            ? JsonResponse.Read(response.StatusCode, line[JsonResponse.Result.Length..^1], type, out _)
+            : JsonResponse.Rejection(response.StatusCode, line);
     }
 
     async Task<HttpResponseMessage> PostAsync(string path, IMessage request, string? user)
@@ -105,11 +112,11 @@ sealed class Calls(MemberProcess member) : IDisposable
 
     public CallOptions Options(string? user, CancellationToken cancellationToken = default)
     {
-        var options = new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: cancellationToken);
-        return Login(user) is { } login ? options.WithHeaders(login) : options;
+        var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken);
+        return AuthHeaders(user) is { } login ? options.WithHeaders(login) : options;
     }
 
-    public Metadata? Login(string? user) =>
+    public Metadata? AuthHeaders(string? user) =>
         user is not null && tokens.TryGetValue(user, out var token) ? new Metadata { { "token", token } } : null;
 
     public void Dispose()
@@ -123,7 +130,8 @@ sealed class Calls(MemberProcess member) : IDisposable
         if (Paths.TryGetValue(method.Name, out var path))
             return path;
         var name = method.Name;
-        // AuthEnable of Auth is auth/enable, UserAdd auth/user/add, LeaseGrant lease/grant.
+        // For example, Auth.AuthEnable maps to auth/enable, Auth.UserAdd to auth/user/add, and Lease.LeaseGrant to
+        // lease/grant.
         if (name.StartsWith(method.Service.Name, StringComparison.Ordinal) && name.Length > method.Service.Name.Length)
             name = name[method.Service.Name.Length..];
         foreach (var noun in (string[])["User", "Role"])

@@ -4,61 +4,63 @@ using Store.Protocol.Etcdserverpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Where two servers first differ in a sequence.</summary>
-/// <param name="Steps">The sequence up to and including the step that showed it.</param>
+/// <summary>The first difference between two servers in a request sequence.</summary>
+/// <param name="Steps">The sequence up to and including the step that revealed the difference.</param>
 sealed record Difference(IReadOnlyList<Step> Steps, string Expected, string Found)
 {
-    const int ShownLength = 600;
-    const string NobodysWatch = "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty";
+    const int MaxDisplayLength = 600;
+    const string AnonymousWatchError =
+        "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty";
 
     /// <summary>
-    /// Whether etcd left its answer to chance.
-    /// 1. An Observe begins while authentication is off. In etcd it is a watch inside the member, and so is every wait
-    /// in line; they share one stream, which keeps the
-    ///    login of whoever opened it, here nobody's;
-    /// 2. the Observe ends, and the stream some time after it;
-    /// 3. authentication is turned on, and carol, who may, gets into line. If the stream still lives, her wait goes
-    /// onto it and is refused as nobody's.
+    /// Whether etcd's response was nondeterministic because of the following race.
+    /// 1. An Observe call starts while authentication is disabled. etcd implements Observe and every lock or election
+    ///    wait as internal watches. These watches share one stream, which keeps the identity of the caller that opened
+    ///    it, in this case an anonymous one.
+    /// 2. The Observe call finishes, and the shared stream closes some time later.
+    /// 3. Authentication is enabled, and an authorized user starts to wait. If the stream is still open, the wait uses
+    ///    it and is rejected as anonymous.
     /// </summary>
-    public bool IsChance =>
-        Steps[^1] is Step.Acquire { As: not null } && Expected.EndsWith(NobodysWatch, StringComparison.Ordinal);
+    public bool IsNondeterministic =>
+        Steps[^1] is Step.Acquire { As: not null } && Expected.EndsWith(AnonymousWatchError, StringComparison.Ordinal);
 
     public override string ToString()
     {
-        var before = Steps.SkipLast(1).Select((step, n) => $"{n, 4} {Short($"{step}")}");
+        var before = Steps.SkipLast(1).Select((step, n) => $"{n, 4} {Truncate($"{step}")}");
         return $"{string.Join('\n', before)}\n{Steps.Count - 1, 4} {Steps[^1]}\n\n"
             + $"expected (reference):\n{Expected}\nfound:\n{Found}";
     }
 
-    static string Short(string text) => text.Length <= ShownLength ? text : $"{text[..ShownLength]}...";
+    static string Truncate(string text) => text.Length <= MaxDisplayLength ? text : $"{text[..MaxDisplayLength]}...";
 }
 
-/// <summary>One sequence on two fresh clusters in lock step. Both begin empty, so revisions must be equal
-/// throughout.</summary>
+/// <summary>
+/// Runs one request sequence on two new clusters in lockstep. Both start empty, so their revisions must always match.
+/// </summary>
 sealed class DifferentialRun : IAsyncDisposable
 {
-    const int StepsBetweenLooks = 25;
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    const int StepsBetweenStreamChecks = 25;
+    static readonly TimeSpan EventTimeout = TimeSpan.FromSeconds(30);
     static readonly TimeSpan FutureDelay = TimeSpan.FromMilliseconds(150);
 
     readonly LoopbackCluster referenceCluster;
     readonly LoopbackCluster otherCluster;
-    readonly Subject reference;
-    readonly Subject other;
-    readonly List<Step> taken = [];
-    readonly bool[] catchingUp = new bool[Subject.Streams];
+    readonly ClusterUnderTest reference;
+    readonly ClusterUnderTest other;
+    readonly List<Step> executed = [];
+    readonly bool[] catchingUp = new bool[ClusterUnderTest.Streams];
 
     DifferentialRun(LoopbackCluster referenceCluster, LoopbackCluster otherCluster, Func<Step, string, string>? tamper)
     {
         (this.referenceCluster, this.otherCluster) = (referenceCluster, otherCluster);
-        reference = new Subject(referenceCluster[0]);
-        other = new Subject(otherCluster[0], tamper);
+        reference = new ClusterUnderTest(referenceCluster[0]);
+        other = new ClusterUnderTest(otherCluster[0], tamper);
     }
 
-    public Knowledge Knowledge { get; } = new();
+    public ClientModel Model { get; } = new();
 
-    /// <summary>Answers that were not errors.</summary>
-    public int Granted { get; private set; }
+    /// <summary>The number of successful responses.</summary>
+    public int SuccessCount { get; private set; }
 
     public static async Task<DifferentialRun> StartAsync(
         Product product,
@@ -71,14 +73,14 @@ sealed class DifferentialRun : IAsyncDisposable
             Product.Etcd,
             members,
             cancellationToken,
-            Memory,
+            MemoryDirectory,
             Flags
         );
         try
         {
             return new DifferentialRun(
                 referenceCluster,
-                await LoopbackCluster.StartAsync(product, members, cancellationToken, Memory, Flags),
+                await LoopbackCluster.StartAsync(product, members, cancellationToken, MemoryDirectory, Flags),
                 tamper
             );
         }
@@ -89,18 +91,20 @@ sealed class DifferentialRun : IAsyncDisposable
         }
     }
 
-    /// <summary>A folder without a disk, where there is one.</summary>
-    static string? Memory => Directory.Exists("/dev/shm") ? "/dev/shm" : null;
+    /// <summary>A directory on an in-memory file system, or <c>null</c> if the machine has none.</summary>
+    static string? MemoryDirectory => Directory.Exists("/dev/shm") ? "/dev/shm" : null;
 
-    /// <summary>What is compared is answers: disks and the cost of a password do not matter, and no login may run
-    /// out.</summary>
+    /// <summary>
+    /// Only responses are compared, so durability and the password hashing cost do not matter. Tokens must not expire
+    /// during a run.
+    /// </summary>
     static readonly string[] Flags = ["--unsafe-no-fsync", "--bcrypt-cost", "4", "--auth-token-ttl", "3600"];
 
-    /// <summary>Takes one step on both.</summary>
-    /// <exception cref="InvalidOperationException">A server ended.</exception>
-    public Task<Difference?> TakeAsync(Step step) => WithLogsAsync(() => CompareAsync(step));
+    /// <summary>Executes one step on both clusters and compares the responses.</summary>
+    /// <exception cref="InvalidOperationException">A server exited or its connection failed.</exception>
+    public Task<Difference?> ExecuteAsync(Step step) => WithLogsAsync(() => CompareAsync(step));
 
-    /// <summary>Waits until everything that is due has arrived, then compares what every watch was told.</summary>
+    /// <summary>Waits for all pending watch events and then compares the events that each watch received.</summary>
     public Task<Difference?> FinishAsync() => WithLogsAsync(CompareStreamsAsync);
 
     async Task<Difference?> WithLogsAsync(Func<Task<Difference?>> compare)
@@ -117,19 +121,21 @@ sealed class DifferentialRun : IAsyncDisposable
             broken = e;
         }
         throw new InvalidOperationException(
-            $"A server or its connection broke: {broken?.Message}\nafter:\n{string.Join('\n', taken.TakeLast(5))}\n"
-                + $"{referenceCluster.Logs()}\n{otherCluster.Logs()}",
+            $"A server exited or its connection failed: {broken?.Message}\nlast steps:\n"
+                + $"{string.Join('\n', executed.TakeLast(5))}\n{referenceCluster.Logs()}\n{otherCluster.Logs()}",
             broken
         );
     }
 
     async Task<Difference?> CompareAsync(Step step)
     {
-        // The store ends the streams of a user who loses a right. In etcd they go on.
-        if (MayTakeRights(step) && await CompareAsync(new Step.WatchReset()) is { } before)
+        // The store closes the watch streams of a user who loses a permission, while etcd keeps them open.
+        if (MayRevokePermissions(step) && await CompareAsync(new Step.WatchReset()) is { } before)
             return before;
-        taken.Add(step);
-        foreach (var stream in Enumerable.Range(0, Subject.Streams).Where(stream => IsLookDue(stream, step)))
+        executed.Add(step);
+        foreach (
+            var stream in Enumerable.Range(0, ClusterUnderTest.Streams).Where(stream => IsStreamCheckDue(stream, step))
+        )
         {
             if (
                 await CompareStreamAsync(
@@ -140,20 +146,20 @@ sealed class DifferentialRun : IAsyncDisposable
             )
                 return behind;
         }
-        var answers = await Task.WhenAll(reference.TakeAsync(step), other.TakeAsync(step));
-        if (!answers[0].SameAs(answers[1]))
-            return new Difference([.. taken], answers[0].Text, answers[1].Text);
+        var responses = await Task.WhenAll(reference.ExecuteAsync(step), other.ExecuteAsync(step));
+        if (!responses[0].SameAs(responses[1]))
+            return new Difference([.. executed], responses[0].Text, responses[1].Text);
         if (
             step is Step.WatchCreate { Request.StartRevision: > 0 } create
-            && create.Request.StartRevision <= Knowledge.Revision
+            && create.Request.StartRevision <= Model.Revision
         )
             catchingUp[create.Stream] = true;
-        Knowledge.Learn(step, answers[0]);
-        Granted += answers[0].Response is null ? 0 : 1;
+        Model.Update(step, responses[0]);
+        SuccessCount += responses[0].Response is null ? 0 : 1;
         return null;
     }
 
-    static bool MayTakeRights(Step step) =>
+    static bool MayRevokePermissions(Step step) =>
         step
             is Step.Unary
             {
@@ -168,21 +174,26 @@ sealed class DifferentialRun : IAsyncDisposable
 
     static bool IsCompaction(Step step) => step is Step.Unary { Request: CompactionRequest } or Step.Snapshot;
 
-    /// <summary>Compaction and cancelling race with events on their way; time must not decide what a watcher still
-    /// sees.</summary>
-    bool IsLookDue(int stream, Step step) =>
+    /// <summary>
+    /// Returns whether a watch stream must be compared before the step runs. Compaction and watch cancellation race
+    /// with events in flight. Comparing the stream first ensures that the events that a watcher receives do not depend
+    /// on timing.
+    /// </summary>
+    bool IsStreamCheckDue(int stream, Step step) =>
         step switch
         {
             Step.WatchCancel cancel => cancel.Stream == stream,
             Step.WatchProgress progress => progress.Stream == stream,
             Step.WatchReset => true,
             _ when IsCompaction(step) => true,
-            _ => (taken.Count + (stream * StepsBetweenLooks / Subject.Streams)) % StepsBetweenLooks == 0,
+            _ => (executed.Count + (stream * StepsBetweenStreamChecks / ClusterUnderTest.Streams))
+                % StepsBetweenStreamChecks
+                == 0,
         };
 
     async Task<Difference?> CompareStreamsAsync()
     {
-        for (var stream = 0; stream < Subject.Streams; stream++)
+        for (var stream = 0; stream < ClusterUnderTest.Streams; stream++)
         {
             if (await CompareStreamAsync(stream, last: true) is { } behind)
                 return behind;
@@ -190,31 +201,34 @@ sealed class DifferentialRun : IAsyncDisposable
         return null;
     }
 
-    /// <param name="last">Time must not decide any more what comes: the step ends watches, or compacts what they may
-    /// still have to read.</param>
+    /// <summary>Compares the events of one watch stream in the two clusters.</summary>
+    /// <param name="last">
+    /// Whether to wait for all pending events. This is necessary if the step cancels watches, or if it compacts
+    /// revisions that the watches have not read yet.
+    /// </param>
     async Task<Difference?> CompareStreamAsync(int stream, bool last)
     {
         if (!reference.HasStream(stream))
             return null;
-        // Nothing tells that a stream with a watch of the future has said everything. etcd looks after watches that are
-        // behind ten times a second.
-        var future = Knowledge.FutureOf(stream) > Knowledge.Revision;
-        if (!future && Knowledge.LiveWatches(stream).Count > 0)
+        // If a stream has a watch on a future revision, there is no way to detect that all events have been delivered,
+        // so the test waits for a fixed time. etcd sends pending events to lagging watchers ten times per second.
+        var future = Model.MaxStartRevision(stream) > Model.Revision;
+        if (!future && Model.LiveWatches(stream).Count > 0)
         {
             var settled = await Task.WhenAll(
-                reference.SettleAsync(stream, Knowledge.Revision),
-                other.SettleAsync(stream, Knowledge.Revision)
+                reference.SettleAsync(stream, Model.Revision),
+                other.SettleAsync(stream, Model.Revision)
             );
-            // Neither: a sequence cut down by hand or by the shrinker watches the future here, and progress has nothing
-            // to say about that.
+            // A sequence that was shrunk, manually or automatically, may watch a future revision on this stream.
+            // Neither cluster reports progress in that case, which does not count as a difference.
             if (settled[0] != settled[1])
-                return new Difference([.. taken], Progress(stream, settled[0]), Progress(stream, settled[1]));
+                return new Difference([.. executed], Progress(stream, settled[0]), Progress(stream, settled[1]));
         }
         if (future && last)
             await Task.Delay(FutureDelay);
         catchingUp[stream] &= future && !last;
-        return await DifferInTimeAsync(stream)
-            ? new Difference([.. taken], reference.Transcript(stream), other.Transcript(stream))
+        return await StillDifferAfterTimeoutAsync(stream)
+            ? new Difference([.. executed], reference.Transcript(stream), other.Transcript(stream))
             : null;
     }
 
@@ -227,14 +241,14 @@ sealed class DifferentialRun : IAsyncDisposable
     }
 
     string Progress(int stream, bool settled) =>
-        $"stream {stream}: progress to {Knowledge.Revision} {(settled ? "reported" : "never reported")}";
+        $"stream {stream}: progress to {Model.Revision} {(settled ? "reported" : "never reported")}";
 
-    async Task<bool> DifferInTimeAsync(int stream)
+    async Task<bool> StillDifferAfterTimeoutAsync(int stream)
     {
         var started = Stopwatch.GetTimestamp();
         while (!string.Equals(reference.Transcript(stream), other.Transcript(stream), StringComparison.Ordinal))
         {
-            if (Stopwatch.GetElapsedTime(started) > Patience)
+            if (Stopwatch.GetElapsedTime(started) > EventTimeout)
                 return true;
             await Task.Delay(2);
         }

@@ -7,81 +7,91 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Random request sequences on etcd and on the store in lock step; answers, errors and event streams must be the same.
-/// In every third sequence authentication is on, most of the time. DIFFERENTIAL_REQUESTS sets how many,
-/// DIFFERENTIAL_SEED the first sequence's seed, DIFFERENTIAL_TRIES how often a difference is cut down.
+/// Runs random request sequences on etcd and the store in lockstep. Responses, errors and watch events must be
+/// identical. In every third sequence, authentication is enabled most of the time.
+/// DIFFERENTIAL_REQUESTS sets the number of requests. DIFFERENTIAL_SEED sets the seed of the first sequence.
+/// DIFFERENTIAL_TRIES sets the maximum number of attempts to shrink a failing sequence.
 /// </summary>
 public sealed class DifferentialTests(ITestOutputHelper output)
 {
-    const int StepsInOneSequence = 500;
-    const int StepsOnOneCluster = 10_000;
+    const int StepsPerSequence = 500;
+    const int StepsPerCluster = 10_000;
 
-    /// <summary>Most of the time a pair of clusters waits for a disk, a timer or its watchers.</summary>
-    const int LanesMax = 10;
+    /// <summary>
+    /// The maximum number of cluster pairs that run in parallel. Each pair spends most of its time waiting for the
+    /// disk, a timer or its watchers.
+    /// </summary>
+    const int MaxParallelRuns = 10;
 
     static readonly int Requests = Setting("DIFFERENTIAL_REQUESTS", 4_000);
-    static readonly int Tries = Setting("DIFFERENTIAL_TRIES", 40);
+    static readonly int MaxShrinkAttempts = Setting("DIFFERENTIAL_TRIES", 40);
     static readonly int FirstSeed = Setting("DIFFERENTIAL_SEED", 1);
 
     [Fact]
-    public Task The_store_answers_random_requests_as_etcd_does() =>
+    public Task The_store_responds_to_random_requests_like_etcd() =>
         CompareAsync(Product.Store, members: 1, FirstSeed, Requests);
 
     [Fact]
-    public Task Three_members_answer_random_requests_as_three_of_etcd_do() =>
+    public Task A_three_member_cluster_responds_to_random_requests_like_a_three_member_etcd_cluster() =>
         CompareAsync(Product.Store, members: 3, FirstSeed + 100_000, Math.Clamp(Requests / 5, 300, 1_000));
 
-    /// <summary>If etcd differed from itself, the generator would be asking what time decides. To be asked for after a
-    /// change of it.</summary>
+    /// <summary>
+    /// Verifies that the generator produces no timing-dependent requests. Run this test after changing the generator.
+    /// </summary>
     [Fact(Explicit = true)]
-    public Task Etcd_shows_no_difference_from_itself() =>
+    public Task Two_etcd_clusters_respond_identically() =>
         CompareAsync(Product.Etcd, members: 1, FirstSeed, Math.Min(Requests, 1000));
 
     [Theory]
     [InlineData("carol", "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty", true)]
     [InlineData(null, "Unknown: rpc error: code = InvalidArgument desc = etcdserver: user name is empty", false)]
     [InlineData("carol", "PermissionDenied: etcdserver: permission denied", false)]
-    public void Only_a_wait_that_etcd_takes_for_nobodys_is_asked_again(string? user, string expected, bool chance) =>
+    public void Only_a_wait_that_etcd_misattributes_to_an_anonymous_user_is_retried(
+        string? user,
+        string expected,
+        bool isNondeterministic
+    ) =>
         Assert.Equal(
-            chance,
+            isNondeterministic,
             new Difference(
                 [new Step.Acquire(new LockRequest()) { As = user }],
                 expected,
                 "{key: \"lock/12f\"}"
-            ).IsChance
+            ).IsNondeterministic
         );
 
     [Fact]
-    public async Task A_changed_answer_is_found_and_cut_down_to_few_steps()
+    public async Task A_tampered_response_is_detected_and_the_sequence_shrinks_to_a_few_steps()
     {
-        // As if deletes forgot to bring back what they deleted.
-        static string Forget(Step step, string answer) =>
-            answer.Replace("prev_kvs", "forgotten", StringComparison.Ordinal);
-        var found = await SequenceAsync(Product.Etcd, 1, seed: 1, StepsInOneSequence, Forget);
+        // Simulate a bug in which deletes do not return the previous key-value pairs.
+        static string DropPreviousValues(Step step, string response) =>
+            response.Replace("prev_kvs", "forgotten", StringComparison.Ordinal);
+        var found = await SequenceAsync(Product.Etcd, 1, seed: 1, StepsPerSequence, DropPreviousValues);
         Assert.NotNull(found);
         var small = await Shrinker.ShrinkAsync(
             found,
             Product.Etcd,
             1,
-            Tries,
+            MaxShrinkAttempts,
             TestContext.Current.CancellationToken,
-            Forget
+            DropPreviousValues
         );
         Assert.Contains("forgotten", small.Found, StringComparison.Ordinal);
         Assert.True(small.Steps.Count <= 4, small.ToString());
     }
 
-    /// <summary>Several pairs of clusters side by side, each for some thousand requests. The first difference ends
-    /// it.</summary>
+    /// <summary>
+    /// Runs several cluster pairs in parallel, each for several thousand requests, and stops at the first difference.
+    /// </summary>
     async Task CompareAsync(Product product, int members, int seed, int requests)
     {
         var runs = Enumerable
-            .Range(0, (requests + StepsOnOneCluster - 1) / StepsOnOneCluster)
-            .Select(n => (Seed: seed + n, Count: Math.Min(StepsOnOneCluster, requests - (n * StepsOnOneCluster))));
+            .Range(0, (requests + StepsPerCluster - 1) / StepsPerCluster)
+            .Select(n => (Seed: seed + n, Count: Math.Min(StepsPerCluster, requests - (n * StepsPerCluster))));
         var found = new ConcurrentQueue<(int Seed, Difference Difference)>();
         var lanes = new ParallelOptions
         {
-            MaxDegreeOfParallelism = members == 1 ? LanesMax : 1,
+            MaxDegreeOfParallelism = members == 1 ? MaxParallelRuns : 1,
             CancellationToken = TestContext.Current.CancellationToken,
         };
         await Parallel.ForEachAsync(runs, lanes, async (run, _) =>
@@ -89,10 +99,11 @@ public sealed class DifferentialTests(ITestOutputHelper output)
             if (!found.IsEmpty)
                 return;
             var difference = await SequenceAsync(product, members, run.Seed, run.Count);
-            if (difference is { IsChance: true })
+            if (difference is { IsNondeterministic: true })
             {
                 output.WriteLine(
-                    $"seed {run.Seed}: etcd left to chance {difference.Steps[^1]}; all of it is asked once more"
+                    $"seed {run.Seed}: etcd responded nondeterministically to {difference.Steps[^1]}; retrying the"
+                        + $" whole run"
                 );
                 difference = await SequenceAsync(product, members, run.Seed, run.Count);
             }
@@ -101,37 +112,37 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         });
         if (found.TryDequeue(out var first))
             await FailAsync(product, members, first.Seed, first.Difference);
-        output.WriteLine($"{requests} requests on {members} member(s), no difference.");
+        output.WriteLine($"No differences in {requests} requests on {members} member(s).");
     }
 
     async Task FailAsync(Product product, int members, int seed, Difference difference)
     {
         output.WriteLine(
-            $"{product} differs from etcd, seed {seed}, after {difference.Steps.Count} steps, at"
-                + $" {difference.Steps[^1]}\n"
-                + $"expected:\n{difference.Expected}\nfound:\n{difference.Found}\nCutting the sequence down..."
+            $"{product} differs from etcd with seed {seed} after {difference.Steps.Count} steps, at"
+                + $" {difference.Steps[^1]}\nexpected:\n{difference.Expected}\nfound:\n{difference.Found}\nShrinking"
+                + $" the sequence..."
         );
         var small =
-            Tries == 0
+            MaxShrinkAttempts == 0
                 ? difference
                 : await Shrinker.ShrinkAsync(
                     difference,
                     product,
                     members,
-                    Tries,
+                    MaxShrinkAttempts,
                     TestContext.Current.CancellationToken
                 );
         Assert.Fail(
-            $"{product} differs from etcd, seed {seed}. Replay: DIFFERENTIAL_REQUESTS={StepsOnOneCluster}"
+            $"{product} differs from etcd, seed {seed}. Replay: DIFFERENTIAL_REQUESTS={StepsPerCluster}"
                 + $" DIFFERENTIAL_SEED={(members == 3 ? seed - 100_000 : seed)} "
                 + $"dotnet run --project tests/EndToEnd.Tests -- -class '*DifferentialTests'\n{small}"
         );
     }
 
     /// <summary>
-    /// Sequence after sequence on one pair of clusters, each with a seed and with watch streams of its own; what must
-    /// not outlive a sequence is taken back at its end. The first seed says whether keys are many or few: every third
-    /// run has many.
+    /// Runs consecutive sequences on one cluster pair. Each sequence has its own seed and watch streams, and ends by
+    /// cleaning up any state that would affect the next sequence. The seed also determines the size of the keyspace:
+    /// every third run uses a large keyspace.
     /// </summary>
     async Task<Difference?> SequenceAsync(
         Product product,
@@ -147,34 +158,32 @@ public sealed class DifferentialTests(ITestOutputHelper output)
             TestContext.Current.CancellationToken,
             tamper
         );
-        for (var done = 0; done < count; done += StepsInOneSequence)
+        for (var done = 0; done < count; done += StepsPerSequence)
         {
-            var number = done / StepsInOneSequence;
+            var number = done / StepsPerSequence;
             var generator = new RequestGenerator(
                 (seed * 1_000) + number,
                 wide: seed % 3 == 2,
-                guarded: number % 3 == 1,
-                alone: members == 1
+                withAuth: number % 3 == 1,
+                singleMember: members == 1
             );
-            for (var n = 0; n < Math.Min(StepsInOneSequence, count - done); n++)
+            for (var n = 0; n < Math.Min(StepsPerSequence, count - done); n++)
             {
-                if (await run.TakeAsync(generator.Next(run.Knowledge)) is { } difference)
+                if (await run.ExecuteAsync(generator.Next(run.Model)) is { } difference)
                     return difference;
             }
-            foreach (var last in RequestGenerator.Last(run.Knowledge))
+            foreach (var last in RequestGenerator.CleanupSteps(run.Model))
             {
-                if (await run.TakeAsync(last) is { } difference)
+                if (await run.ExecuteAsync(last) is { } difference)
                     return difference;
             }
         }
-        output.WriteLine(
-            $"seed {seed}: {count} requests, {run.Granted} of them granted, revision {run.Knowledge.Revision}"
-        );
+        output.WriteLine($"seed {seed}: {count} requests, {run.SuccessCount} succeeded, revision {run.Model.Revision}");
         return await run.FinishAsync();
     }
 
-    static int Setting(string name, int otherwise) =>
+    static int Setting(string name, int defaultValue) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value
             ? int.Parse(value, CultureInfo.InvariantCulture)
-            : otherwise;
+            : defaultValue;
 }

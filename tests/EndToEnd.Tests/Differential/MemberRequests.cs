@@ -5,17 +5,19 @@ using Store.Protocol.Etcdserverpb;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Changes of membership, and what else administrators ask of one member. Nobody who is added ever starts, so these are
-/// learners: voters would stop the cluster.
+/// Generates membership changes and other administrative requests for a single-member cluster. New members are never
+/// started, so they are added as learners. Adding them as voters would cause quorum loss.
 /// </summary>
 sealed class MemberRequests(Random random)
 {
-    /// <summary>That no cluster has.</summary>
-    const ulong Nobody = 5;
+    /// <summary>A member ID that does not exist in any cluster.</summary>
+    const ulong UnknownMemberId = 5;
 
-    /// <summary>etcd makes a member's id of its URLs and the second, and one that was removed within this second had
-    /// the same. In the next second it is another one.</summary>
-    const string RemovedJustNow = "etcdserver: member not found";
+    /// <summary>
+    /// etcd derives a member ID from the peer URLs and the current second. It returns this error if a member with the
+    /// same ID was removed within that second. A retry in the next second gets a different ID.
+    /// </summary>
+    const string RecentlyRemovedError = "etcdserver: member not found";
 
     static readonly string[] Addresses = ["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"];
 
@@ -27,29 +29,30 @@ sealed class MemberRequests(Random random)
                 ""
             ),
             < 45 => new Step.Membership(new MemberRemoveRequest(), AddressOrOwn()),
-            // Of nobody: a learner whose address is changed is a voter from then on in etcd's list.
+            // Update only a nonexistent member, because etcd incorrectly lists a learner as a voter after the learner's
+            // address changes.
             < 55 => new Step.Membership(new MemberUpdateRequest { PeerURLs = { Address() } }, "http://127.0.0.1:4"),
             < 65 => new Step.Membership(new MemberPromoteRequest(), AddressOrOwn()),
             < 72 => new Step.Unary(new DefragmentRequest()),
             < 79 => new Step.Unary(new HashRequest()),
-            < 85 => new Step.Unary(new MoveLeaderRequest { TargetID = Nobody }),
+            < 85 => new Step.Unary(new MoveLeaderRequest { TargetID = UnknownMemberId }),
             < 88 => new Step.Membership(new MoveLeaderRequest(), AddressOrOwn()),
             < 96 => new Step.Unary(
                 new DowngradeRequest
                 {
                     Action = (DowngradeRequest.Types.DowngradeAction)random.Next(3),
-                    // None that either could go down to.
+                    // Neither server can downgrade to these versions.
                     Version = random.Next(2) == 0 ? "3.1.0" : "three",
                 }
             ),
             _ => new Step.Unary(new MemberListRequest { Linearizable = true }),
         };
 
-    /// <summary>Takes back what is left of them.</summary>
-    public static IEnumerable<Step> Last() =>
+    /// <summary>Returns the steps that remove all remaining added members.</summary>
+    public static IEnumerable<Step> CleanupSteps() =>
         Addresses.Select(address => new Step.Membership(new MemberRemoveRequest(), address));
 
-    public static async Task<Answer> TakeAsync(Calls calls, Step.Membership step)
+    public static async Task<Reply> ExecuteAsync(Calls calls, Step.Membership step)
     {
         var request = step.Request.Descriptor.Parser.ParseFrom(step.Request.ToByteString());
         var id = request.Descriptor.FindFieldByName("ID") ?? request.Descriptor.FindFieldByName("targetID");
@@ -59,9 +62,9 @@ sealed class MemberRequests(Random random)
         {
             try
             {
-                return new Answer(null, Canon.Blank(await calls.CallAsync(request, step.As)));
+                return new Reply(null, Normalizer.Normalize(await calls.CallAsync(request, step.As)));
             }
-            catch (RpcException e) when (request is MemberAddRequest && e.Status.Detail == RemovedJustNow)
+            catch (RpcException e) when (request is MemberAddRequest && e.Status.Detail == RecentlyRemovedError)
             {
                 await Task.Delay(100);
             }
@@ -70,9 +73,9 @@ sealed class MemberRequests(Random random)
 
     static async Task<ulong> FindAsync(Calls calls, string address)
     {
-        var list = (MemberListResponse)await calls.CallAsync(new MemberListRequest(), Concurrency.Overseer);
-        var wanted = address.Length > 0 ? address : calls.Member.PeerUrl;
-        return list.Members.FirstOrDefault(member => member.PeerURLs.Contains(wanted))?.ID ?? Nobody;
+        var list = (MemberListResponse)await calls.CallAsync(new MemberListRequest(), Concurrency.AdminUser);
+        var peerUrl = address.Length > 0 ? address : calls.Member.PeerUrl;
+        return list.Members.FirstOrDefault(member => member.PeerURLs.Contains(peerUrl))?.ID ?? UnknownMemberId;
     }
 
     string Address() => Addresses[random.Next(Addresses.Length)];

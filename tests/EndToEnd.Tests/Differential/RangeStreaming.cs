@@ -7,28 +7,33 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// RangeStream beside an etcd that has none: merged, its chunks are what Range answers, and what it refuses stands in
-/// etcd's documentation.
+/// Tests RangeStream by comparison with an etcd version that does not implement it. The merged chunks from the store
+/// must equal etcd's Range response. The expected errors are based on etcd's documentation.
 /// </summary>
 static class RangeStreaming
 {
-    public static async Task<Answer> TakeAsync(Calls calls, Step.Streamed step)
+    public static async Task<Reply> ExecuteAsync(Calls calls, Step.Streamed step)
     {
         if (calls.Member.Product == Product.Etcd)
         {
-            if (Refusal(step.Request) is { } refusal)
-                throw new RpcException(new Status(StatusCode.Unimplemented, $"RangeStream does not support {refusal}"));
-            return new Answer(null, Canon.Blank(await calls.CallAsync(step.Request, step.As)));
+            if (UnsupportedFeature(step.Request) is { } rejection)
+                throw new RpcException(
+                    new Status(StatusCode.Unimplemented, $"RangeStream does not support {rejection}")
+                );
+            return new Reply(null, Normalizer.Normalize(await calls.CallAsync(step.Request, step.As)));
         }
         using var stream = new KV.KVClient(calls.Channel).RangeStream(step.Request, calls.Options(step.As));
         var merged = new RangeResponse();
         await foreach (var chunk in stream.ResponseStream.ReadAllAsync())
             merged.MergeFrom(chunk.RangeResponse);
-        return new Answer(null, Canon.Blank(merged));
+        return new Reply(null, Normalizer.Normalize(merged));
     }
 
-    /// <summary>Of a request with a key.</summary>
-    static string? Refusal(RangeRequest request) =>
+    /// <summary>
+    /// Returns the name of the unsupported feature that a request uses. Returns <c>null</c> if the request uses only
+    /// supported features or has an empty key.
+    /// </summary>
+    static string? UnsupportedFeature(RangeRequest request) =>
         request.Key.IsEmpty ? null
         : request.SortOrder == SortOrder.Descend
         || (request.SortOrder == SortOrder.Ascend && request.SortTarget != SortTarget.Key)

@@ -4,63 +4,71 @@ using Store.Protocol.Etcdserverpb;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Random steps from a seed, valid and invalid, aimed by what is known. Never one whose answer time decides: leases
-/// live for hours, and sorting that could tie happens only among as few keys as etcd sorts stably.
+/// Generates valid and invalid random steps from a seed and the known cluster state. The steps are chosen so that every
+/// response is deterministic. For example, leases last for hours, and a sort that can have ties covers only as many
+/// keys as etcd can sort stably.
 /// </summary>
 sealed class RequestGenerator
 {
-    // Go's sort keeps the order of equals up to twelve elements.
-    static readonly string[] FewKeys = ["a", "a/1", "a/2", "aa", "b", "b/1", "c", "\0", "k\0k", "z", "~", "~~"];
+    // Go's sort is stable for up to twelve elements.
+    static readonly string[] SmallKeySet = ["a", "a/1", "a/2", "aa", "b", "b/1", "c", "\0", "k\0k", "z", "~", "~~"];
 
     readonly Random random;
     readonly bool wide;
-    readonly bool guarded;
+    readonly bool withAuth;
     readonly ByteString[] keys;
     readonly UserRequests users;
-    readonly LineRequests lines;
+    readonly ConcurrencyRequests concurrency;
     readonly MemberRequests? members;
-    readonly Queue<Step> first;
+    readonly Queue<Step> initialSteps;
 
-    /// <param name="wide">Many keys: pages, splits and counts instead of collisions. All sequences on one cluster must
-    /// be alike in this.</param>
-    /// <param name="guarded">With authentication on, most of the time.</param>
-    /// <param name="alone">On a cluster of one member: others could change for some seconds after their start what is
-    /// answered to changes of membership, and lead.</param>
-    public RequestGenerator(int seed, bool wide, bool guarded, bool alone)
+    /// <summary>Creates a generator for one sequence.</summary>
+    /// <param name="wide">
+    /// Whether to use many keys. Many keys exercise pagination, splits and counts, while few keys make requests collide
+    /// on the same key. All sequences on one cluster must use the same value.
+    /// </param>
+    /// <param name="withAuth">Whether authentication is enabled most of the time.</param>
+    /// <param name="singleMember">
+    /// Whether the cluster has a single member. Additional members could become the leader, and could affect the
+    /// responses to membership changes for several seconds after they start.
+    /// </param>
+    public RequestGenerator(int seed, bool wide, bool withAuth, bool singleMember)
     {
         random = new Random(seed);
-        (this.wide, this.guarded) = (wide, guarded);
+        (this.wide, this.withAuth) = (wide, withAuth);
         keys = wide
             ? [.. Enumerable.Range(0, 400).Select(n => ByteString.CopyFromUtf8($"k{n:D3}"))]
-            : [.. FewKeys.Select(ByteString.CopyFromUtf8)];
-        users = new UserRequests(random, keys, guarded);
-        lines = new LineRequests(random);
-        members = alone ? new MemberRequests(random) : null;
-        // From then on the store sums up what it compacts.
-        first = new Queue<Step>([new Step.Unary(new HashKVRequest()), .. users.First()]);
+            : [.. SmallKeySet.Select(ByteString.CopyFromUtf8)];
+        users = new UserRequests(random, keys, withAuth);
+        concurrency = new ConcurrencyRequests(random);
+        members = singleMember ? new MemberRequests(random) : null;
+        // Start with a HashKV request, because the store computes hashes during compaction only after it has received
+        // such a request.
+        initialSteps = new Queue<Step>([new Step.Unary(new HashKVRequest()), .. users.InitialSteps()]);
     }
 
-    public Step Next(Knowledge known)
+    public Step Next(ClientModel known)
     {
-        if (first.TryDequeue(out var step))
+        if (initialSteps.TryDequeue(out var step))
             return step;
-        if (users.Next(known) is { } aboutUsers)
-            return aboutUsers;
-        // While an alarm stands, most is refused: it is soon taken back.
+        if (users.Next(known) is { } authStep)
+            return authStep;
+        // Most requests are rejected while an alarm is active, so the generator deactivates each alarm after a few
+        // steps.
         step = known.Alarms.Count > 0 && Chance(12) ? new Step.Unary(Deactivate(known)) : Choose(known);
         if (Chance(10))
             step = AsJson(step);
         return step with
         {
             As =
-                step is Step.Unary { Request: var asked } && UserRequests.IsOpenedLater(asked)
+                step is Step.Unary { Request: var request } && UserRequests.RequiresRootInEtcd35(request)
                     ? UserRequests.Root
-                    : users.Asker(known),
+                    : users.ChooseUser(known),
         };
     }
 
-    /// <summary>So that nothing of this sequence is in the way of the next: steps to take at its end.</summary>
-    public static IEnumerable<Step> Last(Knowledge known)
+    /// <summary>Returns the cleanup steps that keep this sequence from affecting the next one.</summary>
+    public static IEnumerable<Step> CleanupSteps(ClientModel known)
     {
         if (known.AuthEnabled)
         {
@@ -70,16 +78,16 @@ sealed class RequestGenerator
             yield return new Step.Unary(new AuthDisableRequest()) { As = UserRequests.Root };
         }
         yield return new Step.WatchReset();
-        foreach (var step in MemberRequests.Last())
+        foreach (var step in MemberRequests.CleanupSteps())
             yield return step;
-        if (known.IsEphemeral(known.Revision))
+        if (known.RecreatedKeyAt(known.Revision))
             yield return new Step.Unary(new PutRequest { Key = ByteString.CopyFromUtf8("~") });
-        // At the revision of an earlier compaction there is nothing to compact.
+        // There is nothing to compact if the current revision has already been compacted.
         if (known.Revision > known.Compacted)
             yield return new Step.Snapshot(known.Revision);
     }
 
-    Step Choose(Knowledge known) =>
+    Step Choose(ClientModel known) =>
         random.Next(1000) switch
         {
             < 4 => new Step.Unary(Alarm()),
@@ -95,26 +103,27 @@ sealed class RequestGenerator
             < 862 => new Step.Unary(Compact(known)),
             < 900 => WatchCreate(known),
             < 920 => WatchCancel(known),
-            < 935 => new Step.WatchProgress(random.Next(Subject.FutureStream)),
+            < 935 => new Step.WatchProgress(random.Next(ClusterUnderTest.FutureStream)),
             < 940 => new Step.Unary(new MemberListRequest { Linearizable = Chance(50) }),
             < 945 => new Step.Unary(new StatusRequest()),
             < 950 => new Step.Unary(HashKv(known)),
             < 960 when members is not null => members.Next(),
             < 970 => new Step.Streamed(Range(known)),
-            < 997 => lines.Next(known, LeaseOf(known)),
+            < 997 => concurrency.Next(known, LeaseOf(known)),
             _ => new Step.Unary(
                 new PutRequest { Key = Key(), Value = ByteString.CopyFrom(new byte[random.Next(1_600_000, 1_900_000)]) }
             ),
         };
 
-    /// <summary>The same through the gateway, where it has that.</summary>
+    /// <summary>Converts a step to its JSON gateway equivalent, if it has one.</summary>
     static Step AsJson(Step step) =>
         step switch
         {
             Step.Unary { Request: PutRequest { Value.Length: > 100_000 } } => step,
             Step.Unary unary => unary with { Json = true },
             Step.KeepAlive keepAlive => new Step.FirstLine(new LeaseKeepAliveRequest { ID = keepAlive.Lease }),
-            // What comes behind "created" is for streams that stay.
+            // Only the "created" response is compared here. Later watch messages are compared on the long-lived
+            // streams.
             Step.WatchCreate { Request: var request } => new Step.FirstLine(
                 new WatchRequest { CreateRequest = request }
             ),
@@ -125,24 +134,27 @@ sealed class RequestGenerator
 
     ByteString Key() => Chance(1) ? ByteString.Empty : keys[random.Next(keys.Length)];
 
-    /// <summary>Empty, everything after the key, the key's prefix, or another key, which may lie before it.</summary>
+    /// <summary>
+    /// Returns a random range end. It can be empty, unbounded, the end of the key's prefix, or another key. That other
+    /// key may sort before the start of the range.
+    /// </summary>
     ByteString RangeEnd(ByteString key) =>
         random.Next(10) switch
         {
             < 4 => ByteString.Empty,
             < 6 => ByteString.CopyFrom(0),
             < 8 when key.Length > 0 => ByteString.CopyFrom([.. key.Span[..^1], (byte)(key.Span[^1] + 1)]),
-            _ => AnotherEnd(key),
+            _ => RandomRangeEnd(key),
         };
 
     /// <summary>
-    /// Where somebody may lack permissions, not one before the key: whether etcd refuses such a range, in which there
-    /// is no key, is decided by how its tree of permissions happens to be balanced.
+    /// Returns another key as the range end. With authentication enabled, the end never sorts before the start key.
+    /// Such a range is empty, and etcd allows or denies it depending on how its permission tree happens to be balanced.
     /// </summary>
-    ByteString AnotherEnd(ByteString key)
+    ByteString RandomRangeEnd(ByteString key)
     {
         var end = keys[random.Next(keys.Length)];
-        return guarded && end.Span.SequenceCompareTo(key.Span) < 0 ? ByteString.Empty : end;
+        return withAuth && end.Span.SequenceCompareTo(key.Span) < 0 ? ByteString.Empty : end;
     }
 
     ByteString Value() =>
@@ -160,8 +172,11 @@ sealed class RequestGenerator
         return bytes;
     }
 
-    /// <summary>Mostly the present; else somewhere from just before compaction to just after the present.</summary>
-    long RevisionNear(Knowledge known) =>
+    /// <summary>
+    /// Usually returns 0 or -1, which both select the current revision. Otherwise, returns a random revision from the
+    /// retained history or just outside it.
+    /// </summary>
+    long RevisionNear(ClientModel known) =>
         random.Next(10) switch
         {
             < 6 => 0,
@@ -169,12 +184,12 @@ sealed class RequestGenerator
             _ => random.NextInt64(Math.Max(0, known.Compacted - 2), known.Revision + 3),
         };
 
-    long LeaseOf(Knowledge known) =>
+    long LeaseOf(ClientModel known) =>
         known.Leases.Count > 0 && Chance(85)
             ? known.Leases.ElementAt(random.Next(known.Leases.Count))
             : random.Next(1, 20);
 
-    PutRequest Put(Knowledge known)
+    PutRequest Put(ClientModel known)
     {
         var put = new PutRequest
         {
@@ -201,7 +216,7 @@ sealed class RequestGenerator
         };
     }
 
-    RangeRequest Range(Knowledge known)
+    RangeRequest Range(ClientModel known)
     {
         var key = Key();
         var range = new RangeRequest
@@ -216,13 +231,13 @@ sealed class RequestGenerator
         };
         if (Chance(40))
             range.SortOrder = (RangeRequest.Types.SortOrder)random.Next(3);
-        // Only those that exist: an unknown target makes etcd 3.5 panic, and later ones refuse it.
+        // Use only valid sort targets. An unknown target makes etcd 3.5 panic, and later versions reject it.
         if (Chance(40) && !wide)
             range.SortTarget = (RangeRequest.Types.SortTarget)random.Next(5);
         if (range.SortTarget != RangeRequest.Types.SortTarget.Key)
-            range.RangeEnd = BeforeLines(key, range.RangeEnd);
-        // With a target but no order etcd takes the page first and sorts then; the store sorts all and takes the page,
-        // as with any order.
+            range.RangeEnd = TruncateBeforeLockKeys(key, range.RangeEnd);
+        // If a request has a sort target but no sort order, etcd applies the limit before sorting. The store always
+        // sorts first, so such requests are sent without a limit.
         if (
             range.SortTarget != RangeRequest.Types.SortTarget.Key
             && range.SortOrder == RangeRequest.Types.SortOrder.None
@@ -239,18 +254,21 @@ sealed class RequestGenerator
         return range;
     }
 
-    /// <summary>Those who stand in line are too many keys for a stable sort.</summary>
-    static ByteString BeforeLines(ByteString key, ByteString end)
+    /// <summary>
+    /// Shortens a range so that it excludes the lock and election keys. With those keys, the range would be too large
+    /// for etcd to sort stably.
+    /// </summary>
+    static ByteString TruncateBeforeLockKeys(ByteString key, ByteString end)
     {
-        var first = LineRequests.FirstName;
+        var firstName = ConcurrencyRequests.FirstName;
         return
-            key.Span.SequenceCompareTo(first.Span) < 0
-            && (end.Span is [0] || end.Span.SequenceCompareTo(first.Span) > 0)
-            ? first
+            key.Span.SequenceCompareTo(firstName.Span) < 0
+            && (end.Span is [0] || end.Span.SequenceCompareTo(firstName.Span) > 0)
+            ? firstName
             : end;
     }
 
-    TxnRequest Txn(Knowledge known, int depth)
+    TxnRequest Txn(ClientModel known, int depth)
     {
         var txn = new TxnRequest();
         if (depth == 0 && Chance(2) && known.Alarms.Count == 0)
@@ -264,24 +282,30 @@ sealed class RequestGenerator
             txn.Success.Add(Operation(known, depth));
         for (var count = random.Next(4); count > 0; count--)
             txn.Failure.Add(Operation(known, depth));
-        if (depth == 0 && Flat(txn).Any(operation => operation.RequestDeleteRange is { RangeEnd.Span: [0] }))
-            KeepNothing(txn);
+        if (depth == 0 && Flatten(txn).Any(operation => operation.RequestDeleteRange is { RangeEnd.Span: [0] }))
+            ClearIgnoreFlags(txn);
         return txn;
     }
 
-    /// <summary>Whoever deletes everything and then wants to keep a key's value ends etcd.</summary>
-    static void KeepNothing(TxnRequest txn)
+    /// <summary>
+    /// Clears the IgnoreValue and IgnoreLease flags. etcd crashes if a transaction deletes all keys and then puts one
+    /// of them with IgnoreValue.
+    /// </summary>
+    static void ClearIgnoreFlags(TxnRequest txn)
     {
-        foreach (var put in Flat(txn).Select(operation => operation.RequestPut).Where(put => put is not null))
+        foreach (var put in Flatten(txn).Select(operation => operation.RequestPut).Where(put => put is not null))
             (put.IgnoreValue, put.IgnoreLease) = (false, false);
     }
 
-    static IEnumerable<RequestOp> Flat(TxnRequest txn) =>
+    static IEnumerable<RequestOp> Flatten(TxnRequest txn) =>
         txn
             .Success.Concat(txn.Failure)
-            .SelectMany(operation => operation.RequestTxn is { } nested ? Flat(nested) : [operation]);
+            .SelectMany(operation => operation.RequestTxn is { } nested ? Flatten(nested) : [operation]);
 
-    /// <summary>One more than allowed, in one list or together with a nested transaction.</summary>
+    /// <summary>
+    /// Fills the transaction with one more operation than the limit allows. The operations are either in a single list
+    /// or split between the transaction and a nested transaction.
+    /// </summary>
     void TooManyOperations(TxnRequest txn)
     {
         var range = new RequestOp { RequestRange = new RangeRequest { Key = keys[0] } };
@@ -290,21 +314,25 @@ sealed class RequestGenerator
             txn.Failure.Add(new RequestOp { RequestTxn = new TxnRequest { Success = { range, range } } });
     }
 
-    RequestOp Operation(Knowledge known, int depth) =>
+    RequestOp Operation(ClientModel known, int depth) =>
         random.Next(100) switch
         {
             < 35 => new RequestOp { RequestPut = Put(known) },
             < 65 => new RequestOp { RequestRange = RangeInTxn(known) },
             < 85 => new RequestOp { RequestDeleteRange = Delete() },
-            // Under NOSPACE etcd weighs the outermost operations alone.
+            // Do not nest transactions while an alarm is active. During a NOSPACE alarm, etcd checks only whether the
+            // top-level operations need space.
             < 98 when depth < 2 && known.Alarms.Count == 0 => new RequestOp { RequestTxn = Txn(known, depth + 1) },
             98 => new RequestOp(),
             _ => new RequestOp { RequestRange = new RangeRequest { Key = Key() } },
         };
 
-    /// <summary>With others always the present. What etcd 3.5 refuses for a revision that is not there, the member that
-    /// was asked refuses alone: the others write it, and have other data from then on.</summary>
-    RangeRequest RangeInTxn(Knowledge known)
+    /// <summary>
+    /// Returns a range request for use in a transaction. In a multi-member cluster, the request always reads the
+    /// current revision, to avoid a bug in etcd 3.5. If a transaction reads an unavailable revision, only the member
+    /// that received the transaction rejects it. The other members apply its writes, and the data diverges.
+    /// </summary>
+    RangeRequest RangeInTxn(ClientModel known)
     {
         var range = Range(known);
         if (members is null)
@@ -312,7 +340,7 @@ sealed class RequestGenerator
         return range;
     }
 
-    Compare Comparison(Knowledge known)
+    Compare Comparison(ClientModel known)
     {
         var key = Key();
         var compare = new Compare
@@ -323,7 +351,7 @@ sealed class RequestGenerator
         };
         if (Chance(25))
             compare.RangeEnd = RangeEnd(key);
-        // Now and then the value of another target than the one that is compared.
+        // Occasionally set an operand that does not match the target of the comparison.
         switch (Chance(5) ? (Compare.Types.CompareTarget)random.Next(5) : compare.Target)
         {
             case Compare.Types.CompareTarget.Version:
@@ -345,14 +373,16 @@ sealed class RequestGenerator
         return compare;
     }
 
-    LeaseGrantRequest Grant(Knowledge known) =>
+    LeaseGrantRequest Grant(ClientModel known) =>
         new()
         {
             ID = Chance(10) ? LeaseOf(known) : random.Next(1, 1000),
             TTL = Chance(5) ? 9_000_000_001 : random.Next(3600, 100_000),
         };
 
-    /// <summary>Of members that there are not: neither server takes these for its own.</summary>
+    /// <summary>
+    /// Returns an alarm request for a nonexistent member, so that the alarm does not apply to either server itself.
+    /// </summary>
     AlarmRequest Alarm() =>
         new()
         {
@@ -361,7 +391,7 @@ sealed class RequestGenerator
             Alarm = Chance(85) ? AlarmType.Nospace : AlarmType.None,
         };
 
-    static AlarmRequest Deactivate(Knowledge known)
+    static AlarmRequest Deactivate(ClientModel known)
     {
         var (member, type) = known.Alarms.Min;
         return new()
@@ -373,10 +403,11 @@ sealed class RequestGenerator
     }
 
     /// <summary>
-    /// Of those up to the last compaction only the revisions of compactions that are done: for these etcd answers with
-    /// what it has summed up meanwhile, as the store does for who has asked for hashes before.
+    /// Returns a HashKV request. The request specifies a compacted revision only if a completed compaction used exactly
+    /// that revision. For such a revision, etcd returns the hash that it computed during the compaction. The store does
+    /// the same, provided that a client requested a hash before the compaction.
     /// </summary>
-    HashKVRequest HashKv(Knowledge known) =>
+    HashKVRequest HashKv(ClientModel known) =>
         new()
         {
             Revision =
@@ -386,18 +417,19 @@ sealed class RequestGenerator
                 : random.NextInt64(known.Compacted + 1, Math.Max(known.Compacted, known.Revision) + 2),
         };
 
-    CompactionRequest Compact(Knowledge known)
+    CompactionRequest Compact(ClientModel known)
     {
-        // Never 0 the first time: what etcd then sums up it gives to all who ask for the present (0), ever after.
+        // The first compaction must not use revision 0. In a HashKV request, 0 means the current revision, but etcd
+        // would always return the hash from that compaction instead.
         var oldest = known.Compacted == 0 ? 1 : known.Compacted - 1;
         var revision = random.NextInt64(oldest, known.Revision + 2);
-        return new() { Revision = known.IsEphemeral(revision) ? oldest : revision, Physical = Chance(30) };
+        return new() { Revision = known.RecreatedKeyAt(revision) ? oldest : revision, Physical = Chance(30) };
     }
 
-    Step.WatchCreate WatchCreate(Knowledge known)
+    Step.WatchCreate WatchCreate(ClientModel known)
     {
         var key = Key();
-        var stream = random.Next(Subject.Streams);
+        var stream = random.Next(ClusterUnderTest.Streams);
         var request = new WatchCreateRequest
         {
             Key = key,
@@ -405,25 +437,29 @@ sealed class RequestGenerator
             PrevKv = Chance(40),
             Fragment = Chance(10),
             StartRevision =
-                stream == Subject.FutureStream
+                stream == ClusterUnderTest.FutureStream
                     ? known.Revision + random.Next(1, 20)
                     : Math.Min(RevisionNear(known), known.Revision),
         };
-        // etcd 3.5 asks for permission for the first key alone, and lets the watcher hear of all (GHSA-xg4h-6gfc-h4m8).
-        if (guarded && request.RangeEnd.Span is [0])
+        // etcd 3.5 checks the permission for only the first key, but delivers events for the whole range
+        // (GHSA-xg4h-6gfc-h4m8).
+        if (withAuth && request.RangeEnd.Span is [0])
             request.RangeEnd = ByteString.Empty;
-        // In etcd the id of a watch that compaction has ended stays taken; in the store it is free.
+        // When compaction cancels a watch, etcd keeps the watch ID reserved, while the store frees it.
         var id = Chance(80) ? 0 : random.Next(1, 8);
-        if ((request.StartRevision == 0 || request.StartRevision >= known.Compacted) && !known.IsSpent(stream, id))
+        if (
+            (request.StartRevision == 0 || request.StartRevision >= known.Compacted)
+            && !known.IsCompactedWatch(stream, id)
+        )
             request.WatchId = id;
         if (Chance(15))
             request.Filters.Add((WatchCreateRequest.Types.FilterType)random.Next(2));
         return new Step.WatchCreate(stream, request);
     }
 
-    Step.WatchCancel WatchCancel(Knowledge known)
+    Step.WatchCancel WatchCancel(ClientModel known)
     {
-        var stream = random.Next(Subject.Streams);
+        var stream = random.Next(ClusterUnderTest.Streams);
         var live = known.LiveWatches(stream);
         return live.Count > 0 && Chance(90)
             ? new Step.WatchCancel(stream, live.ElementAt(random.Next(live.Count)), Known: true)

@@ -2,28 +2,31 @@ using LocalCluster;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Cuts a sequence that shows a difference down to few steps, each try on two fresh clusters.</summary>
+/// <summary>
+/// Reduces a failing sequence to a few steps that still reproduce the difference. Each attempt runs on two new
+/// clusters.
+/// </summary>
 static class Shrinker
 {
     public static async Task<Difference> ShrinkAsync(
         Difference difference,
         Product product,
         int members,
-        int triesMax,
+        int maxAttempts,
         CancellationToken cancellationToken,
         Func<Step, string, string>? tamper = null
     )
     {
-        var tries = 0;
-        for (var piece = difference.Steps.Count / 2; piece >= 1 && tries < triesMax; piece /= 2)
+        var attempts = 0;
+        for (var piece = difference.Steps.Count / 2; piece >= 1 && attempts < maxAttempts; piece /= 2)
         {
-            // The last step shows the difference and stays.
-            for (var start = 0; start < difference.Steps.Count - 1 && tries < triesMax; tries++)
+            // The last step reveals the difference, so it is never removed.
+            for (var start = 0; start < difference.Steps.Count - 1 && attempts < maxAttempts; attempts++)
             {
                 var count = Math.Min(piece, difference.Steps.Count - 1 - start);
                 var shorter = difference.Steps.Take(start).Concat(difference.Steps.Skip(start + count)).ToArray();
-                // Not another difference, of which the shorter sequence knows nothing any more: an administrator that
-                // was never made, say.
+                // Keep the shorter sequence only if the same step still reveals the difference. Removing steps can
+                // cause an unrelated difference, for example if the root user is no longer created.
                 if (
                     await ReplayAsync(shorter, product, members, tamper, cancellationToken) is { } still
                     && still.Steps[^1] == difference.Steps[^1]
@@ -47,7 +50,7 @@ static class Shrinker
         await using var run = await DifferentialRun.StartAsync(product, members, cancellationToken, tamper);
         foreach (var step in steps)
         {
-            if (await run.TakeAsync(step) is { } difference)
+            if (await run.ExecuteAsync(step) is { } difference)
                 return difference;
         }
         return await run.FinishAsync();

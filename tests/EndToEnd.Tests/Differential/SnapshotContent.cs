@@ -9,26 +9,30 @@ using Store.Storage;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What a snapshot holds, as far as it is the same for two clusters: not the bytes of the file, nor ids,
-/// terms, indexes and hashed passwords.</summary>
+/// <summary>
+/// Extracts the snapshot content that must be equal in both clusters. This excludes the file layout, IDs, terms,
+/// indexes and password hashes.
+/// </summary>
 static class SnapshotContent
 {
-    /// <summary>With what is in them. Of the others (members, cluster, meta) it is compared that they are
-    /// there.</summary>
-    static readonly string[] Comparable = ["key", "lease", "alarm", "auth", "authRoles", "authUsers"];
+    /// <summary>
+    /// The buckets whose content is compared. The others (members, cluster, meta) only have to exist.
+    /// </summary>
+    static readonly string[] ComparedBuckets = ["key", "lease", "alarm", "auth", "authRoles", "authUsers"];
 
-    public static async Task<Answer> TakeAsync(Calls calls, Step.Snapshot step)
+    public static async Task<Reply> ExecuteAsync(Calls calls, Step.Snapshot step)
     {
-        // A sequence that was cut down does not come as far.
+        // A shrunk sequence may not reach the requested revision.
         var status = (StatusResponse)await calls.CallAsync(new StatusRequest(), step.As);
         var revision = Math.Min(step.Revision, status.Header.Revision);
-        // etcd removes what is compacted in its own time, and a snapshot shows how far it is.
+        // Wait for a physical compaction. etcd removes compacted data in the background, so the snapshot content would
+        // otherwise depend on timing.
         await calls.CallAsync(new CompactionRequest { Revision = revision, Physical = true }, step.As);
         var file = Path.GetTempFileName();
         try
         {
-            var trouble = await DownloadAsync(calls, step.As, file);
-            return new Answer(trouble ?? Read(file));
+            var problem = await DownloadAsync(calls, step.As, file);
+            return new Reply(problem ?? Read(file));
         }
         finally
         {
@@ -36,7 +40,7 @@ static class SnapshotContent
         }
     }
 
-    /// <returns>What is wrong with the stream, or null.</returns>
+    /// <returns>A description of the problem with the stream, or <c>null</c> if the stream is valid.</returns>
     static async Task<string?> DownloadAsync(Calls calls, string? user, string file)
     {
         using var call = new Maintenance.MaintenanceClient(calls.Channel).Snapshot(
@@ -45,7 +49,8 @@ static class SnapshotContent
         );
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await using var writer = File.Create(file);
-        // The last message is about the others, and none says that it is the last.
+        // The last message contains the checksum of all preceding messages, but it has no flag that identifies it as
+        // the last message.
         var last = ByteString.Empty;
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
         {
@@ -55,19 +60,19 @@ static class SnapshotContent
         }
         return last.Span.SequenceEqual(hash.GetHashAndReset())
             ? null
-            : "the last message is not the SHA-256 of what came before";
+            : "the last message is not the SHA-256 of the preceding data";
     }
 
     static string Read(string file)
     {
         using var bolt = BoltFile.Open(file);
         var text = new StringBuilder($"buckets {string.Join(' ', bolt.Buckets)}\n");
-        foreach (var bucket in Comparable)
+        foreach (var bucket in ComparedBuckets)
         {
-            foreach (var (key, value) in bolt.Read(bucket).Where(pair => !SaysNothing(bucket, pair)))
+            foreach (var (key, value) in bolt.Read(bucket).Where(pair => !IsAuthDisabledMarker(bucket, pair)))
                 text.Append(
                     CultureInfo.InvariantCulture,
-                    $"{bucket} {Convert.ToHexString(key.Span)} {Readable(bucket, value)}\n"
+                    $"{bucket} {Convert.ToHexString(key.Span)} {FormatValue(bucket, value)}\n"
                 );
         }
         foreach (
@@ -81,16 +86,19 @@ static class SnapshotContent
         return text.ToString();
     }
 
-    /// <summary>That authentication is off etcd writes down only once it was on.</summary>
-    static bool SaysNothing(string bucket, BackendPair pair) =>
+    /// <summary>
+    /// Returns whether the key-value pair only records that authentication is disabled. etcd writes this pair only if
+    /// authentication was previously enabled.
+    /// </summary>
+    static bool IsAuthDisabledMarker(string bucket, BackendPair pair) =>
         bucket == "auth" && pair.Key.Span.SequenceEqual("authEnabled"u8) && pair.Value.Span is [0];
 
-    static string Readable(string bucket, ReadOnlyMemory<byte> value)
+    static string FormatValue(string bucket, ReadOnlyMemory<byte> value)
     {
         if (bucket != "authUsers")
             return Convert.ToHexString(SHA256.HashData(value.Span)[..12]) + $" {value.Length} bytes";
         var user = User.Parser.ParseFrom(value.Span);
         user.Password = ByteString.Empty;
-        return Canon.Text(user);
+        return Normalizer.Text(user);
     }
 }

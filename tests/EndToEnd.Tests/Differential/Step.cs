@@ -4,118 +4,136 @@ using Store.Protocol.V3electionpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>One concrete request of a sequence: what it says does not depend on any answer any more, so a sequence can
-/// be replayed and cut down.</summary>
+/// <summary>
+/// One concrete request in a sequence. A step does not depend on earlier responses, so a sequence can be replayed and
+/// shrunk.
+/// </summary>
 abstract record Step
 {
-    /// <summary>A user that there is never: goes with a token that nobody was given.</summary>
-    public const string Stranger = "stranger";
+    /// <summary>A user that never exists. Its requests carry a token that was never issued.</summary>
+    public const string UnknownUser = "stranger";
 
     Step() { }
 
-    /// <summary>The user whose last login goes with the request; without one, or with null, nothing does.</summary>
+    /// <summary>
+    /// The user whose latest auth token is sent with the request. No token is sent if this property is <c>null</c> or
+    /// the user has not authenticated.
+    /// </summary>
     public string? As { get; init; }
 
-    public sealed override string ToString() => $"{Described}{(As is null ? "" : $" as {As}")}";
+    public sealed override string ToString() => $"{Description}{(As is null ? "" : $" as {As}")}";
 
-    protected abstract string Described { get; }
+    protected abstract string Description { get; }
 
-    /// <param name="Json">Through the gateway.</param>
+    /// <param name="Json">Whether to send the request through the JSON gateway.</param>
     public sealed record Unary(IMessage Request, bool Json = false) : Step
     {
-        protected override string Described =>
-            $"{Request.Descriptor.Name} {Canon.Text(Request)}{(Json ? " as JSON" : "")}";
+        protected override string Description =>
+            $"{Request.Descriptor.Name} {Normalizer.Text(Request)}{(Json ? " as JSON" : "")}";
     }
 
-    /// <summary>One request and one answer on a fresh keep-alive stream.</summary>
+    /// <summary>Sends one request on a new keep-alive stream and reads one response.</summary>
     public sealed record KeepAlive(long Lease) : Step
     {
-        protected override string Described => $"KeepAlive {Lease}";
+        protected override string Description => $"KeepAlive {Lease}";
     }
 
-    /// <summary>The first line of a stream through the gateway.</summary>
-    /// <param name="Request">LeaseKeepAliveRequest or WatchRequest.</param>
+    /// <summary>Reads the first line of a stream through the JSON gateway.</summary>
+    /// <param name="Request">A LeaseKeepAliveRequest or WatchRequest.</param>
     public sealed record FirstLine(IMessage Request) : Step
     {
-        protected override string Described => $"{Request.Descriptor.Name} {Canon.Text(Request)} as JSON, one line";
+        protected override string Description =>
+            $"{Request.Descriptor.Name} {Normalizer.Text(Request)} as JSON, one line";
     }
 
     /// <summary>
-    /// The chunks of a RangeStream as one answer, which is to be that of a Range. etcd has it since 3.7.
+    /// Merges the chunks of a RangeStream into one response, which must equal the Range response. etcd added
+    /// RangeStream in 3.7.
     /// </summary>
     public sealed record Streamed(RangeRequest Request) : Step
     {
-        protected override string Described => $"RangeStream {Canon.Text(Request)}";
+        protected override string Description => $"RangeStream {Normalizer.Text(Request)}";
     }
 
     /// <summary>
-    /// A change of membership. Ids are each cluster's own, so whom it is about is told by an address.
+    /// Changes the membership. IDs differ between clusters, so the target member is identified by its peer URL.
     /// </summary>
-    /// <param name="Address">Empty: the member that is asked.</param>
+    /// <param name="Address">The peer URL, or an empty string for the member that receives the request.</param>
     public sealed record Membership(IMessage Request, string Address) : Step
     {
-        protected override string Described =>
-            $"{Request.Descriptor.Name} {Canon.Text(Request)} of"
-            + $" {(Address.Length > 0 ? Address : "the member itself")}";
+        protected override string Description =>
+            $"{Request.Descriptor.Name} {Normalizer.Text(Request)} for"
+            + $" {(Address.Length > 0 ? Address : "the local member")}";
     }
 
-    /// <summary>Gets into the line of a lock or an election; whoever stands before is pushed out, one after the other,
-    /// so that the wait ends.</summary>
-    /// <param name="Request">LockRequest or CampaignRequest.</param>
+    /// <summary>
+    /// Joins the queue of a lock or an election. Earlier waiters are evicted one by one, so that the call completes.
+    /// </summary>
+    /// <param name="Request">A LockRequest or CampaignRequest.</param>
     public sealed record Acquire(IMessage Request) : Step
     {
-        protected override string Described => $"{Request.Descriptor.Name} {Canon.Text(Request)}";
+        protected override string Description => $"{Request.Descriptor.Name} {Normalizer.Text(Request)}";
     }
 
-    /// <summary>If somebody leads: hears of it, then of what the leader proclaims.</summary>
+    /// <summary>
+    /// Observes an election that has a leader. The observer receives the current value and then the new value that the
+    /// leader proclaims.
+    /// </summary>
     public sealed record Observe(ByteString Name, LeaderKey Leader, ByteString Value) : Step
     {
-        protected override string Described =>
-            $"Observe {Name.ToStringUtf8()}, meanwhile {Canon.Text(Leader)} proclaims {Value.ToStringUtf8()}";
+        protected override string Description =>
+            $"Observe {Name.ToStringUtf8()} while {Normalizer.Text(Leader)} proclaims {Value.ToStringUtf8()}";
     }
 
-    /// <summary>Compacts at this revision, waits until that is done, and takes a snapshot: what is in it and how it is
-    /// built.</summary>
+    /// <summary>
+    /// Compacts at the given revision, waits for the compaction to finish, and takes a snapshot. The content and
+    /// structure of the snapshot are then compared.
+    /// </summary>
     public sealed record Snapshot(long Revision) : Step
     {
-        protected override string Described => $"Snapshot at {Revision}";
+        protected override string Description => $"Snapshot at {Revision}";
     }
 
     public sealed record WatchCreate(int Stream, WatchCreateRequest Request) : Step
     {
-        protected override string Described => $"WatchCreate on stream {Stream} {Canon.Text(Request)}";
+        protected override string Description => $"WatchCreate on stream {Stream} {Normalizer.Text(Request)}";
     }
 
-    /// <param name="Known">The id belongs to a watch that lives, so an answer is due.</param>
+    /// <param name="Known">Whether the ID belongs to an active watch, in which case a response is expected.</param>
     public sealed record WatchCancel(int Stream, long WatchId, bool Known) : Step
     {
-        protected override string Described =>
+        protected override string Description =>
             $"WatchCancel of {WatchId} on stream {Stream}{(Known ? "" : " (unknown)")}";
     }
 
-    /// <summary>Every watch stream is closed; the next watch opens one anew.</summary>
+    /// <summary>Closes all watch streams. The next watch opens a new stream.</summary>
     public sealed record WatchReset : Step
     {
-        protected override string Described => "WatchReset";
+        protected override string Description => "WatchReset";
     }
 
-    /// <summary>Asks until it is answered: etcd drops a progress request while a watcher is behind.</summary>
+    /// <summary>
+    /// Sends progress requests until the server responds, because etcd drops progress requests while a watcher is
+    /// lagging.
+    /// </summary>
     public sealed record WatchProgress(int Stream) : Step
     {
-        protected override string Described => $"WatchProgress on stream {Stream}";
+        protected override string Description => $"WatchProgress on stream {Stream}";
     }
 }
 
-/// <param name="Said">What is compared; null: the response itself.</param>
-/// <param name="Response">What the generator learns from; null for an error.</param>
-sealed record Answer(string? Said, IMessage? Response = null)
+/// <param name="Summary">The text to compare, or <c>null</c> to compare the response itself.</param>
+/// <param name="Response">The response that updates the generator's model, or <c>null</c> for an error.</param>
+sealed record Reply(string? Summary, IMessage? Response = null)
 {
-    public string Text => Said ?? Canon.Text(Response!);
+    public string Text => Summary ?? Normalizer.Text(Response!);
 
-    /// <summary>Text is made only when there is a difference to show: most answers are equal, and some are
-    /// long.</summary>
-    public bool SameAs(Answer other) =>
-        Said is null && other.Said is null
+    /// <summary>
+    /// Compares two replies. To save time, the replies are formatted as text only if necessary, because most responses
+    /// are equal and some are large.
+    /// </summary>
+    public bool SameAs(Reply other) =>
+        Summary is null && other.Summary is null
             ? Response!.Equals(other.Response)
             : string.Equals(Text, other.Text, StringComparison.Ordinal);
 }

@@ -4,9 +4,11 @@ using Store.Protocol.Etcdserverpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Requests about users and roles, and who asks for anything else.</summary>
-/// <param name="guarded">Whether authentication is to be on.</param>
-sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
+/// <summary>
+/// Generates user and role requests. For all other requests, this class chooses the user that sends them.
+/// </summary>
+/// <param name="withAuth">Whether authentication should be enabled.</param>
+sealed class UserRequests(Random random, ByteString[] keys, bool withAuth)
 {
     public const string Root = "root";
 
@@ -14,9 +16,9 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
     static readonly string[] Roles = [Root, "reader", "writer", "clerk"];
     static readonly string[] Passwords = ["secret", "geheim", "p"];
 
-    /// <summary>What it takes to have authentication on, and somebody who may do a part.</summary>
-    public IEnumerable<Step> First() =>
-        !guarded
+    /// <summary>Returns the steps that enable authentication and create a user with limited permissions.</summary>
+    public IEnumerable<Step> InitialSteps() =>
+        !withAuth
             ? []
             : (
                 (IMessage[])
@@ -33,35 +35,41 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
                     ]
             ).Select(request => new Step.Unary(request));
 
-    /// <summary>Null: it is the turn of something else.</summary>
-    public Step? Next(Knowledge known)
+    /// <summary>
+    /// Returns the next auth request, or <c>null</c> if a different kind of request should come next.
+    /// </summary>
+    public Step? Next(ClientModel known)
     {
-        if (!guarded)
-            return Chance(1) ? About(known) : null;
+        if (!withAuth)
+            return Chance(1) ? AuthStep(known) : null;
         if (
             known.AuthEnabled
-            && (Chance(40) || !known.LoggedIn.Contains(Root))
+            && (Chance(40) || !known.AuthenticatedUsers.Contains(Root))
             && Users.FirstOrDefault(user =>
-                known.Passwords.GetValueOrDefault(user) is not null && !known.LoggedIn.Contains(user)
+                known.Passwords.GetValueOrDefault(user) is not null && !known.AuthenticatedUsers.Contains(user)
             )
-                is { } away
+                is { } loggedOut
         )
-            return new Step.Unary(new AuthenticateRequest { Name = away, Password = known.Passwords[away] });
-        return Chance(known.AuthEnabled ? 15 : 50) ? About(known) : null;
+            return new Step.Unary(new AuthenticateRequest { Name = loggedOut, Password = known.Passwords[loggedOut] });
+        return Chance(known.AuthEnabled ? 15 : 50) ? AuthStep(known) : null;
     }
 
-    /// <summary>What etcd 3.5 answers to administrators alone, and the store, as etcd does by now, to every user: it is
-    /// for root to ask.</summary>
-    public static bool IsOpenedLater(IMessage request) =>
+    /// <summary>
+    /// Returns whether root must send the request. etcd 3.5 restricts these requests to administrators, while the store
+    /// and later etcd versions allow them for every user.
+    /// </summary>
+    public static bool RequiresRootInEtcd35(IMessage request) =>
         request
             is StatusRequest
                 or MemberListRequest
                 or AuthStatusRequest
                 or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get };
 
-    /// <summary>Who asks for something of the keys or the cluster. While an alarm stands etcd 3.5 lets everybody do
-    /// everything (3.6 does not): it is for root to ask.</summary>
-    public string? Asker(Knowledge known) =>
+    /// <summary>
+    /// Chooses the user that sends a key or cluster request. While an alarm is active, the root user sends all
+    /// requests, because etcd 3.5 skips permission checks during an alarm. etcd 3.6 does not skip them.
+    /// </summary>
+    public string? ChooseUser(ClientModel known) =>
         !known.AuthEnabled ? (Chance(2) ? Pick(Users) : null)
         : known.Alarms.Count > 0 ? Root
         : random.Next(100) switch
@@ -69,22 +77,22 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
             < 55 => Root,
             < 80 => "alice",
             < 95 => Pick(Users),
-            < 97 => Step.Stranger,
+            < 97 => Step.UnknownUser,
             _ => null,
         };
 
-    Step.Unary About(Knowledge known)
+    Step.Unary AuthStep(ClientModel known)
     {
         var request = Request(known);
-        if (request is AuthenticateRequest login && known.PasswordlessBefore.Contains(login.Name))
+        if (request is AuthenticateRequest login && known.DeletedPasswordlessUsers.Contains(login.Name))
             login.Name = Root;
         return new(request, Json: Chance(7))
         {
-            As = known.AuthEnabled && (IsOpenedLater(request) || Chance(85)) ? Root : Asker(known),
+            As = known.AuthEnabled && (RequiresRootInEtcd35(request) || Chance(85)) ? Root : ChooseUser(known),
         };
     }
 
-    IMessage Request(Knowledge known) =>
+    IMessage Request(ClientModel known) =>
         random.Next(100) switch
         {
             < 10 => new AuthUserAddRequest { Name = User(), Password = Pick(Passwords) },
@@ -103,12 +111,12 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
             < 52 => new AuthRoleDeleteRequest { Role = Role() },
             < 66 => Grant(Role()),
             < 72 => Revoke(Role()),
-            // The role root is described by what root may do since etcd 3.6.
+            // Skip the root role, for which etcd 3.6 and later report root's implicit permissions.
             < 78 => new AuthRoleGetRequest { Role = Pick(Roles[1..]) },
             < 81 => new AuthRoleListRequest(),
             < 84 => new AuthStatusRequest(),
             < 90 => new AuthenticateRequest { Name = User(), Password = Pick(Passwords) },
-            < 97 => guarded || known.AuthEnabled ? new AuthEnableRequest() : new AuthStatusRequest(),
+            < 97 => withAuth || known.AuthEnabled ? new AuthEnableRequest() : new AuthStatusRequest(),
             _ => new AuthDisableRequest(),
         };
 
@@ -116,8 +124,11 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
 
     string Role() => Chance(2) ? "" : Pick(Roles);
 
-    /// <summary>A key has the same end in each grant: with two ends for one key etcd, by their order, replaces the
-    /// other's kind or has one range twice.</summary>
+    /// <summary>
+    /// Returns a request that grants a permission. A given key always gets the same range end. If one key had
+    /// permissions with two different range ends, etcd would either overwrite the type of the other permission or store
+    /// a range twice, depending on their order.
+    /// </summary>
     AuthRoleGrantPermissionRequest Grant(string role)
     {
         var (key, end) = Extent();
@@ -146,7 +157,7 @@ sealed class UserRequests(Random random, ByteString[] keys, bool guarded)
 
     (ByteString Key, ByteString End) Extent()
     {
-        // Few, so that grants and revocations meet.
+        // Choose from a small set of ranges, so that revocations often match earlier grants.
         var n = random.Next(Math.Min(keys.Length, 8));
         var key = keys[n * (keys.Length / 8)];
         return (n % 4) switch

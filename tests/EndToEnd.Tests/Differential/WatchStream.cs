@@ -6,12 +6,13 @@ using Store.Protocol.Etcdserverpb;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// One watch stream and everything it said, kept as one line of text an event for each watch: how events are grouped
-/// into responses is the server's business as long as the order holds and no revision is split, which is checked here.
+/// Records the messages of one watch stream as text, with one line for each event of each watch. A server may group
+/// events into responses in any way, as long as it preserves their order and does not split a revision across
+/// responses. This class checks both rules.
 /// </summary>
 sealed class WatchStream : IAsyncDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
 
     readonly AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call;
     readonly Task reader;
@@ -30,7 +31,7 @@ sealed class WatchStream : IAsyncDisposable
         reader = Task.Run(ReadAsync);
     }
 
-    /// <returns>The response that says "created".</returns>
+    /// <returns>The "created" response, or <c>null</c> on timeout.</returns>
     public async Task<WatchResponse?> CreateAsync(WatchCreateRequest request)
     {
         lock (gate)
@@ -39,27 +40,29 @@ sealed class WatchStream : IAsyncDisposable
             nextIsFragmented = request.Fragment;
         }
         await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request });
-        return await UntilAsync(() => lastCreated is not null, Patience) ? lastCreated : null;
+        return await UntilAsync(() => lastCreated is not null, ResponseTimeout) ? lastCreated : null;
     }
 
-    /// <param name="answered">Whether the server is to confirm.</param>
-    public async Task<bool> CancelAsync(long watchId, bool answered)
+    /// <param name="expectResponse">Whether the server is expected to confirm the cancellation.</param>
+    public async Task<bool> CancelAsync(long watchId, bool expectResponse)
     {
-        var before = LinesOf(watchId);
+        var before = CountLines(watchId);
         await call.RequestStream.WriteAsync(
             new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = watchId } }
         );
-        return !answered || await UntilAsync(() => LinesOf(watchId) > before, Patience);
+        return !expectResponse || await UntilAsync(() => CountLines(watchId) > before, ResponseTimeout);
     }
 
-    /// <summary>Asks for progress until the stream has been brought to this revision: then every event up to it has
-    /// arrived.</summary>
+    /// <summary>
+    /// Sends progress requests until the stream reports the given revision. At that point, all events up to that
+    /// revision have arrived.
+    /// </summary>
     public async Task<bool> SettleAsync(long revision)
     {
         lock (gate)
             progressRevision = 0;
         var started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < Patience)
+        while (Stopwatch.GetElapsedTime(started) < ResponseTimeout)
         {
             await call.RequestStream.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
             if (await UntilAsync(() => progressRevision >= revision, TimeSpan.FromMilliseconds(25)))
@@ -68,7 +71,7 @@ sealed class WatchStream : IAsyncDisposable
         return false;
     }
 
-    /// <summary>All watches' lines so far.</summary>
+    /// <summary>Returns the lines recorded so far for all watches.</summary>
     public string Transcript()
     {
         lock (gate)
@@ -81,13 +84,13 @@ sealed class WatchStream : IAsyncDisposable
         await reader;
     }
 
-    int LinesOf(long watchId)
+    int CountLines(long watchId)
     {
         lock (gate)
             return lines.TryGetValue(watchId, out var list) ? list.Count : 0;
     }
 
-    async Task<bool> UntilAsync(Func<bool> condition, TimeSpan within)
+    async Task<bool> UntilAsync(Func<bool> condition, TimeSpan timeout)
     {
         var started = Stopwatch.GetTimestamp();
         while (true)
@@ -97,7 +100,7 @@ sealed class WatchStream : IAsyncDisposable
                 if (condition())
                     return true;
             }
-            var left = within - Stopwatch.GetElapsedTime(started);
+            var left = timeout - Stopwatch.GetElapsedTime(started);
             if (left <= TimeSpan.Zero || !await arrived.WaitAsync(left))
                 return false;
         }
@@ -110,35 +113,35 @@ sealed class WatchStream : IAsyncDisposable
             await foreach (var response in call.ResponseStream.ReadAllAsync())
             {
                 lock (gate)
-                    Take(response);
+                    Record(response);
                 arrived.Release();
             }
             lock (gate)
-                Say(-1, "the server ended the stream");
+                AddLine(-1, "the server closed the stream");
         }
         catch (ObjectDisposedException)
         {
-            // Closed before anything was read.
+            // The stream was closed before the first read.
         }
         catch (RpcException e)
         {
-            // Cancelled is our own goodbye.
+            // A canceled status only means that the test closed the stream.
             lock (gate)
             {
                 if (e.StatusCode != StatusCode.Cancelled)
-                    Say(-1, $"the stream broke: {e.StatusCode} {e.Status.Detail}");
+                    AddLine(-1, $"the stream failed: {e.StatusCode} {e.Status.Detail}");
             }
         }
     }
 
-    void Take(WatchResponse response)
+    void Record(WatchResponse response)
     {
         if (response.Created)
         {
             lastCreated = response;
             if (nextIsFragmented)
                 fragmented.Add(response.WatchId);
-            Say(
+            AddLine(
                 response.WatchId,
                 $"created at {response.Header.Revision}"
                     + (response.Canceled ? $" and canceled: {response.CancelReason}" : "")
@@ -146,7 +149,7 @@ sealed class WatchStream : IAsyncDisposable
         }
         else if (response.Canceled)
         {
-            Say(
+            AddLine(
                 response.WatchId,
                 $"canceled, compact revision {response.CompactRevision}, reason '{response.CancelReason}'"
             );
@@ -157,36 +160,36 @@ sealed class WatchStream : IAsyncDisposable
         }
         else
         {
-            TakeEvents(response);
+            RecordEvents(response);
         }
     }
 
-    void TakeEvents(WatchResponse response)
+    void RecordEvents(WatchResponse response)
     {
         if (response.Events.Count == 0)
-            Say(response.WatchId, "VIOLATION: a response with nothing in it");
+            AddLine(response.WatchId, "VIOLATION: empty response");
         var first = response.Events.Count > 0 ? response.Events[0].Kv.ModRevision : 0;
         if (
             lastRevision.TryGetValue(response.WatchId, out var last)
             && (first < last || (first == last && !fragmented.Contains(response.WatchId)))
         )
-            Say(
+            AddLine(
                 response.WatchId,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"VIOLATION: an event of revision {first} after a response that ended with {last}"
+                    $"VIOLATION: an event at revision {first} follows a response that ended at revision {last}"
                 )
             );
         foreach (var item in response.Events)
         {
             lastRevision[response.WatchId] = item.Kv.ModRevision;
-            Say(response.WatchId, Canon.Text(item));
+            AddLine(response.WatchId, Normalizer.Text(item));
         }
         if (response.Events.Count > 0 && response.Header.Revision < lastRevision[response.WatchId])
-            Say(response.WatchId, "VIOLATION: the header's revision is behind the events");
+            AddLine(response.WatchId, "VIOLATION: the header revision is lower than the revision of the last event");
     }
 
-    void Say(long watchId, string line)
+    void AddLine(long watchId, string line)
     {
         if (!lines.TryGetValue(watchId, out var list))
             lines[watchId] = list = [];

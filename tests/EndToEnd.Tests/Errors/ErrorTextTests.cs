@@ -14,24 +14,23 @@ using Downgrade = Store.Protocol.Etcdserverpb.DowngradeRequest.Types.DowngradeAc
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Every error text of etcd, provoked in running members and compared byte by byte as a client of gRPC gets it.
-/// A row is an error and the request that is refused with it; where several come together they share a member, in
-/// order.
+/// Triggers every etcd error on running members and verifies, byte for byte, the text that a gRPC client receives. Each
+/// table row pairs an error with a request that causes it. The rows of a table run in order on the same member.
 /// </summary>
 public sealed class ErrorTextTests(ITestOutputHelper output)
 {
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(2);
 
-    readonly HashSet<string> heard = new(StringComparer.Ordinal);
+    readonly HashSet<string> observed = new(StringComparer.Ordinal);
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_text_of_the_contract_comes_over_the_wire()
+    public async Task Every_reachable_etcd_error_is_returned_with_its_exact_code_and_text()
     {
         foreach (
             var rows in (Func<Task>[])
-                [RequestsAsync, UsersAsync, SignedTokensAsync, FullAsync, MembersAsync, ElectionsAsync]
+                [RequestsAsync, UsersAsync, SignedTokensAsync, QuotaAsync, MembersAsync, ElectionsAsync]
         )
         {
             var started = Stopwatch.GetTimestamp();
@@ -41,14 +40,14 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
 
         var contract = ErrorTexts.Table.Split('\n').ToHashSet(StringComparer.Ordinal);
         Assert.Equal(63, contract.Count);
-        Assert.Empty(contract.Except(heard).Except(ErrorTexts.Unheard.Keys));
-        Assert.Empty(heard.Except(contract));
-        Assert.Empty(heard.Intersect(ErrorTexts.Unheard.Keys));
-        Assert.Empty(ErrorTexts.Unheard.Keys.Except(contract));
-        output.WriteLine($"{heard.Count} of {contract.Count} texts heard");
+        Assert.Empty(contract.Except(observed).Except(ErrorTexts.Unreachable.Keys));
+        Assert.Empty(observed.Except(contract));
+        Assert.Empty(observed.Intersect(ErrorTexts.Unreachable.Keys));
+        Assert.Empty(ErrorTexts.Unreachable.Keys.Except(contract));
+        output.WriteLine($"observed {observed.Count} of {contract.Count} error texts");
     }
 
-    /// <summary>What is wrong with a request to one member.</summary>
+    /// <summary>Covers invalid requests to a single member.</summary>
     async Task RequestsAsync()
     {
         await using var cluster = await StartAsync(1);
@@ -119,17 +118,18 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                 new DowngradeRequest { Action = Downgrade.Cancel }
             ),
         ];
-        // A new cluster agrees on its version some moments after its start.
-        await HearInTimeAsync("InvalidArgument: etcdserver: invalid downgrade target version", () =>
+        // A new cluster agrees on its version shortly after it starts.
+        await AssertErrorEventuallyAsync("InvalidArgument: etcdserver: invalid downgrade target version", () =>
             calls.CallAsync(new DowngradeRequest { Action = Downgrade.Validate, Version = "1.0" }, null)
         );
         foreach (var (error, request) in rows)
-            await HearAsync(error, () => calls.CallAsync(request, null));
+            await AssertErrorAsync(error, () => calls.CallAsync(request, null));
 
         await calls.CallAsync(new DowngradeRequest { Action = Downgrade.Enable, Version = "3.6" }, null);
-        // From when on the cluster speaks 3.6.
-        await HearInTimeAsync("FailedPrecondition: etcdserver: cluster has a downgrade job in progress", () =>
-            calls.CallAsync(new DowngradeRequest { Action = Downgrade.Enable, Version = "3.5" }, null)
+        // This error is returned once the cluster version has changed to 3.6.
+        await AssertErrorEventuallyAsync(
+            "FailedPrecondition: etcdserver: cluster has a downgrade job in progress",
+            () => calls.CallAsync(new DowngradeRequest { Action = Downgrade.Enable, Version = "3.5" }, null)
         );
         await calls.CallAsync(
             new AlarmRequest
@@ -140,12 +140,12 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
             },
             null
         );
-        await HearAsync("DataLoss: etcdserver: corrupt cluster", () => calls.CallAsync(Put("a"), null));
-        await HearBadVersionAsync(cluster[0]);
+        await AssertErrorAsync("DataLoss: etcdserver: corrupt cluster", () => calls.CallAsync(Put("a"), null));
+        await AssertInvalidVersionRejectedAsync(cluster[0]);
     }
 
-    /// <summary>The version is to be UTF-8. A client of etcd's that says anything else is hard to find.</summary>
-    async Task HearBadVersionAsync(MemberProcess member)
+    /// <summary>Sends a client API version that is not valid UTF-8, which regular etcd clients cannot do.</summary>
+    async Task AssertInvalidVersionRejectedAsync(MemberProcess member)
     {
         using var channel = GrpcChannel.ForAddress(
             member.ClientUrl,
@@ -153,20 +153,20 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         );
         var bad = new Metadata { { "client-api-version", "3.7\u00ff" } };
         const string Error = "InvalidArgument: etcdserver: invalid client api version";
-        await HearAsync(Error, () =>
+        await AssertErrorAsync(Error, () =>
             new KV.KVClient(channel).RangeAsync(new() { Key = Key("a") }, bad, cancellationToken: Token).ResponseAsync
         );
         using var watch = new Watch.WatchClient(channel).Watch(bad, cancellationToken: Token);
-        await HearAsync(Error, () => watch.ResponseStream.MoveNext(Token));
+        await AssertErrorAsync(Error, () => watch.ResponseStream.MoveNext(Token));
     }
 
-    /// <summary>Users and roles, first without and then with authentication.</summary>
+    /// <summary>Covers user and role errors, first with authentication disabled and then with it enabled.</summary>
     async Task UsersAsync()
     {
         await using var cluster = await StartAsync(1, "--bcrypt-cost", "4");
         using var calls = new Calls(cluster[0]);
         const string Root = UserRequests.Root;
-        await HearAsync("FailedPrecondition: etcdserver: root user does not exist", () =>
+        await AssertErrorAsync("FailedPrecondition: etcdserver: root user does not exist", () =>
             calls.CallAsync(new AuthEnableRequest(), null)
         );
         foreach (var before in (IMessage[])[User(Root), User("bob"), new AuthRoleAddRequest { Name = "r" }])
@@ -195,7 +195,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
             ),
         ];
         foreach (var (error, request) in rows)
-            await HearAsync(error, () => calls.CallAsync(request, null));
+            await AssertErrorAsync(error, () => calls.CallAsync(request, null));
 
         foreach (
             var before in (IMessage[])
@@ -207,7 +207,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                 ]
         )
             await calls.CallAsync(before, null);
-        (string Error, IMessage Request, string? As)[] guarded =
+        (string Error, IMessage Request, string? As)[] authRows =
         [
             (
                 "InvalidArgument: etcdserver: authentication failed, invalid user ID or password",
@@ -215,14 +215,16 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                 null
             ),
             ("PermissionDenied: etcdserver: permission denied", new RangeRequest { Key = Key("a") }, "bob"),
-            ("Unauthenticated: etcdserver: invalid auth token", new RangeRequest { Key = Key("a") }, Step.Stranger),
+            ("Unauthenticated: etcdserver: invalid auth token", new RangeRequest { Key = Key("a") }, Step.UnknownUser),
             ("InvalidArgument: etcdserver: invalid auth management", new AuthUserDeleteRequest { Name = Root }, Root),
         ];
-        foreach (var (error, request, user) in guarded)
-            await HearAsync(error, () => calls.CallAsync(request, user));
+        foreach (var (error, request, user) in authRows)
+            await AssertErrorAsync(error, () => calls.CallAsync(request, user));
     }
 
-    /// <summary>Only a signed token says of which revision of users and roles it is.</summary>
+    /// <summary>
+    /// Covers the stale auth revision error. Only a JWT records the auth revision at which it was issued.
+    /// </summary>
     async Task SignedTokensAsync()
     {
         var key = Path.GetTempFileName();
@@ -248,7 +250,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                     ]
             )
                 await calls.CallAsync(request, user);
-            await HearAsync("InvalidArgument: etcdserver: revision of auth store is old", () =>
+            await AssertErrorAsync("InvalidArgument: etcdserver: revision of auth store is old", () =>
                 calls.CallAsync(Put("a"), "root")
             );
         }
@@ -258,17 +260,17 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         }
     }
 
-    async Task FullAsync()
+    async Task QuotaAsync()
     {
         await using var cluster = await StartAsync(1, "--quota-backend-bytes", "100000");
         using var calls = new Calls(cluster[0]);
         await calls.CallAsync(new PutRequest { Key = Key("a"), Value = ByteString.CopyFrom(new byte[90_000]) }, null);
-        await HearAsync("ResourceExhausted: etcdserver: mvcc: database space exceeded", () =>
+        await AssertErrorAsync("ResourceExhausted: etcdserver: mvcc: database space exceeded", () =>
             calls.CallAsync(new PutRequest { Key = Key("b"), Value = ByteString.CopyFrom(new byte[90_000]) }, null)
         );
-        // It would not come to the put, but it might have.
-        var lost = Txn(Put("b"));
-        lost.Compare.Add(
+        // The comparison fails, so the put would not run. The transaction is still rejected, because it contains a put.
+        var failingTxn = Txn(Put("b"));
+        failingTxn.Compare.Add(
             new Compare
             {
                 Key = Key("a"),
@@ -276,19 +278,23 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
                 Version = 77,
             }
         );
-        await HearAsync("ResourceExhausted: etcdserver: mvcc: database space exceeded", () =>
-            calls.CallAsync(lost, null)
+        await AssertErrorAsync("ResourceExhausted: etcdserver: mvcc: database space exceeded", () =>
+            calls.CallAsync(failingTxn, null)
         );
     }
 
-    /// <summary>A member, then a learner beside it, then a second member that never comes.</summary>
+    /// <summary>
+    /// Covers membership errors. The cluster starts with one member, adds a learner, and then adds a voter that never
+    /// starts.
+    /// </summary>
     async Task MembersAsync()
     {
-        // It leads for so long without the second member: time for the request that is refused meanwhile.
+        // The second voter never starts, so the member loses its quorum. The long election timeout delays its step-down
+        // until the next request has been rejected.
         await using var cluster = await StartAsync(1, "--election-timeout=5000");
         using var calls = new Calls(cluster[0]);
-        var own = ((MemberListResponse)await calls.CallAsync(new MemberListRequest(), null)).Members[0].ID;
-        var (client, peer) = (Ports.Take(), Ports.Take());
+        var memberId = ((MemberListResponse)await calls.CallAsync(new MemberListRequest(), null)).Members[0].ID;
+        var (client, peer) = (Ports.Allocate(), Ports.Allocate());
         var learner = (
             (MemberAddResponse)
                 await calls.CallAsync(
@@ -311,7 +317,7 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
             ("NotFound: etcdserver: member not found", new MemberRemoveRequest { ID = 1 }),
             (
                 "FailedPrecondition: etcdserver: can only promote a learner member",
-                new MemberPromoteRequest { ID = own }
+                new MemberPromoteRequest { ID = memberId }
             ),
             (
                 "FailedPrecondition: etcdserver: can only promote a learner member which is in sync with leader",
@@ -323,36 +329,37 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
             ),
         ];
         foreach (var (error, request) in rows)
-            await HearAsync(error, () => calls.CallAsync(request, null));
+            await AssertErrorAsync(error, () => calls.CallAsync(request, null));
 
         var joined = cluster.Join("learner", client, peer);
         joined.Start();
         using (var atLearner = new Calls(joined))
-            await HearInTimeAsync("FailedPrecondition: etcdserver: rpc not supported for learner", () =>
+            await AssertErrorEventuallyAsync("FailedPrecondition: etcdserver: rpc not supported for learner", () =>
                 atLearner.CallAsync(Put("a"), null)
             );
 
         await calls.CallAsync(new MemberRemoveRequest { ID = learner }, null);
         await calls.CallAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:1" } }, null);
-        await HearAsync("Unknown: etcdserver: re-configuration failed due to not enough started members", () =>
+        await AssertErrorAsync("Unknown: etcdserver: re-configuration failed due to not enough started members", () =>
             calls.CallAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:2" } }, null)
         );
         using var watch = new Watch.WatchClient(calls.Channel).Watch(
             new Metadata { { "hasleader", "true" } },
             cancellationToken: Token
         );
-        await HearAsync("Unavailable: etcdserver: no leader", () => watch.ResponseStream.MoveNext(Token));
+        await AssertErrorAsync("Unavailable: etcdserver: no leader", () => watch.ResponseStream.MoveNext(Token));
         using var last = new Watch.WatchClient(calls.Channel).Watch(cancellationToken: Token);
         await last.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key("a") } }, Token);
         Assert.True(await last.ResponseStream.MoveNext(Token));
-        // With requests still to come, .NET's client may forget the answer's end for the connection's.
+        // While the request stream is open, the .NET client may report the closed connection instead of the final
+        // status.
         await last.RequestStream.CompleteAsync();
         var stopping = cluster[0].StopAsync();
-        await HearAsync("Unavailable: etcdserver: server stopped", () => last.ResponseStream.MoveNext(Token));
+        await AssertErrorAsync("Unavailable: etcdserver: server stopped", () => last.ResponseStream.MoveNext(Token));
         await stopping;
     }
 
-    /// <summary>Three members, of which some stand still.</summary>
+    /// <summary>Covers leadership errors in a three-member cluster by pausing members.</summary>
     async Task ElectionsAsync()
     {
         await using var cluster = await StartAsync(3);
@@ -360,33 +367,34 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         var followers = cluster.Members.Where(member => member != leader).ToArray();
         using var atLeader = new Calls(leader);
         using var atFollower = new Calls(followers[0]);
-        var heir = (await followers[1].StatusAsync(Token)).Header.MemberId;
-        await HearAsync("FailedPrecondition: etcdserver: not leader", () =>
-            atFollower.CallAsync(new MoveLeaderRequest { TargetID = heir }, null)
+        var transferee = (await followers[1].StatusAsync(Token)).Header.MemberId;
+        await AssertErrorAsync("FailedPrecondition: etcdserver: not leader", () =>
+            atFollower.CallAsync(new MoveLeaderRequest { TargetID = transferee }, null)
         );
 
         followers[1].Pause();
-        var first = atLeader.CallAsync(new MoveLeaderRequest { TargetID = heir }, null);
-        // Either of the two comes first.
-        var second = atLeader.CallAsync(new MoveLeaderRequest { TargetID = heir }, null);
-        var refused = await Task.WhenAny(first, second);
-        await HearAsync("Unknown: etcdserver: too many requests", () => refused);
-        await HearAsync("Unavailable: etcdserver: request timed out", () => refused == first ? second : first);
+        var first = atLeader.CallAsync(new MoveLeaderRequest { TargetID = transferee }, null);
+        // Either request may arrive first.
+        var second = atLeader.CallAsync(new MoveLeaderRequest { TargetID = transferee }, null);
+        var rejected = await Task.WhenAny(first, second);
+        await AssertErrorAsync("Unknown: etcdserver: too many requests", () => rejected);
+        await AssertErrorAsync("Unavailable: etcdserver: request timed out", () => rejected == first ? second : first);
         followers[1].Resume();
 
-        // On a slow machine the request may time out before its member misses the leader. It is then retried.
-        await HearInTimeAsync(
+        // On a slow machine, the request may time out before the member detects the loss of the leader. It is then
+        // retried.
+        await AssertErrorEventuallyAsync(
             "Unavailable: etcdserver: request timed out, possibly due to previous leader failure",
             async () =>
             {
                 await cluster.WaitUntilReadyAsync(Token);
                 leader = await cluster.LeaderAsync(Token);
-                using var beside = new Calls(cluster.Members.First(member => member != leader));
+                using var follower = new Calls(cluster.Members.First(member => member != leader));
                 leader.Pause();
                 try
                 {
-                    // Unlike a put, a membership change is not proposed again under the next leader.
-                    await beside.CallAsync(new MemberRemoveRequest { ID = 1 }, null);
+                    // Unlike a put, a membership change is not proposed again after a new leader is elected.
+                    await follower.CallAsync(new MemberRemoveRequest { ID = 1 }, null);
                 }
                 finally
                 {
@@ -396,37 +404,42 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         );
         await cluster.WaitUntilReadyAsync(Token);
         leader = await cluster.LeaderAsync(Token);
-        using var left = new Calls(cluster.Members.First(member => member != leader));
+        using var survivor = new Calls(cluster.Members.First(member => member != leader));
         leader.Kill();
-        await HearInTimeAsync("Unavailable: etcdserver: unhealthy cluster", () =>
-            left.CallAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:1" } }, null)
+        await AssertErrorEventuallyAsync("Unavailable: etcdserver: unhealthy cluster", () =>
+            survivor.CallAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:1" } }, null)
         );
     }
 
     static Task<LoopbackCluster> StartAsync(int members, params string[] flags) =>
         LoopbackCluster.StartAsync(Product.Store, members, Token, null, flags);
 
-    async Task HearAsync(string error, Func<Task> call)
+    async Task AssertErrorAsync(string error, Func<Task> call)
     {
-        var refused = await Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(Patience, Token));
-        var said = $"{refused.StatusCode}: {refused.Status.Detail}";
-        Assert.True(said == error, $"expected: {error}\nheard: {said}\n{refused.Status.DebugException}");
-        heard.Add(error);
+        var rejected = await Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(CallTimeout, Token));
+        var actual = $"{rejected.StatusCode}: {rejected.Status.Detail}";
+        Assert.True(actual == error, $"expected: {error}\nactual: {actual}\n{rejected.Status.DebugException}");
+        observed.Add(error);
     }
 
-    /// <summary>At first something else may be the matter.</summary>
-    async Task HearInTimeAsync(string error, Func<Task> call)
+    /// <summary>
+    /// Retries a call until it fails with the expected error. Earlier attempts may fail with other errors.
+    /// </summary>
+    async Task AssertErrorEventuallyAsync(string error, Func<Task> call)
     {
-        var until = DateTime.UtcNow + Patience;
+        var until = DateTime.UtcNow + CallTimeout;
         while (true)
         {
-            var refused = await Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(Patience, Token));
-            if ($"{refused.StatusCode}: {refused.Status.Detail}" == error)
+            var rejected = await Assert.ThrowsAsync<RpcException>(() => call().WaitAsync(CallTimeout, Token));
+            if ($"{rejected.StatusCode}: {rejected.Status.Detail}" == error)
                 break;
-            Assert.True(DateTime.UtcNow < until, $"{error}: never heard, but {refused.Status}");
+            Assert.True(
+                DateTime.UtcNow < until,
+                $"Timed out waiting for '{error}'. The last status was {rejected.Status}"
+            );
             await Task.Delay(50, Token);
         }
-        heard.Add(error);
+        observed.Add(error);
     }
 
     static ByteString Key(string text) => ByteString.CopyFromUtf8(text);

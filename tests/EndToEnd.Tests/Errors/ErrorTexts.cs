@@ -1,7 +1,6 @@
 namespace EndToEnd.Tests;
 
-/// <summary>The errors that etcd's clients know by their texts: code and text, as they must come over
-/// the wire.</summary>
+/// <summary>The gRPC status code and exact message of each error that etcd clients identify by its message.</summary>
 static class ErrorTexts
 {
     public const string Table = """
@@ -70,26 +69,26 @@ static class ErrorTexts
         DeadlineExceeded: etcdserver: context deadline exceeded
         """;
 
-    /// <summary>What nobody can be brought to hear, and why.</summary>
-    public static readonly IReadOnlyDictionary<string, string> Unheard = new Dictionary<string, string>(
+    /// <summary>The errors that this test cannot trigger, with the reason for each.</summary>
+    public static readonly IReadOnlyDictionary<string, string> Unreachable = new Dictionary<string, string>(
         StringComparer.Ordinal
     )
     {
-        ["Cancelled: etcdserver: watch canceled"] = "said to a client that has gone",
-        ["Cancelled: etcdserver: request canceled"] = "said to a client that has gone",
+        ["Cancelled: etcdserver: watch canceled"] = "returned only to a client that has already disconnected",
+        ["Cancelled: etcdserver: request canceled"] = "returned only to a client that has already disconnected",
         ["DeadlineExceeded: etcdserver: context deadline exceeded"] =
-            "the deadline is the client's, who says so to itself",
-        ["FailedPrecondition: etcdserver: member ID already exist"] = "ids of new members are random",
-        ["FailedPrecondition: etcdserver: cluster ID mismatch"] = "etcd has the text and no place that says it",
-        ["FailedPrecondition: etcdserver: not capable"] = "of clusters with members older than etcd 3.0",
+            "the client enforces its own deadline and reports the error locally",
+        ["FailedPrecondition: etcdserver: member ID already exist"] = "new members get random IDs",
+        ["FailedPrecondition: etcdserver: cluster ID mismatch"] = "etcd defines this error but never returns it",
+        ["FailedPrecondition: etcdserver: not capable"] = "applies only to clusters with members older than etcd 3.0",
         ["FailedPrecondition: etcdserver: cluster version not found during downgrade"] =
             "members have a cluster version before they serve clients",
         ["Unavailable: etcdserver: leader changed"] =
-            "reads go on under the next leader; for one whose time is up meanwhile see ReplicaTests",
+            "reads continue under the next leader; ReplicaTests covers a read that times out during the change",
         ["Unavailable: etcdserver: request timed out, waiting for the applied index took too long"] =
-            "what was confirmed is applied before it is answered; there is no second wait",
+            "confirmed entries are applied before the response is sent, so there is no second wait",
         ["Unavailable: etcdserver: request timed out, possibly due to connection lost"] =
-            "needs a connection to the leader that breaks with the request in it and is back before an"
-            + " election: see ConnectionLossTests",
+            "requires a connection to the leader that fails while it carries the request and recovers before an"
+            + " election; see ConnectionLossTests",
     };
 }

@@ -2,21 +2,21 @@ using LocalCluster;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The versions of etcdctl that are held against both servers.</summary>
+/// <summary>Runs the etcdctl versions that are tested against both servers.</summary>
 static class Etcdctl
 {
-    /// <param name="certificates">--cacert, --cert and --key; null is in clear.</param>
-    /// <param name="patience">How many times longer than usual a watch may take.</param>
+    /// <param name="certificates">The files for --cacert, --cert and --key, or <c>null</c> for plaintext.</param>
+    /// <param name="timeoutFactor">The factor by which to extend the run time of a watch command.</param>
     public static Task<ShellResult> RunAsync(
         string version,
         string endpoints,
         IReadOnlyList<string> arguments,
         string? input = null,
         ClusterCertificates? certificates = null,
-        int patience = 1
+        int timeoutFactor = 1
     )
     {
-        // A busy machine may take longer than etcdctl's five seconds.
+        // On a busy machine, a command may exceed etcdctl's default timeout of five seconds.
         string[] common = ["--command-timeout=30s", "--dial-timeout=30s", .. certificates?.EtcdctlFlags ?? []];
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -31,8 +31,9 @@ static class Etcdctl
                 TimeSpan.FromSeconds(100),
                 input
             );
-        // A watch never ends by itself. With a name it logs in first, which takes a while on purpose.
-        var seconds = patience * (arguments.Contains("--user") ? 3 : 2);
+        // A watch command runs until it is killed. With --user, it needs more time, because password verification is
+        // deliberately slow.
+        var seconds = timeoutFactor * (arguments.Contains("--user") ? 3 : 2);
         return Shell.RunAsync(
             "timeout",
             ["--preserve-status", "-s", "KILL", $"{seconds}", Binaries.EtcdctlOf(version), .. common, .. arguments],

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>etcdctl, unchanged, gets the same answers from the store as from etcd.</summary>
+/// <summary>Verifies that an unmodified etcdctl prints the same output for the store as for etcd.</summary>
 public sealed class EtcdctlTests
 {
     static readonly string SessionFile = Path.Combine(
@@ -16,31 +16,34 @@ public sealed class EtcdctlTests
         "tests/EndToEnd.Tests/Etcdctl/auth-session.txt"
     );
 
-    /// <summary>Each command of a user logs in anew.</summary>
-    const string CheapLogins = "--bcrypt-cost=4";
+    /// <summary>Keeps password hashing fast, because every command with --user authenticates again.</summary>
+    const string FastPasswordHashing = "--bcrypt-cost=4";
 
     [Fact]
-    public Task Etcdctl_hears_from_the_store_what_it_hears_from_etcd() =>
+    public Task Etcdctl_prints_the_same_output_for_the_store_as_for_etcd() =>
         CompareAsync(Product.Store, "3.4", members: 1, SessionFile);
 
     [Theory]
     [InlineData("3.4", 1)]
     [InlineData("3.5", 3)]
-    public Task Users_roles_and_permissions_are_those_of_etcd(string etcdctl, int members) =>
+    public Task Users_roles_and_permissions_behave_as_in_etcd(string etcdctl, int members) =>
         CompareAsync(Product.Store, etcdctl, members, AuthSessionFile);
 
-    /// <summary>With --cacert, --cert and --key; the members speak TLS to one another, too.</summary>
+    /// <summary>Uses --cacert, --cert and --key. The members also use TLS for peer traffic.</summary>
     [Fact]
-    public async Task Etcdctl_hears_the_same_over_TLS()
+    public async Task Etcdctl_prints_the_same_output_over_TLS()
     {
         using var certificates = new ClusterCertificates();
         await CompareAsync(Product.Store, "3.5", members: 3, SessionFile, certificates);
     }
 
-    /// <summary>If etcd differed from itself, the comparison would be asking for chance. To be asked for after a change
-    /// of it.</summary>
+    /// <summary>
+    /// Verifies that the session has no nondeterministic output. Run this test after changing the session or the
+    /// comparison.
+    /// </summary>
     [Fact(Explicit = true)]
-    public Task Etcdctl_hears_the_same_from_two_etcds() => CompareAsync(Product.Etcd, "3.5", members: 1, SessionFile);
+    public Task Etcdctl_prints_the_same_output_for_two_etcd_clusters() =>
+        CompareAsync(Product.Etcd, "3.5", members: 1, SessionFile);
 
     static async Task CompareAsync(
         Product product,
@@ -56,36 +59,36 @@ public sealed class EtcdctlTests
             members,
             certificates,
             cancellationToken,
-            CheapLogins
+            FastPasswordHashing
         );
         await using var other = await LoopbackCluster.StartAsync(
             product,
             members,
             certificates,
             cancellationToken,
-            CheapLogins
+            FastPasswordHashing
         );
-        // The leaders are asked: some answers are theirs alone.
-        var expecting = new Conversation(etcdctl, etcd, await etcd.LeaderAsync(cancellationToken));
-        var finding = new Conversation(etcdctl, other, await other.LeaderAsync(cancellationToken));
+        // Send the commands to the leaders, because only a leader can serve some of them.
+        var reference = new EtcdctlSession(etcdctl, etcd, await etcd.LeaderAsync(cancellationToken));
+        var candidate = new EtcdctlSession(etcdctl, other, await other.LeaderAsync(cancellationToken));
         var differences = new StringBuilder();
-        foreach (var turn in Conversation.Read(sessionFile))
-        foreach (var difference in await Task.WhenAll(turn.Select(DifferenceAsync)))
+        foreach (var batch in EtcdctlSession.Read(sessionFile))
+        foreach (var difference in await Task.WhenAll(batch.Select(DifferenceAsync)))
             differences.Append(difference);
         Assert.True(differences.Length == 0, differences.ToString());
 
         async Task<string> DifferenceAsync(EtcdctlCommand command)
         {
-            var answers = await Task.WhenAll(expecting.SayAsync(command), finding.SayAsync(command));
-            // A watch is interrupted, on a busy machine perhaps before it has said all.
-            if (command.IsWatch && answers[0] != answers[1])
-                answers = await Task.WhenAll(
-                    expecting.SayAsync(command, patience: 5),
-                    finding.SayAsync(command, patience: 5)
+            var responses = await Task.WhenAll(reference.RunAsync(command), candidate.RunAsync(command));
+            // On a busy machine, a watch may be killed before it has printed all events.
+            if (command.IsWatch && responses[0] != responses[1])
+                responses = await Task.WhenAll(
+                    reference.RunAsync(command, timeoutFactor: 5),
+                    candidate.RunAsync(command, timeoutFactor: 5)
                 );
-            return answers[0] == answers[1]
+            return responses[0] == responses[1]
                 ? ""
-                : $"--- etcdctl {etcdctl} {command}\nexpected:\n{answers[0]}\nfound:\n{answers[1]}\n";
+                : $"--- etcdctl {etcdctl} {command}\nexpected:\n{responses[0]}\nfound:\n{responses[1]}\n";
         }
     }
 }

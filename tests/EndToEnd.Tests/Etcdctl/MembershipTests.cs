@@ -4,8 +4,10 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Growing and shrinking a cluster with etcdctl: a learner joins, is promoted, takes over the lead, another
-/// member is removed.</summary>
+/// <summary>
+/// Scales a cluster up and down with etcdctl: learners join and are promoted, leadership is transferred, and the former
+/// leader is removed.
+/// </summary>
 public sealed class MembershipTests(ITestOutputHelper output)
 {
     [Theory]
@@ -16,12 +18,12 @@ public sealed class MembershipTests(ITestOutputHelper output)
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(product, 1, cancellationToken);
         var seed = cluster[0];
-        await OkAsync(seed, "put", "before", "1");
+        await RunSuccessfullyAsync(seed, "put", "before", "1");
 
         foreach (var name in new[] { "m1", "m2" })
         {
-            var (clientPort, peerPort) = (Ports.Take(), Ports.Take());
-            var added = await OkAsync(
+            var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
+            var added = await RunSuccessfullyAsync(
                 seed,
                 "member",
                 "add",
@@ -31,50 +33,53 @@ public sealed class MembershipTests(ITestOutputHelper output)
             );
             Assert.Contains("added to cluster", added, StringComparison.Ordinal);
             Assert.Contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\"", added, StringComparison.Ordinal);
-            Assert.Contains("unstarted", await OkAsync(seed, "member", "list"), StringComparison.Ordinal);
+            Assert.Contains("unstarted", await RunSuccessfullyAsync(seed, "member", "list"), StringComparison.Ordinal);
             var member = cluster.Join(name, clientPort, peerPort);
             member.Start();
             await PromoteAsync(seed, await IdOfAsync(seed, member), cancellationToken);
             await member.WaitUntilReadyAsync(cancellationToken);
-            Assert.Equal("1", (await OkAsync(member, "get", "before", "--print-value-only")).Trim());
+            Assert.Equal("1", (await RunSuccessfullyAsync(member, "get", "before", "--print-value-only")).Trim());
         }
 
         var leader = await cluster.LeaderAsync(cancellationToken);
         var successor = cluster.Members.First(m => m != leader);
-        var moved = await OkAsync(leader, "move-leader", await IdOfAsync(seed, successor));
+        var moved = await RunSuccessfullyAsync(leader, "move-leader", await IdOfAsync(seed, successor));
         Assert.Contains("Leadership transferred from", moved, StringComparison.Ordinal);
         Assert.Same(successor, await cluster.LeaderAsync(cancellationToken));
 
-        var refused = await Etcdctl.RunAsync("3.5", leader.Endpoint, ["move-leader", await IdOfAsync(seed, leader)]);
-        Assert.NotEqual(0, refused.ExitCode);
+        var rejected = await Etcdctl.RunAsync("3.5", leader.Endpoint, ["move-leader", await IdOfAsync(seed, leader)]);
+        Assert.NotEqual(0, rejected.ExitCode);
 
-        await OkAsync(successor, "member", "remove", await IdOfAsync(seed, leader));
+        await RunSuccessfullyAsync(successor, "member", "remove", await IdOfAsync(seed, leader));
         await leader.WaitForExitAsync(TimeSpan.FromSeconds(20));
-        Assert.Equal(2, (await OkAsync(successor, "member", "list")).Trim().Split('\n').Length);
-        await OkAsync(successor, "put", "after", "2");
+        Assert.Equal(2, (await RunSuccessfullyAsync(successor, "member", "list")).Trim().Split('\n').Length);
+        await RunSuccessfullyAsync(successor, "put", "after", "2");
 
-        // It is told so, too, when somebody starts it again.
+        // A removed member also exits when it is restarted.
         leader.Start();
         await leader.WaitForExitAsync(TimeSpan.FromSeconds(30));
-        // etcd calls this a failure, and whoever starts it again after one would do so for ever.
+        // Only the store exits with code 0. etcd exits with an error code, so a supervisor that restarts failed
+        // processes would restart it forever.
         if (product == Product.Store)
             Assert.Equal(0, leader.ExitCode);
         Assert.Contains("removed", leader.LogTail(), StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Some disks take most of a second for a flush once in a minute, which is enough for it to fail whatever
-    /// it is asked of: then etcd fails as well, or the store is at fault. It takes a minute, and a machine of its
-    /// own.</summary>
+    /// <summary>
+    /// On some disks, about one fsync per minute takes almost a second, which makes any server fail the check. The test
+    /// therefore fails only if etcd passes the check and the store does not. This test takes a minute and needs a
+    /// dedicated machine.
+    /// </summary>
     [Fact(Explicit = true)]
     public async Task Check_perf_passes_a_small_load()
     {
-        if (Passes(await CheckPerfAsync(Product.Store)))
+        if (IsPassingResult(await CheckPerfAsync(Product.Store)))
             return;
         var again = await CheckPerfAsync(Product.Store);
-        Assert.True(Passes(again) || !Passes(await CheckPerfAsync(Product.Etcd)), again);
+        Assert.True(IsPassingResult(again) || !IsPassingResult(await CheckPerfAsync(Product.Etcd)), again);
     }
 
-    /// <summary>What it says after its minute of progress.</summary>
+    /// <summary>Runs <c>etcdctl check perf</c> and returns the verdict that follows the progress bar.</summary>
     async Task<string> CheckPerfAsync(Product product)
     {
         await using var cluster = await LoopbackCluster.StartAsync(product, 3, TestContext.Current.CancellationToken);
@@ -84,41 +89,41 @@ public sealed class MembershipTests(ITestOutputHelper output)
         return verdict;
     }
 
-    /// <summary>It asks for 150 a second, and is content with nine tenths of them.</summary>
-    static bool Passes(string verdict) =>
+    /// <summary>The check sends 150 requests per second and passes if the server sustains 90% of that rate.</summary>
+    static bool IsPassingResult(string verdict) =>
         verdict.Contains("PASS: Throughput is 1", StringComparison.Ordinal)
         && verdict.Contains("PASS: Stddev", StringComparison.Ordinal);
 
     static async Task PromoteAsync(MemberProcess seed, string id, CancellationToken cancellationToken)
     {
-        var said = new StringBuilder();
+        var errors = new StringBuilder();
         for (var attempt = 0; attempt < 100; attempt++)
         {
             var result = await Etcdctl.RunAsync("3.5", seed.Endpoint, ["member", "promote", id]);
             if (result.ExitCode == 0)
                 return;
-            // Only while it catches up.
+            // Promotion may fail only while the learner is catching up.
             Assert.Matches(
                 "can only promote a learner member which is in sync with leader|too many learner",
                 result.Error
             );
-            said.AppendLine(result.Error);
+            errors.AppendLine(result.Error);
             await Task.Delay(200, cancellationToken);
         }
-        Assert.Fail($"{id} was never promoted:\n{said}");
+        Assert.Fail($"{id} was never promoted:\n{errors}");
     }
 
-    static async Task<string> IdOfAsync(MemberProcess asked, MemberProcess wanted)
+    static async Task<string> IdOfAsync(MemberProcess via, MemberProcess target)
     {
-        var list = await OkAsync(asked, "member", "list");
-        var line = list.Split('\n').Single(l => l.Contains(wanted.PeerUrl, StringComparison.Ordinal));
+        var list = await RunSuccessfullyAsync(via, "member", "list");
+        var line = list.Split('\n').Single(l => l.Contains(target.PeerUrl, StringComparison.Ordinal));
         return line.Split(',')[0];
     }
 
-    static async Task<string> OkAsync(MemberProcess member, params string[] arguments)
+    static async Task<string> RunSuccessfullyAsync(MemberProcess member, params string[] arguments)
     {
         var result = await Etcdctl.RunAsync("3.5", member.Endpoint, arguments);
-        // A change is refused until all voters have been connected for five seconds.
+        // Membership changes are rejected until all voters have been connected for five seconds.
         for (
             var attempt = 0;
             attempt < 30 && result.Error.Contains("unhealthy cluster", StringComparison.Ordinal);

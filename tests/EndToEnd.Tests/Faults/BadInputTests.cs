@@ -3,12 +3,14 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What is wrong with a command line, a port or a disk is said in one line that tells what to do, with a
-/// non-zero exit; nothing is lost.</summary>
+/// <summary>
+/// Verifies that a problem with the command line, a port or the disk produces a one-line, actionable error and a
+/// nonzero exit code, without data loss.
+/// </summary>
 public sealed class BadInputTests
 {
     [Fact]
-    public async Task A_wrong_flag_is_named_together_with_the_nearest_right_one()
+    public async Task An_unknown_flag_is_reported_with_the_closest_valid_flag()
     {
         var result = await RunAsync("--data-dirr", "/nowhere");
         Assert.NotEqual(0, result.ExitCode);
@@ -22,7 +24,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_wrong_value_of_a_flag_is_named()
+    public async Task An_invalid_flag_value_is_reported_with_the_flag_name()
     {
         var result = await RunAsync("--heartbeat-interval", "soon");
         Assert.NotEqual(0, result.ExitCode);
@@ -30,17 +32,17 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_taken_port_is_named()
+    public async Task A_port_that_is_in_use_is_reported()
     {
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
             1,
             TestContext.Current.CancellationToken
         );
-        var result = await RunBesideAsync(
+        var result = await RunSecondMemberAsync(
             cluster,
             clientPort: cluster[0].ClientPort,
-            dataDirectory: Path.Combine(cluster.Folder, "other")
+            dataDirectory: Path.Combine(cluster.DirectoryPath, "other")
         );
         Assert.NotEqual(0, result.ExitCode);
         Assert.Contains($"{cluster[0].ClientPort}", result.Error + result.Output, StringComparison.Ordinal);
@@ -48,21 +50,25 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_data_directory_in_use_is_refused_and_its_owner_goes_on()
+    public async Task A_data_directory_in_use_is_rejected_and_its_owner_keeps_running()
     {
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
             1,
             TestContext.Current.CancellationToken
         );
-        var result = await RunBesideAsync(cluster, clientPort: Ports.Take(), dataDirectory: cluster[0].DataDirectory);
+        var result = await RunSecondMemberAsync(
+            cluster,
+            clientPort: Ports.Allocate(),
+            dataDirectory: cluster[0].DataDirectory
+        );
         Assert.NotEqual(0, result.ExitCode);
         Assert.Contains(cluster[0].DataDirectory, result.Error + result.Output, StringComparison.Ordinal);
         await cluster[0].WaitUntilReadyAsync(TestContext.Current.CancellationToken);
     }
 
     [Fact]
-    public async Task A_data_directory_that_cannot_be_written_is_named()
+    public async Task An_unwritable_data_directory_is_reported()
     {
         var file = Path.GetTempFileName();
         var result = await RunAsync("--name", "m", "--data-dir", Path.Combine(file, "data"));
@@ -72,7 +78,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_member_stopped_with_SIGTERM_exits_cleanly_and_comes_back_with_its_data()
+    public async Task A_member_exits_cleanly_on_SIGTERM_and_restarts_with_its_data()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
@@ -84,7 +90,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_killed_leader_is_replaced_and_writes_go_on()
+    public async Task A_killed_leader_is_replaced_and_writes_continue()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
@@ -97,14 +103,14 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_member_with_the_data_of_another_cluster_is_refused_by_name_and_the_others_go_on()
+    public async Task A_member_with_data_from_another_cluster_logs_an_ID_mismatch_and_the_others_keep_serving()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
-        await using (var another = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken))
+        await using (var otherCluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken))
         {
-            await another[0].StopAsync();
-            Directory.Move(another[0].DataDirectory, cluster[2].DataDirectory);
+            await otherCluster[0].StopAsync();
+            Directory.Move(otherCluster[0].DataDirectory, cluster[2].DataDirectory);
         }
         foreach (var member in cluster.Members)
             member.Start();
@@ -122,10 +128,12 @@ public sealed class BadInputTests
 
     static string[] Lines(string text) => text.Trim().Split('\n');
 
-    /// <summary>A second, single-member process beside the cluster.</summary>
-    static Task<ShellResult> RunBesideAsync(LoopbackCluster cluster, int clientPort, string dataDirectory)
+    /// <summary>
+    /// Runs an additional store process as a single-member cluster while the given cluster is running.
+    /// </summary>
+    static Task<ShellResult> RunSecondMemberAsync(LoopbackCluster cluster, int clientPort, string dataDirectory)
     {
-        var peer = $"http://127.0.0.1:{Ports.Take()}";
+        var peer = $"http://127.0.0.1:{Ports.Allocate()}";
         return RunAsync(
             "--name",
             cluster[0].Name,

@@ -10,27 +10,27 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Three members under load while members are killed and stopped at random. What was acknowledged must be there
-/// afterwards, exactly once and at the revision that was promised; what was not may or may not be. FAULT_SECONDS sets
-/// how long (20), FAULT_SEED repeats a schedule.
+/// Randomly kills and pauses the members of a three-member cluster under load. Every acknowledged write must exist
+/// afterward, exactly once and at its acknowledged revision. Unacknowledged writes may or may not exist. FAULT_SECONDS
+/// sets the duration (default 20). Set FAULT_SEED to replay a fault schedule.
 /// </summary>
 public sealed class FaultTests(ITestOutputHelper output)
 {
     const int Writers = 8;
 
-    static readonly TimeSpan Length = TimeSpan.FromSeconds(Setting("FAULT_SECONDS", 20));
+    static readonly TimeSpan Duration = TimeSpan.FromSeconds(Setting("FAULT_SECONDS", 20));
     static readonly int Seed = Setting("FAULT_SEED", Environment.TickCount);
 
     [Fact]
-    public Task Nothing_acknowledged_is_lost_when_members_are_killed_and_stopped() =>
-        TormentAsync(Product.Store, Length);
+    public Task No_acknowledged_write_is_lost_when_members_are_killed_and_paused() =>
+        RunWithFaultsAsync(Product.Store, Duration);
 
-    /// <summary>The test itself, tried on what is known to hold.</summary>
+    /// <summary>Validates the test itself by running it against etcd, which is known to be correct.</summary>
     [Fact(Explicit = true)]
-    public Task Etcd_loses_nothing_either() =>
-        TormentAsync(Product.Etcd, TimeSpan.FromSeconds(Math.Min(10, Length.TotalSeconds)));
+    public Task Etcd_loses_no_acknowledged_write_under_the_same_faults() =>
+        RunWithFaultsAsync(Product.Etcd, TimeSpan.FromSeconds(Math.Min(10, Duration.TotalSeconds)));
 
-    async Task TormentAsync(Product product, TimeSpan length)
+    async Task RunWithFaultsAsync(Product product, TimeSpan length)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(product, 3, cancellationToken);
@@ -41,7 +41,7 @@ public sealed class FaultTests(ITestOutputHelper output)
                 .Range(0, Writers)
                 .Select(n => Task.Run(() => WriteAsync(cluster, n, acknowledged, stop.Token), cancellationToken))
                 .ToArray();
-            var faults = await BreakAsync(
+            var faults = await InjectFaultsAsync(
                 cluster,
                 length,
                 () => acknowledged.Count > length.TotalSeconds * 5,
@@ -62,8 +62,8 @@ public sealed class FaultTests(ITestOutputHelper output)
                 $"Only {acknowledged.Count} writes were acknowledged."
             );
             foreach (var member in cluster.Members)
-                await HasAllAsync(member, acknowledged, cancellationToken);
-            await AgreeAsync(cluster, cancellationToken);
+                await AssertHasAllWritesAsync(member, acknowledged, cancellationToken);
+            await AssertHashesMatchAsync(cluster, cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -71,7 +71,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Every key is written once, so that whatever is found tells which write it was.</summary>
+    /// <summary>Writes each key only once, so that every stored key identifies a single write.</summary>
     static async Task WriteAsync(
         LoopbackCluster cluster,
         int writer,
@@ -100,17 +100,22 @@ public sealed class FaultTests(ITestOutputHelper output)
             }
             catch (RpcException)
             {
-                // Not acknowledged: it may have happened or not. A little patience with a member that is down.
+                // The write was not acknowledged, so its outcome is unknown. Back off briefly in case the member is
+                // down.
                 await Task.Delay(10, CancellationToken.None);
             }
         }
     }
 
-    /// <param name="enough">What the seed breaks may leave little time for writes: then it goes on.</param>
-    static async Task<int> BreakAsync(
+    /// <summary>Injects random faults into the cluster.</summary>
+    /// <param name="hasEnoughWrites">
+    /// Returns whether enough writes were acknowledged. Some fault schedules leave little time for writes, so the run
+    /// is extended until this function returns <c>true</c>.
+    /// </param>
+    static async Task<int> InjectFaultsAsync(
         LoopbackCluster cluster,
         TimeSpan length,
-        Func<bool> enough,
+        Func<bool> hasEnoughWrites,
         CancellationToken cancellationToken
     )
     {
@@ -118,12 +123,13 @@ public sealed class FaultTests(ITestOutputHelper output)
         var started = Stopwatch.GetTimestamp();
         var faults = 0;
         while (
-            Stopwatch.GetElapsedTime(started) is var passed && (passed < length || (!enough() && passed < 5 * length))
+            Stopwatch.GetElapsedTime(started) is var passed
+            && (passed < length || (!hasEnoughWrites() && passed < 5 * length))
         )
         {
             await Task.Delay(random.Next(300, 2000), cancellationToken);
-            // Mostly one of three, so that the others must go on; sometimes two or all, so that everything must come
-            // back.
+            // Most faults affect one member, and the other two must keep serving. Some faults affect two or all three
+            // members, and the cluster must then recover from quorum loss.
             var victims = cluster
                 .Members.OrderBy(_ => random.Next())
                 .Take(
@@ -157,7 +163,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         return faults;
     }
 
-    static async Task HasAllAsync(
+    static async Task AssertHasAllWritesAsync(
         MemberProcess member,
         ConcurrentDictionary<string, long> acknowledged,
         CancellationToken cancellationToken
@@ -175,32 +181,32 @@ public sealed class FaultTests(ITestOutputHelper output)
         {
             Assert.True(
                 found.TryGetValue(key, out var kv),
-                $"{member.Name} lost {key}, acknowledged at revision {revision}."
+                $"{member.Name} lost {key}, which was acknowledged at revision {revision}."
             );
             Assert.True(
                 kv.ModRevision == revision && kv.Version == 1,
-                $"{member.Name} has {key} as {kv}, acknowledged at revision {revision}."
+                $"{member.Name} stores {key} as {kv}, but it was acknowledged at revision {revision}."
             );
             Assert.Equal(key, kv.Value.ToStringUtf8());
         }
     }
 
-    static async Task AgreeAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
+    static async Task AssertHashesMatchAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
         var revision = (await cluster[0].StatusAsync(cancellationToken)).Header.Revision;
         var hashes = new List<(uint Hash, long Compacted)>();
         foreach (var member in cluster.Members)
         {
-            // A linearizable read first: then the member has the revision.
+            // A linearizable read ensures that the member has applied the revision.
             await new KV.KVClient(member.Channel).RangeAsync(
                 new RangeRequest { Key = ByteString.CopyFromUtf8("w") },
                 cancellationToken: cancellationToken
             );
-            var answer = await new Maintenance.MaintenanceClient(member.Channel).HashKVAsync(
+            var response = await new Maintenance.MaintenanceClient(member.Channel).HashKVAsync(
                 new HashKVRequest { Revision = revision },
                 cancellationToken: cancellationToken
             );
-            hashes.Add((answer.Hash, answer.CompactRevision));
+            hashes.Add((response.Hash, response.CompactRevision));
         }
         Assert.True(
             hashes.Distinct().Count() == 1,
@@ -208,8 +214,8 @@ public sealed class FaultTests(ITestOutputHelper output)
         );
     }
 
-    static int Setting(string name, int otherwise) =>
+    static int Setting(string name, int defaultValue) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value
             ? int.Parse(value, CultureInfo.InvariantCulture)
-            : otherwise;
+            : defaultValue;
 }

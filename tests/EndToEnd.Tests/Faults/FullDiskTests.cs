@@ -6,13 +6,16 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Real members on disks that become full. Each disk is a tmpfs of the test; mounting needs root.</summary>
+/// <summary>Runs real members on disks that fill up. Each disk is a tmpfs, and mounting it requires root.</summary>
 public sealed class FullDiskTests
 {
     const int ValueBytes = 256 * 1024;
 
-    /// <summary>More than fits, so that a test ends whatever the member does.</summary>
-    const int WritesMax = 1_000;
+    /// <summary>
+    /// The maximum number of writes. It is more than the disk can hold, and it ensures that a test terminates
+    /// regardless of how the member behaves.
+    /// </summary>
+    const int MaxWrites = 1_000;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
@@ -22,7 +25,7 @@ public sealed class FullDiskTests
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
-    public async Task A_disk_that_another_process_has_filled_is_cleaned_up_from_within(bool stopped, bool inodes)
+    public async Task A_member_can_free_space_after_another_process_fills_its_disk(bool stopped, bool inodes)
     {
         const int keys = 100;
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
@@ -40,8 +43,8 @@ public sealed class FullDiskTests
             await StartAsync(member);
         await UntilAsync(member, () => HasAlarmAsync(member));
 
-        await HoldsAsync(member, 0, keys);
-        // More than the reserve: rejected writes must not reach the disk.
+        await AssertKeysAsync(member, 0, keys);
+        // Rejected writes must not be stored on disk. Together, these writes are larger than the reserved disk space.
         for (var n = 0; n < 50; n++)
             Assert.Equal(
                 StatusCode.ResourceExhausted,
@@ -53,11 +56,11 @@ public sealed class FullDiskTests
             disk.Clear();
         await UntilAsync(member, async () => !await HasAlarmAsync(member) && disk.HasReserve);
         await PutAsync(member, keys);
-        await HoldsAsync(member, keys - 1, keys + 1);
+        await AssertKeysAsync(member, keys - 1, keys + 1);
     }
 
     [Fact]
-    public async Task A_cluster_that_has_filled_all_its_disks_frees_space_by_deleting_a_third_of_its_keys()
+    public async Task A_cluster_with_all_disks_full_frees_space_by_deleting_a_third_of_its_keys()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         using SmallDisk first = SmallDisk.Mount(cluster[0].DataDirectory),
@@ -69,17 +72,17 @@ public sealed class FullDiskTests
         while (await TryPutAsync(cluster[0], acknowledged) is not StatusCode.ResourceExhausted and var status)
         {
             acknowledged += status == StatusCode.OK ? 1 : 0;
-            Assert.True(acknowledged < WritesMax && cluster.Members.All(each => each.IsRunning), cluster.Logs());
+            Assert.True(acknowledged < MaxWrites && cluster.Members.All(each => each.IsRunning), cluster.Logs());
         }
         await DeleteAndCompactAsync(cluster[0], acknowledged / 3);
 
         await UntilAsync(cluster[0], async () => await TryPutAsync(cluster[0], acknowledged) == StatusCode.OK);
         foreach (var member in cluster.Members)
-            await HoldsAsync(member, acknowledged / 3, acknowledged + 1);
+            await AssertKeysAsync(member, acknowledged / 3, acknowledged + 1);
     }
 
     [Fact]
-    public async Task Two_members_continue_when_the_third_has_spent_its_reserve_and_it_catches_up_on_a_larger_disk()
+    public async Task Two_members_keep_serving_when_the_third_exhausts_its_reserve_and_it_recovers_on_more_disk()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         var full = cluster[2];
@@ -91,17 +94,17 @@ public sealed class FullDiskTests
         var acknowledged = 0;
         for (var after = 0; after < 5; after += full.IsRunning ? 0 : 1)
         {
-            // A put fails if the full member was the leader.
+            // A put can fail if the member with the full disk was the leader.
             var status = await TryPutAsync(cluster[0], acknowledged);
-            Assert.True(status != StatusCode.ResourceExhausted && acknowledged < WritesMax, cluster.Logs());
+            Assert.True(status != StatusCode.ResourceExhausted && acknowledged < MaxWrites, cluster.Logs());
             acknowledged += status == StatusCode.OK ? 1 : 0;
         }
-        await ExitsWithOneLineAsync(full);
+        await AssertExitsWithDiskFullAsync(full);
 
         disk.Grow();
         await StartAsync(full);
         foreach (var member in cluster.Members)
-            await HoldsAsync(member, 0, acknowledged);
+            await AssertKeysAsync(member, 0, acknowledged);
     }
 
     static async Task StartAsync(params MemberProcess[] members)
@@ -125,7 +128,7 @@ public sealed class FullDiskTests
     static async Task<bool> HasAlarmAsync(MemberProcess member) =>
         (await member.StatusAsync(Token)).Alarms.Any(alarm => alarm.Alarm == AlarmType.Nospace);
 
-    static async Task ExitsWithOneLineAsync(MemberProcess member)
+    static async Task AssertExitsWithDiskFullAsync(MemberProcess member)
     {
         await member.WaitForExitAsync(Timeout);
         Assert.Equal((int)Store.Protocol.ExitCode.DiskFull, member.ExitCode);
@@ -173,7 +176,7 @@ public sealed class FullDiskTests
         await client.CompactAsync(new() { Revision = deleted.Header.Revision }, cancellationToken: Token);
     }
 
-    static async Task HoldsAsync(MemberProcess member, int first, int end)
+    static async Task AssertKeysAsync(MemberProcess member, int first, int end)
     {
         var request = new RangeRequest
         {
@@ -199,11 +202,11 @@ public sealed class FullDiskTests
         {
             Directory.CreateDirectory(directory);
             if (Shell.Run("mount", "-t", "tmpfs", "-o", "size=80m,nr_inodes=300", "none", directory).ExitCode != 0)
-                Assert.Skip("mounting a file system needs root");
+                Assert.Skip("mounting a file system requires root");
             return new(directory);
         }
 
-        /// <summary>Both commands end with ENOSPC.</summary>
+        /// <summary>Uses up all free inodes or blocks. Either command is expected to fail with ENOSPC.</summary>
         public void Fill(bool inodes)
         {
             Directory.CreateDirectory(Filler);

@@ -7,16 +7,19 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The leader's disk hangs instead of failing: strace holds up each of its syncs.</summary>
+/// <summary>
+/// Simulates a leader whose disk hangs instead of failing. The test uses strace to delay each of the leader's fdatasync
+/// calls.
+/// </summary>
 public sealed class HangingDiskTests(ITestOutputHelper output)
 {
     const int LeaseSeconds = 5;
-    static readonly TimeSpan Hang = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan HangDuration = TimeSpan.FromMinutes(5);
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Another_member_leads_within_seconds_and_live_leases_stay()
+    public async Task Another_member_becomes_leader_within_seconds_and_active_leases_survive()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var old = await cluster.LeaderAsync(Token);
@@ -25,8 +28,8 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
             new() { TTL = LeaseSeconds },
             cancellationToken: Token
         );
-        using var ended = new CancellationTokenSource();
-        var renewals = RenewAsync(others[0], lease.ID, ended.Token);
+        using var stop = new CancellationTokenSource();
+        var renewals = RenewAsync(others[0], lease.ID, stop.Token);
 
         var oldId = await IdAsync(old);
         using var strace = Shell.Start(
@@ -40,7 +43,7 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
                     "-e",
                     "trace=fdatasync",
                     "-e",
-                    $"inject=fdatasync:delay_enter={Hang.TotalMicroseconds:F0}",
+                    $"inject=fdatasync:delay_enter={HangDuration.TotalMicroseconds:F0}",
                     "-o",
                     "/dev/null",
                 ]
@@ -50,17 +53,18 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
         {
             var kv = new KV.KVClient(others[1].Channel);
             var started = Stopwatch.GetTimestamp();
-            // Writes make the disk hang; they go on by the others' disks.
+            // The writes make the leader block in fdatasync. They still commit, because the other two members persist
+            // them and form a quorum.
             while ((await others[1].StatusAsync(Token)).Leader == oldId)
             {
                 await PutAsync(kv);
                 Assert.True(
                     Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(90),
-                    "the member with the hanging disk still leads"
+                    "the member with the hanging disk is still the leader"
                 );
                 await Task.Delay(50, Token);
             }
-            output.WriteLine($"another leader after {Stopwatch.GetElapsedTime(started).TotalMilliseconds:F0} ms");
+            output.WriteLine($"new leader after {Stopwatch.GetElapsedTime(started).TotalMilliseconds:F0} ms");
             started = Stopwatch.GetTimestamp();
             while (Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(3 * LeaseSeconds))
             {
@@ -75,10 +79,10 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
         }
         finally
         {
-            // The kernel gives up the delay with the tracer.
+            // The injected delay stops when strace exits.
             strace.Kill();
             await strace.WaitForExitAsync(CancellationToken.None);
-            await ended.CancelAsync();
+            await stop.CancelAsync();
             await renewals;
         }
     }
@@ -98,13 +102,13 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
         catch (RpcException exception)
             when (exception.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
         {
-            // Its fate went with the old leader.
+            // The outcome of the write is unknown after the leader change.
         }
     }
 
-    static async Task RenewAsync(MemberProcess member, long lease, CancellationToken ended)
+    static async Task RenewAsync(MemberProcess member, long lease, CancellationToken stop)
     {
-        while (!ended.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             try
             {
@@ -118,7 +122,7 @@ public sealed class HangingDiskTests(ITestOutputHelper output)
             }
             catch (RpcException)
             {
-                // Asked again at once, as clients do.
+                // Retry immediately, as real clients do.
             }
         }
     }

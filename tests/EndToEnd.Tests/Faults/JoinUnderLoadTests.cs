@@ -7,13 +7,15 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>An empty member joins while clients write as fast as they can: what is written while its snapshot is on its
-/// way stays in the leader's log for it.</summary>
+/// <summary>
+/// Adds an empty member while clients write at full speed. The leader must retain the log entries that are written
+/// during the snapshot transfer.
+/// </summary>
 public sealed class JoinUnderLoadTests(ITestOutputHelper output)
 {
     const int ValueBytes = 50_000;
     const int KeysBefore = 6_000;
-    const int KeysMost = 30_000;
+    const int MaxKeys = 30_000;
     const int Writers = 8;
 
     int written;
@@ -21,7 +23,7 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_empty_member_joins_with_one_snapshot_while_clients_write_without_pause()
+    public async Task An_empty_member_joins_with_one_snapshot_under_continuous_writes()
     {
         await using var cluster = await StartAsync();
         var seed = cluster[0];
@@ -29,21 +31,24 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
 
         var (learner, id) = await AddAsync(cluster);
         var joined = false;
-        var load = WriteAsync(seed, () => !Volatile.Read(ref joined) && written < KeysMost);
+        var load = WriteAsync(seed, () => !Volatile.Read(ref joined) && written < MaxKeys);
         learner.Start();
         await PromoteAsync(seed, id);
         var stillWriting = !load.IsCompleted;
         Volatile.Write(ref joined, true);
         await load;
 
-        output.WriteLine($"{written - KeysBefore} values written meanwhile");
-        Assert.True(stillWriting, "it only joined when nobody wrote any more");
-        Assert.Single(SnapshotsBegun(seed));
+        output.WriteLine($"{written - KeysBefore} values were written during the join");
+        Assert.True(stillWriting, "the member joined only after the writes had stopped");
+        Assert.Single(StartedSnapshots(seed));
     }
 
-    /// <summary>The smallest budget keeps 10 MiB of log for the member, and 100 MB are written.</summary>
+    /// <summary>
+    /// With the smallest memory budget, the leader retains 10 MiB of log entries for the joining member. The test
+    /// writes 100 MB, which far exceeds that limit.
+    /// </summary>
     [Fact]
-    public async Task One_snapshot_is_enough_also_when_more_is_written_meanwhile_than_the_log_may_keep()
+    public async Task One_snapshot_suffices_even_if_concurrent_writes_exceed_the_log_retention_limit()
     {
         await using var cluster = await StartAsync("--memory-budget=256MiB");
         var seed = cluster[0];
@@ -54,7 +59,8 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
         var received = Path.Combine(learner.DataDirectory, "member/state/engine-00000002");
         while (!Directory.Exists(received) && learner.IsRunning)
             await Task.Delay(1, Cancellation);
-        // The sender abandons a receiver that is silent for five seconds, so the learner runs between short pauses.
+        // The leader aborts the transfer if the learner does not respond for five seconds, so the learner is paused
+        // only briefly and resumed in between.
         while (written < KeysBefore + 2_000)
         {
             learner.Pause();
@@ -67,17 +73,19 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
         }
         await PromoteAsync(seed, id);
 
-        Assert.Single(SnapshotsBegun(seed));
+        Assert.Single(StartedSnapshots(seed));
     }
 
-    /// <summary>So few entries are kept otherwise that any write during the snapshot would make another one
-    /// necessary.</summary>
+    /// <summary>
+    /// Starts a cluster with very low log retention. Unless the leader retains extra entries, any write during a
+    /// snapshot transfer would require another snapshot.
+    /// </summary>
     static Task<LoopbackCluster> StartAsync(params string[] flags) =>
         LoopbackCluster.StartAsync(Product.Store, 1, Cancellation, null, ["--snapshot-catchup-entries=50", .. flags]);
 
     static async Task<(MemberProcess Learner, ulong Id)> AddAsync(LoopbackCluster cluster)
     {
-        var (clientPort, peerPort) = (Ports.Take(), Ports.Take());
+        var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
         var added = await new Cluster.ClusterClient(cluster[0].Channel).MemberAddAsync(
             new MemberAddRequest { IsLearner = true, PeerURLs = { $"http://127.0.0.1:{peerPort}" } },
             cancellationToken: Cancellation
@@ -85,23 +93,23 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
         return (cluster.Join("m1", clientPort, peerPort), added.Member.ID);
     }
 
-    List<string> SnapshotsBegun(MemberProcess member)
+    List<string> StartedSnapshots(MemberProcess member)
     {
         var lines = member.Log().Split('\n').Where(line => line.Contains("snapshot\"", StringComparison.Ordinal));
         output.WriteLine(string.Join('\n', lines));
         return [.. lines.Where(line => line.Contains("sending snapshot", StringComparison.Ordinal))];
     }
 
-    async Task WriteAsync(MemberProcess member, Func<bool> goesOn)
+    async Task WriteAsync(MemberProcess member, Func<bool> shouldContinue)
     {
         var kv = new KV.KVClient(member.Channel);
         var value = new byte[ValueBytes];
         new Random(1).NextBytes(value);
-        await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => WriteInTurnAsync()));
+        await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => WriteLoopAsync()));
 
-        async Task WriteInTurnAsync()
+        async Task WriteLoopAsync()
         {
-            while (goesOn())
+            while (shouldContinue())
             {
                 var key = ByteString.CopyFromUtf8($"k{Interlocked.Increment(ref written)}");
                 await kv.PutAsync(
@@ -118,7 +126,7 @@ public sealed class JoinUnderLoadTests(ITestOutputHelper output)
             await Task.Delay(50, Cancellation);
     }
 
-    /// <summary>Only a learner that has caught up is promoted.</summary>
+    /// <summary>Tries to promote a learner. Promotion succeeds only after the learner has caught up.</summary>
     static async Task<bool> TryPromoteAsync(
         Cluster.ClusterClient members,
         ulong id,

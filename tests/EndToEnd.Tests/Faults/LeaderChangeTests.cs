@@ -11,7 +11,7 @@ public sealed class LeaderChangeTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_renewal_that_was_forwarded_to_a_frozen_leader_is_retried_before_the_lease_expires()
+    public async Task A_lease_renewal_forwarded_to_a_frozen_leader_is_retried_before_the_lease_expires()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var leader = await cluster.LeaderAsync(Token);
@@ -27,7 +27,7 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
-    public async Task Planned_transfers_fail_no_request_and_apply_none_twice()
+    public async Task Planned_leadership_transfers_neither_fail_nor_duplicate_requests()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var ids = new Dictionary<MemberProcess, ulong>();
@@ -74,10 +74,12 @@ public sealed class LeaderChangeTests
         Assert.Equal(0, await survivor.StopAsync());
     }
 
-    /// <returns>A script that runs the member with a full pipe, which is never read, as its standard error.</returns>
+    /// <returns>
+    /// A script that runs the member with its standard error redirected to a full pipe that is never read.
+    /// </returns>
     static async Task<string> WithFullPipeAsync(MemberProcess member)
     {
-        var (script, pipe) = (Path.Combine(member.Folder, "run"), Path.Combine(member.Folder, "pipe"));
+        var (script, pipe) = (Path.Combine(member.DirectoryPath, "run"), Path.Combine(member.DirectoryPath, "pipe"));
         await File.WriteAllTextAsync(
             script + ".txt",
             $"""
@@ -88,7 +90,8 @@ public sealed class LeaderChangeTests
             """,
             Token
         );
-        // Copied by another process: a child of this one could inherit a write handle, and exec would fail.
+        // Create the executable script in a separate process. If this process wrote it, a child process could inherit
+        // the write handle, and executing the script would fail.
         using var install = System.Diagnostics.Process.Start("install", [script + ".txt", script]);
         await install.WaitForExitAsync(Token);
         return script;
@@ -125,7 +128,9 @@ public sealed class LeaderChangeTests
 
     static ByteString Key(string text) => ByteString.CopyFromUtf8(text);
 
-    /// <summary>Sends each kind of request, and requires a leader as Kubernetes does. It never retries.</summary>
+    /// <summary>
+    /// Sends each kind of request without retries. Like Kubernetes, this client sets the require-leader option.
+    /// </summary>
     sealed class Client(MemberProcess member)
     {
         readonly CallOptions options = new(new() { { "hasleader", "true" } }, cancellationToken: Token);

@@ -8,16 +8,18 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Without a quorum: clients that ask for a leader (metadata "hasleader") are told so and can turn elsewhere;
-/// any number of others may wait.</summary>
+/// <summary>
+/// Tests behavior during quorum loss. Clients that require a leader (the "hasleader" metadata) get an error and can
+/// fail over to another member. Other clients wait for a leader, and the number of waiting clients is not limited.
+/// </summary>
 public sealed class LeaderLossTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1024 * 1024;
 
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Who_asks_for_a_leader_is_told_when_it_is_lost()
+    public async Task Clients_that_require_a_leader_get_an_error_when_the_leader_is_lost()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
@@ -25,8 +27,8 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         var lease = new Lease.LeaseClient(member.Channel);
         await lease.LeaseGrantAsync(new LeaseGrantRequest { ID = 7, TTL = 1000 }, cancellationToken: cancellationToken);
         using var watch = new Watch.WatchClient(member.Channel).Watch(HasLeader, cancellationToken: cancellationToken);
-        using var careless = new Watch.WatchClient(member.Channel).Watch(cancellationToken: cancellationToken);
-        foreach (var call in new[] { watch, careless })
+        using var plainWatch = new Watch.WatchClient(member.Channel).Watch(cancellationToken: cancellationToken);
+        foreach (var call in new[] { watch, plainWatch })
         {
             await call.RequestStream.WriteAsync(
                 new WatchRequest { CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFromUtf8("a") } },
@@ -40,37 +42,37 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
 
         cluster[1].Kill();
         cluster[2].Kill();
-        var carelessNext = careless.ResponseStream.MoveNext(cancellationToken);
+        var plainWatchNext = plainWatch.ResponseStream.MoveNext(cancellationToken);
         Assert.Equal(
             "Unavailable: etcdserver: no leader",
-            await EndOfAsync(watch.ResponseStream.MoveNext(cancellationToken))
+            await OutcomeOfAsync(watch.ResponseStream.MoveNext(cancellationToken))
         );
         Assert.Equal(
             "Unavailable: etcdserver: no leader",
-            await EndOfAsync(keepAlive.ResponseStream.MoveNext(cancellationToken))
+            await OutcomeOfAsync(keepAlive.ResponseStream.MoveNext(cancellationToken))
         );
-        Assert.False(carelessNext.IsCompleted);
+        Assert.False(plainWatchNext.IsCompleted);
 
-        // The member knows by now that there is none: nobody waits.
+        // The member now knows that there is no leader, so new requests fail immediately.
         var range = new RangeRequest { Key = ByteString.CopyFromUtf8("a"), Serializable = true };
         var kv = new KV.KVClient(member.Channel);
         Assert.Equal(
             "Unavailable: etcdserver: no leader",
-            await EndOfAsync(kv.RangeAsync(range, HasLeader, cancellationToken: cancellationToken).ResponseAsync)
+            await OutcomeOfAsync(kv.RangeAsync(range, HasLeader, cancellationToken: cancellationToken).ResponseAsync)
         );
         await kv.RangeAsync(range, cancellationToken: cancellationToken);
         using var late = new Watch.WatchClient(member.Channel).Watch(HasLeader, cancellationToken: cancellationToken);
         Assert.Equal(
             "Unavailable: etcdserver: no leader",
-            await EndOfAsync(late.ResponseStream.MoveNext(cancellationToken))
+            await OutcomeOfAsync(late.ResponseStream.MoveNext(cancellationToken))
         );
     }
 
     [Fact]
-    public async Task More_requests_than_a_member_takes_wait_with_their_client_and_all_are_answered()
+    public async Task Requests_above_the_concurrency_limit_wait_at_the_client_and_all_complete()
     {
         const int Requests = 25_000;
-        const long GrowthMax = 256 * Mebibyte;
+        const long MaxGrowth = 256 * Mebibyte;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
@@ -80,11 +82,11 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
             ["--election-timeout=45000"]
         );
         var leader = await cluster.LeaderAsync(cancellationToken);
-        // It goes on leading for a while, but nothing is committed.
+        // The member remains the leader for a while but cannot commit anything.
         foreach (var member in cluster.Members.Where(member => member != leader))
             member.Pause();
         var before = leader.ResidentBytes();
-        // As etcd's client does it, with each message right behind its headers.
+        // Like etcd's client, the load generator sends each message immediately after its headers.
         using var client = new LoadLoop(
             [new IPEndPoint(IPAddress.Loopback, leader.ClientPort)],
             new PutWorkload(),
@@ -95,7 +97,9 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         try
         {
             using var http = new HttpClient();
-            while (!HasWaiting(await http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), cancellationToken)))
+            while (
+                !HasQueuedRequests(await http.GetStringAsync(new Uri($"{leader.ClientUrl}/metrics"), cancellationToken))
+            )
                 await Task.Delay(20, cancellationToken);
         }
         finally
@@ -106,30 +110,30 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
 
         await puts.WaitAsync(TimeSpan.FromMinutes(5), cancellationToken);
         var growth = leader.ResidentBytes() - before;
-        output.WriteLine($"{Requests} puts that began without a quorum were answered; {growth / Mebibyte} MiB more");
-        Assert.True(growth < GrowthMax, $"{Requests} requests that wait cost {growth / Mebibyte} MiB.");
-        // And it goes on as if nothing had been.
+        output.WriteLine($"{Requests} puts sent during quorum loss completed; memory grew by {growth / Mebibyte} MiB");
+        Assert.True(growth < MaxGrowth, $"{Requests} waiting requests used {growth / Mebibyte} MiB.");
+        // The cluster serves requests normally afterward.
         await cluster.WaitUntilReadyAsync(cancellationToken);
         await new KV.KVClient(leader.Channel).PutAsync(
             new PutRequest { Key = ByteString.CopyFromUtf8("after") },
-            deadline: DateTime.UtcNow + Patience,
+            deadline: DateTime.UtcNow + CallTimeout,
             cancellationToken: cancellationToken
         );
     }
 
-    static bool HasWaiting(string metrics) =>
+    static bool HasQueuedRequests(string metrics) =>
         metrics
             .Split('\n')
-            .Single(line => line.StartsWith("storecluster_requests_waited_total", StringComparison.Ordinal))
+            .Single(line => line.StartsWith("storecluster_requests_queued_total", StringComparison.Ordinal))
             .Split(' ')[^1] != "0";
 
     static Metadata HasLeader => new() { { "hasleader", "true" } };
 
-    static async Task<string> EndOfAsync<T>(Task<T> call)
+    static async Task<string> OutcomeOfAsync<T>(Task<T> call)
     {
         try
         {
-            return $"answered: {await call.WaitAsync(Patience)}";
+            return $"succeeded: {await call.WaitAsync(CallTimeout)}";
         }
         catch (RpcException e)
         {

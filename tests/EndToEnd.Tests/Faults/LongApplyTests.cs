@@ -7,16 +7,18 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Whoever deletes very many keys at once makes all members busy with one entry of the log: writes wait for
-/// it, but nobody takes the leader for dead. Then the old revisions are compacted.</summary>
+/// <summary>
+/// Deletes a large number of keys in one request, which keeps all members busy applying a single log entry. Other
+/// writes are delayed, but followers must not start an election. The old revisions are then compacted.
+/// </summary>
 public sealed class LongApplyTests(ITestOutputHelper output)
 {
     const int Keys = 300_000;
-    const int KeysInOneTransaction = 100;
+    const int KeysPerTransaction = 100;
     const int Writers = 8;
 
     [Fact]
-    public async Task The_leader_stays_while_all_members_delete_very_many_keys_and_compact_them()
+    public async Task The_leader_is_stable_while_all_members_delete_and_compact_many_keys()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
@@ -25,7 +27,7 @@ public sealed class LongApplyTests(ITestOutputHelper output)
         await FillAsync(kv, cancellationToken);
         var term = (await leader.StatusAsync(cancellationToken)).RaftTerm;
 
-        var deleted = await WithPauseAsync("deleted", async () =>
+        var deleted = await MeasureStallAsync("deleted", async () =>
             (
                 await kv.DeleteRangeAsync(
                     new DeleteRangeRequest { Key = Key(0), RangeEnd = ByteString.CopyFromUtf8("l") },
@@ -35,7 +37,7 @@ public sealed class LongApplyTests(ITestOutputHelper output)
                 .Header
                 .Revision
         );
-        await WithPauseAsync("compacted", async () =>
+        await MeasureStallAsync("compacted", async () =>
             (
                 await kv.CompactAsync(
                     new CompactionRequest { Revision = deleted, Physical = true },
@@ -47,40 +49,40 @@ public sealed class LongApplyTests(ITestOutputHelper output)
         );
         Assert.Equal(term, (await leader.StatusAsync(cancellationToken)).RaftTerm);
 
-        async Task<long> WithPauseAsync(string what, Func<Task<long>> doAsync)
+        async Task<long> MeasureStallAsync(string description, Func<Task<long>> operation)
         {
-            using var ended = new CancellationTokenSource();
-            var longest = LongestPauseAsync(leader, ended.Token);
+            using var stop = new CancellationTokenSource();
+            var longest = LongestStallAsync(leader, stop.Token);
             var started = Stopwatch.GetTimestamp();
-            var revision = await doAsync();
-            var took = Stopwatch.GetElapsedTime(started);
-            await ended.CancelAsync();
+            var revision = await operation();
+            var elapsed = Stopwatch.GetElapsedTime(started);
+            await stop.CancelAsync();
             var pause = await longest;
             output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{Keys} keys {what} in {took.TotalMilliseconds:F0} ms; longest time without an answered"
-                        + $" write: {pause.TotalMilliseconds:F0} ms"
+                    $"{Keys} keys {description} in {elapsed.TotalMilliseconds:F0} ms; longest write stall:"
+                        + $" {pause.TotalMilliseconds:F0} ms"
                 )
             );
             return revision;
         }
     }
 
-    /// <summary>Of a client that writes one put after the other.</summary>
-    static async Task<TimeSpan> LongestPauseAsync(MemberProcess member, CancellationToken ended)
+    /// <summary>Sends sequential puts and returns the highest latency.</summary>
+    static async Task<TimeSpan> LongestStallAsync(MemberProcess member, CancellationToken stop)
     {
         var kv = new KV.KVClient(member.Channel);
         var longest = TimeSpan.Zero;
-        while (!ended.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             var started = Stopwatch.GetTimestamp();
             await kv.PutAsync(
-                new PutRequest { Key = ByteString.CopyFromUtf8("written meanwhile") },
+                new PutRequest { Key = ByteString.CopyFromUtf8("concurrent write") },
                 cancellationToken: TestContext.Current.CancellationToken
             );
-            var took = Stopwatch.GetElapsedTime(started);
-            longest = took > longest ? took : longest;
+            var elapsed = Stopwatch.GetElapsedTime(started);
+            longest = elapsed > longest ? elapsed : longest;
         }
         return longest;
     }
@@ -95,12 +97,12 @@ public sealed class LongApplyTests(ITestOutputHelper output)
                 {
                     for (
                         int first;
-                        (first = Interlocked.Add(ref next, KeysInOneTransaction) - KeysInOneTransaction) < Keys;
+                        (first = Interlocked.Add(ref next, KeysPerTransaction) - KeysPerTransaction) < Keys;
 
                     )
                     {
                         var put = new TxnRequest();
-                        for (var n = first; n < first + KeysInOneTransaction; n++)
+                        for (var n = first; n < first + KeysPerTransaction; n++)
                             put.Success.Add(new RequestOp { RequestPut = new() { Key = Key(n) } });
                         await kv.TxnAsync(put, cancellationToken: cancellationToken);
                     }

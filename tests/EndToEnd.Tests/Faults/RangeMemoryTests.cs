@@ -8,14 +8,16 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What large ranges cost the member that serves them, however many are read at once.</summary>
-/// <remarks>RANGE_MEMORY_MIB=1024 reads a store of 1 GiB, twenty times at once, in each of the ways.</remarks>
+/// <summary>
+/// Verifies that a member's memory use stays bounded while it serves many large range requests concurrently.
+/// </summary>
+/// <remarks>With RANGE_MEMORY_MIB=1024, twenty concurrent clients read a 1 GiB store with each read method.</remarks>
 public sealed class RangeMemoryTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1 << 20;
     const int Readers = 20;
     const int ValueBytes = 10_000;
-    const long GrowthMax = 256 * Mebibyte;
+    const long MaxGrowth = 256 * Mebibyte;
 
     const string Json = "JSON";
 
@@ -26,13 +28,13 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
     static long StoreBytes => long.Parse(Environment.GetEnvironmentVariable("RANGE_MEMORY_MIB") ?? "48") * Mebibyte;
 
     [Fact]
-    public async Task Twenty_full_ranges_at_once_cost_the_memory_of_pieces()
+    public async Task Twenty_concurrent_full_range_reads_use_bounded_memory()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
         await FillAsync(member);
         var request = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
-        // What the first readers cost in code and pools is not the readers'.
+        // Warm up first, so that the measurement excludes the memory that is allocated once for code and pools.
         foreach (var method in Methods)
             await ReadAsync(member, method, request);
         foreach (var method in Methods)
@@ -41,20 +43,20 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
             var reading = Task.WhenAll(
                 Enumerable.Range(0, Readers).Select(_ => Task.Run(() => ReadAsync(member, method, request)))
             );
-            var most = 0L;
+            var peakGrowth = 0L;
             while (!reading.IsCompleted)
             {
-                most = Math.Max(most, member.ResidentBytes() - before);
+                peakGrowth = Math.Max(peakGrowth, member.ResidentBytes() - before);
                 await Task.WhenAny(reading, Task.Delay(20, Token));
             }
-            // Base64 takes four bytes for three.
+            // Base64 encodes three bytes as four.
             var expected = method == Json ? StoreBytes * 4 / 3 : StoreBytes;
             Assert.All(await reading, bytes => Assert.InRange(bytes, expected, expected * 11 / 10));
             output.WriteLine(
-                $"{Readers} x {method} of {StoreBytes / Mebibyte} MiB: {most / Mebibyte} MiB more resident"
-                    + $" than before ({before / Mebibyte} MiB)"
+                $"{Readers} x {method} of {StoreBytes / Mebibyte} MiB: resident memory grew by {peakGrowth / Mebibyte}"
+                    + $" MiB from {before / Mebibyte} MiB"
             );
-            Assert.True(most < GrowthMax, $"{Readers} x {method} cost {most / Mebibyte} MiB.");
+            Assert.True(peakGrowth < MaxGrowth, $"{Readers} x {method} used {peakGrowth / Mebibyte} MiB.");
         }
     }
 
@@ -85,8 +87,10 @@ public sealed class RangeMemoryTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The bytes of the answer, thrown away as they come: a client that collected them would need their memory
-    /// itself.</summary>
+    /// <summary>
+    /// Returns the size of the response in bytes. The data is discarded as it arrives, so that the test does not have
+    /// to buffer it.
+    /// </summary>
     static async Task<long> ReadAsync(MemberProcess member, string method, RangeRequest request)
     {
         if (method == Json)

@@ -6,7 +6,9 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Big requests are taken or refused in etcd's own words.</summary>
+/// <summary>
+/// Verifies that large requests are accepted or rejected exactly as in etcd, with the same error text.
+/// </summary>
 public sealed class RequestSizeTests
 {
     [Theory]
@@ -14,7 +16,7 @@ public sealed class RequestSizeTests
     [InlineData(1_600_000)]
     [InlineData(2_000_000)]
     [InlineData(2_500_000)]
-    public async Task A_put_of_any_size_is_answered_as_etcd_answers_it(int valueBytes)
+    public async Task A_put_of_any_size_gets_the_same_response_as_from_etcd(int valueBytes)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, cancellationToken);
@@ -23,7 +25,7 @@ public sealed class RequestSizeTests
     }
 
     [Fact]
-    public async Task An_unknown_sort_option_is_refused()
+    public async Task An_unknown_sort_option_is_rejected()
     {
         await using var store = await LoopbackCluster.StartAsync(
             Product.Store,

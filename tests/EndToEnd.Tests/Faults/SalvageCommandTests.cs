@@ -6,7 +6,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A real member is killed, its data directory is damaged, and the salvaged copy is started.</summary>
+/// <summary>Kills a real member, corrupts its data directory, and starts the member from a salvaged copy.</summary>
 public sealed class SalvageCommandTests
 {
     const int Keys = 40;
@@ -18,7 +18,7 @@ public sealed class SalvageCommandTests
     [InlineData("cut", Keys - 1)]
     [InlineData("lost", Keys / 2)]
     [InlineData("sst", Keys)]
-    public async Task The_salvaged_directory_serves_what_was_intact(string damage, int expected)
+    public async Task The_salvaged_data_directory_serves_all_intact_data(string damage, int expected)
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
@@ -51,7 +51,10 @@ public sealed class SalvageCommandTests
             Assert.Equal("key30", (string?)Assert.Single(report["unverifiedKeys"]!.AsArray())!["key"]);
     }
 
-    /// <summary>As root, the original is mounted read-only.</summary>
+    /// <summary>
+    /// Runs <c>store salvage</c> and returns its report. When the test runs as root, the original directory is mounted
+    /// read-only.
+    /// </summary>
     static JsonNode Salvage(MemberProcess member, string original)
     {
         var command = $"{member.Program} salvage --data-dir {original} --output-dir {member.DataDirectory} -w json";
@@ -61,7 +64,10 @@ public sealed class SalvageCommandTests
         return JsonNode.Parse(result.Succeeded().Output)!;
     }
 
-    /// <summary>The first half of the keys is flushed to the state; the rest is only in the log.</summary>
+    /// <summary>
+    /// Writes the keys and kills the member. The first half is flushed to the storage engine, and the rest exists only
+    /// in the WAL.
+    /// </summary>
     static async Task FillAndKillAsync(MemberProcess member)
     {
         await new Lease.LeaseClient(member.Channel).LeaseGrantAsync(

@@ -7,18 +7,18 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// A follower serves reads and watches while it installs a snapshot. The test stops the installation in the middle: it
-/// holds the draft of the file that names the state in use.
+/// Verifies that a follower serves reads and watches while it installs a snapshot. The test blocks the installation
+/// midway by holding a file lease on current.tmp, which the follower must write to switch to the new state.
 /// </summary>
 public sealed class ServingDuringInstallTests
 {
     static readonly ByteString Key = ByteString.CopyFromUtf8("watched");
-    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Reads_are_answered_within_the_installation_and_watches_miss_no_event()
+    public async Task Reads_succeed_during_a_snapshot_installation_and_watches_miss_no_events()
     {
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
@@ -33,13 +33,13 @@ public sealed class ServingDuringInstallTests
         var follower = cluster.Members.First(member => member != leader);
         List<long> revisions = [await PutAsync(leader, Key), await PutAsync(leader, Key)];
         await RestartAsync(follower);
-        using var early = await WatchAsync(follower, from: 0);
+        using var beforeInstall = await WatchAsync(follower, from: 0);
 
-        using var draft = new HeldFile(Path.Combine(follower.DataDirectory, "member", "state", "current.tmp"));
+        using var heldFile = new LeasedFile(Path.Combine(follower.DataDirectory, "member", "state", "current.tmp"));
         follower.Pause();
-        revisions.AddRange(await WriteUntilTheLogIsCutAsync(leader));
+        revisions.AddRange(await WriteUntilLogIsTruncatedAsync(leader));
         follower.Resume();
-        await UntilAsync(() => Task.FromResult(draft.IsAwaited), follower);
+        await UntilAsync(() => Task.FromResult(heldFile.HasWaiter), follower);
 
         var past = new RangeRequest
         {
@@ -49,17 +49,19 @@ public sealed class ServingDuringInstallTests
         };
         var read = await new KV.KVClient(follower.Channel).RangeAsync(past, cancellationToken: Token);
         Assert.Equal(revisions[0], Assert.Single(read.Kvs).ModRevision);
-        using var within = await WatchAsync(follower, from: revisions[0]);
-        var seen = await EventsAsync(within, upTo: revisions[1]);
+        using var duringInstall = await WatchAsync(follower, from: revisions[0]);
+        var seen = await EventsAsync(duringInstall, upTo: revisions[1]);
         Assert.DoesNotContain("installed snapshot", follower.Log(), StringComparison.Ordinal);
-        draft.Dispose();
+        heldFile.Dispose();
 
         revisions.Add(await PutAsync(leader, Key));
-        Assert.Equal(revisions[2..], await EventsAsync(early, upTo: revisions[^1]));
-        Assert.Equal(revisions, [.. seen, .. await EventsAsync(within, upTo: revisions[^1])]);
+        Assert.Equal(revisions[2..], await EventsAsync(beforeInstall, upTo: revisions[^1]));
+        Assert.Equal(revisions, [.. seen, .. await EventsAsync(duringInstall, upTo: revisions[^1])]);
     }
 
-    /// <summary>Afterwards the member has neither values nor events in memory, and must ask its engine.</summary>
+    /// <summary>
+    /// Restarts a member to clear its cached values and events, so that it must read from the storage engine.
+    /// </summary>
     static async Task RestartAsync(MemberProcess member)
     {
         await member.WaitUntilReadyAsync(Token);
@@ -68,9 +70,12 @@ public sealed class ServingDuringInstallTests
         await member.WaitUntilReadyAsync(Token);
     }
 
-    /// <summary>The log is cut when the engine was flushed, and 64 MiB of values make it flush.</summary>
-    /// <returns>The revisions in between that changed the watched key.</returns>
-    static async Task<List<long>> WriteUntilTheLogIsCutAsync(MemberProcess leader)
+    /// <summary>
+    /// Writes until the leader truncates its log. Writing 64 MiB of values triggers an engine flush, after which the
+    /// log is truncated.
+    /// </summary>
+    /// <returns>The revisions that changed the watched key.</returns>
+    static async Task<List<long>> WriteUntilLogIsTruncatedAsync(MemberProcess leader)
     {
         List<long> revisions = [];
         for (var i = 0; i < 66; i++)
@@ -120,7 +125,7 @@ public sealed class ServingDuringInstallTests
 
     static async Task<WatchResponse> NextAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call)
     {
-        Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(WaitMax, Token));
+        Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(MaxWait, Token));
         Assert.False(call.ResponseStream.Current.Canceled);
         return call.ResponseStream.Current;
     }
@@ -130,8 +135,8 @@ public sealed class ServingDuringInstallTests
         var pause = TimeSpan.FromMilliseconds(20);
         for (var waited = TimeSpan.Zero; !await condition(); waited += pause)
         {
-            if (waited > WaitMax)
-                throw new TimeoutException($"{member.Name} has not come so far:\n{member.LogTail()}");
+            if (waited > MaxWait)
+                throw new TimeoutException($"Timed out waiting for {member.Name}:\n{member.LogTail()}");
             await Task.Delay(pause, Token);
         }
     }

@@ -3,18 +3,20 @@ using System.Net.Sockets;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Stands before a member's peer port and passes everything on, until it is told to lose a large message on
-/// its way in: then that connection ends with it.</summary>
+/// <summary>
+/// A TCP proxy in front of a member's peer port. After a call to <see cref="DropNext"/>, the proxy drops the next large
+/// inbound message and closes the connection that carried it.
+/// </summary>
 sealed class SeverableLink : IAsyncDisposable
 {
-    /// <summary>Heartbeats and what answers them are smaller.</summary>
+    /// <summary>The minimum size of a message to drop. Heartbeats and their responses are smaller.</summary>
     const int LargeBytes = 8 * 1024;
 
     readonly TcpListener listener;
     readonly int target;
     readonly CancellationTokenSource stopping = new();
     readonly Task accepting;
-    int loses;
+    int dropState;
 
     public SeverableLink(int port, int target)
     {
@@ -24,10 +26,10 @@ sealed class SeverableLink : IAsyncDisposable
         accepting = AcceptAsync();
     }
 
-    /// <summary>The next large message does not arrive. Connections made afterwards are as good as any.</summary>
-    public void LoseNext() => Interlocked.Exchange(ref loses, 1);
+    /// <summary>Drops the next large message. Later connections are not affected.</summary>
+    public void DropNext() => Interlocked.Exchange(ref dropState, 1);
 
-    public bool HasLost => Volatile.Read(ref loses) == 2;
+    public bool HasDropped => Volatile.Read(ref dropState) == 2;
 
     public async ValueTask DisposeAsync()
     {
@@ -39,19 +41,19 @@ sealed class SeverableLink : IAsyncDisposable
 
     async Task AcceptAsync()
     {
-        var passing = new List<Task>();
+        var connections = new List<Task>();
         try
         {
             while (true)
-                passing.Add(PassAsync(await listener.AcceptTcpClientAsync(stopping.Token)));
+                connections.Add(ForwardAsync(await listener.AcceptTcpClientAsync(stopping.Token)));
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            await Task.WhenAll(passing);
+            await Task.WhenAll(connections);
         }
     }
 
-    async Task PassAsync(TcpClient from)
+    async Task ForwardAsync(TcpClient from)
     {
         using var to = new TcpClient();
         using (from)
@@ -60,34 +62,34 @@ sealed class SeverableLink : IAsyncDisposable
             {
                 await to.ConnectAsync(IPAddress.Loopback, target, stopping.Token);
                 (from.NoDelay, to.NoDelay) = (true, true);
-                // Whichever way ends first ends both.
+                // When either direction closes, close both.
                 await Task.WhenAny(
-                    CopyAsync(from.GetStream(), to.GetStream(), inward: true),
-                    CopyAsync(to.GetStream(), from.GetStream(), inward: false)
+                    CopyAsync(from.GetStream(), to.GetStream(), isInbound: true),
+                    CopyAsync(to.GetStream(), from.GetStream(), isInbound: false)
                 );
             }
             catch (Exception e) when (e is OperationCanceledException or SocketException)
             {
-                // The member is not up, or the test is over.
+                // The member is not running, or the test has finished.
             }
         }
     }
 
-    async Task CopyAsync(NetworkStream from, NetworkStream to, bool inward)
+    async Task CopyAsync(NetworkStream from, NetworkStream to, bool isInbound)
     {
         var buffer = new byte[64 * 1024];
         try
         {
             while (await from.ReadAsync(buffer, stopping.Token) is > 0 and var count)
             {
-                if (inward && count >= LargeBytes && Interlocked.CompareExchange(ref loses, 2, 1) == 1)
+                if (isInbound && count >= LargeBytes && Interlocked.CompareExchange(ref dropState, 2, 1) == 1)
                     return;
                 await to.WriteAsync(buffer.AsMemory(0, count), stopping.Token);
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
         {
-            // One side has gone.
+            // One side disconnected.
         }
     }
 }

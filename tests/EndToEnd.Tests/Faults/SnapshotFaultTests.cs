@@ -6,16 +6,26 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A snapshot of several rounds is installed although one attempt after another is hit by a fault.</summary>
-/// <remarks>SNAPSHOT_FAULT_CYCLES runs that many cycles of all faults, in random order and rounds. Without it, one
-/// cycle runs, without the faults that take a timeout to detect.</remarks>
+/// <summary>
+/// Verifies that a snapshot that is transferred in multiple rounds is eventually installed, even though faults
+/// interrupt several consecutive attempts.
+/// </summary>
+/// <remarks>
+/// SNAPSHOT_FAULT_CYCLES sets the number of cycles. Each cycle injects every fault, in random order and in a random
+/// round of the transfer. By default, the test runs one cycle and skips the faults that are detected only by a timeout.
+/// </remarks>
 public sealed class SnapshotFaultTests(ITestOutputHelper output)
 {
-    /// <summary>One megabyte each: enough for a flush, which cuts the log, and too much for one round.</summary>
+    /// <summary>
+    /// The number of 1 MB values. This much data triggers a flush, which truncates the log. It also makes the snapshot
+    /// too large to transfer in a single round.
+    /// </summary>
     const int Keys = 90;
 
-    /// <summary>Generous for a slow machine, and less than the write timeout of a transfer.</summary>
-    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(50);
+    /// <summary>
+    /// A timeout that is long enough for a slow machine but shorter than the write timeout of a transfer.
+    /// </summary>
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(50);
 
     static readonly int? Cycles = int.TryParse(
         Environment.GetEnvironmentVariable("SNAPSHOT_FAULT_CYCLES"),
@@ -36,7 +46,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_snapshot_of_several_rounds_is_installed_despite_stopped_and_killed_members_and_broken_links()
+    public async Task A_multi_round_snapshot_is_installed_despite_paused_and_killed_members_and_broken_links()
     {
         var seed = Random.Shared.Next();
         output.WriteLine($"seed {seed}");
@@ -49,7 +59,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
             if (Cycles is not null)
                 random.Shuffle(faults);
             string[] flags = ["--snapshot-catchup-entries=5", "--memory-budget=256MiB"];
-            await using var cluster = LoopbackCluster.Create(Product.Store, 3, folder: null, flags);
+            await using var cluster = LoopbackCluster.Create(Product.Store, 3, directory: null, flags);
             try
             {
                 await RunCycleAsync(cluster, faults, random);
@@ -64,10 +74,10 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
 
     async Task RunCycleAsync(LoopbackCluster cluster, Fault[] faults, Random random)
     {
-        var behindTrap = cluster.Members.ToDictionary(member => member.PeerPort, _ => Ports.Take());
-        await using var trap = new SnapshotTrap(behindTrap);
+        var backendPorts = cluster.Members.ToDictionary(member => member.PeerPort, _ => Ports.Allocate());
+        await using var trap = new SnapshotInterceptor(backendPorts);
         void Start(MemberProcess member) =>
-            member.Start($"--listen-peer-urls=http://127.0.0.1:{behindTrap[member.PeerPort]}");
+            member.Start($"--listen-peer-urls=http://127.0.0.1:{backendPorts[member.PeerPort]}");
         var receiver = cluster[2];
         foreach (var member in cluster.Members)
             Start(member);
@@ -75,19 +85,19 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
         receiver.Kill();
         await FillAsync(cluster, random);
 
-        var caught = trap.CatchAsync(round: 2);
+        var caught = trap.InterceptAsync(round: 2);
         Start(receiver);
         foreach (var fault in faults)
         {
-            var reset = await caught.WaitAsync(WaitMax, Token);
+            var reset = await caught.WaitAsync(MaxWait, Token);
             var sender = await cluster.LeaderAsync(Token);
-            caught = trap.CatchAsync(round: Cycles is null ? 2 : random.Next(1, 3));
-            output.WriteLine($"{fault} while {sender.Name} sends");
+            caught = trap.InterceptAsync(round: Cycles is null ? 2 : random.Next(1, 3));
+            output.WriteLine($"injecting {fault} while {sender.Name} is sending");
             switch (fault)
             {
                 case Fault.StopSender:
                     sender.Pause();
-                    await caught.WaitAsync(WaitMax, Token);
+                    await caught.WaitAsync(MaxWait, Token);
                     sender.Resume();
                     await sender.WaitUntilReadyAsync(Token);
                     break;
@@ -109,12 +119,12 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
         }
 
         // The last fault kills the sender. The remaining two members have a quorum only if the snapshot is installed.
-        var resetLast = await caught.WaitAsync(WaitMax, Token);
+        var resetLast = await caught.WaitAsync(MaxWait, Token);
         var killed = await cluster.LeaderAsync(Token);
         killed.Kill();
         resetLast();
         var survivor = cluster.Members.Single(member => member != killed && member != receiver);
-        await receiver.WaitUntilReadyAsync(Token, WaitMax);
+        await receiver.WaitUntilReadyAsync(Token, MaxWait);
         await UntilAsync(() => Lines(survivor, "sent snapshot").Count > 0);
         Assert.All(Lines(survivor, "sent snapshot"), line => Assert.True(line.GetProperty("rounds").GetInt32() > 1));
         Start(killed);
@@ -133,7 +143,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
                 new() { Key = ByteString.CopyFromUtf8($"k{key}"), Value = ByteString.CopyFrom(value) },
                 cancellationToken: Token
             );
-        // A defragmentation returns after the flush that these writes have started.
+        // Defragmentation returns only after the flush triggered by these writes has finished.
         foreach (var member in cluster.Members.Where(member => member.IsRunning))
             await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
     }
@@ -156,7 +166,7 @@ public sealed class SnapshotFaultTests(ITestOutputHelper output)
     static async Task UntilAsync(Func<bool> condition)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        limit.CancelAfter(WaitMax);
+        limit.CancelAfter(MaxWait);
         while (!condition())
             await Task.Delay(50, limit.Token);
     }

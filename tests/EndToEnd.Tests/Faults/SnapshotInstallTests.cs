@@ -7,9 +7,11 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A follower that is so far behind that it needs the whole state, killed again and again while it takes it
-/// in; and the log that made the snapshot necessary, which stays small.</summary>
-/// <remarks>SNAPSHOT_KILLS says how often (3: once at each stage).</remarks>
+/// <summary>
+/// Repeatedly kills a lagging follower while it receives and installs a snapshot. The follower needs the snapshot
+/// because the leader has truncated its log. The tests also verify that log truncation keeps the WAL small.
+/// </summary>
+/// <remarks>SNAPSHOT_KILLS sets the number of kills (default 3, one at each stage).</remarks>
 public sealed class SnapshotInstallTests(ITestOutputHelper output)
 {
     static readonly int Kills = int.TryParse(
@@ -21,23 +23,26 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         ? count
         : 3;
 
-    /// <summary>140 MB a round: the log is cut once the engine is flushed, and a change of 64 MiB in what lives brings
-    /// that about, wherever compaction has left it.</summary>
+    /// <summary>
+    /// The number of keys per round, which amounts to 140 MB. The log is truncated after an engine flush, and a flush
+    /// is triggered when the size of the live data changes by 64 MiB. A round is large enough for that, regardless of
+    /// how much data remained after the last compaction.
+    /// </summary>
     const int Keys = 1_400;
     const int ValueBytes = 100_000;
 
     [Fact]
-    public async Task A_follower_killed_again_and_again_while_it_installs_a_snapshot_comes_back_and_agrees()
+    public async Task A_follower_killed_repeatedly_during_a_snapshot_installation_recovers_with_matching_data()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
-        // So few entries are kept that the follower cannot catch up from the log.
+        // Retain so few entries that the follower cannot catch up from the log.
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
             3,
             cancellationToken,
             null,
             "--snapshot-catchup-entries=50",
-            // Another leader would not tell of this one's snapshots.
+            // Avoid leader changes, because the test looks for snapshot messages in this leader's log output.
             "--election-timeout=2000"
         );
         var leader = await cluster.LeaderAsync(cancellationToken);
@@ -48,19 +53,19 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         {
             follower.Kill();
             await FillAsync(leader, ++round, cancellationToken);
-            // While it is on its way, when it has arrived whole, and when it is in use.
-            var (member, words) = (kill % 3) switch
+            // Kill the follower during the transfer, after the transfer, and after the installation.
+            var (member, message) = (kill % 3) switch
             {
                 0 => (leader, "sending snapshot"),
                 1 => (follower, "received snapshot"),
                 _ => (follower, "installed snapshot"),
             };
-            var before = Count(member, words);
+            var before = Count(member, message);
             follower.Start();
-            await AwaitWordsAsync(member, words, before, cancellationToken);
-            var later = random.Next(0, 120);
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"killed {later} ms after \"{words}\""));
-            await Task.Delay(later, cancellationToken);
+            await WaitForLogAsync(member, message, before, cancellationToken);
+            var delayMs = random.Next(0, 120);
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"killed {delayMs} ms after \"{message}\""));
+            await Task.Delay(delayMs, cancellationToken);
         }
 
         follower.Kill();
@@ -69,10 +74,12 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         follower.Start();
         await ReadUntilAsync(follower, () => Count(follower, "installed snapshot") > installed, cancellationToken);
         await follower.WaitUntilReadyAsync(cancellationToken);
-        await AgreeAsync(cluster, cancellationToken);
+        await AssertHashesMatchAsync(cluster, cancellationToken);
     }
 
-    /// <summary>The state from before answers until the new one does.</summary>
+    /// <summary>
+    /// Reads continuously to verify that the old state serves requests until the new state replaces it.
+    /// </summary>
     static async Task ReadUntilAsync(MemberProcess member, Func<bool> done, CancellationToken cancellationToken)
     {
         var kv = new KV.KVClient(member.Channel);
@@ -94,22 +101,22 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
             }
             catch (RpcException e) when (reads == 0 && e.StatusCode == StatusCode.Unavailable)
             {
-                // The process is starting.
+                // The process is still starting.
             }
         }
     }
 
     [Fact]
-    public async Task The_log_stays_small_under_load_and_a_restart_replays_little()
+    public async Task The_WAL_stays_small_under_load_and_a_restart_replays_few_entries()
     {
-        const long LogBytesMax = 512L << 20;
-        const int EntriesReplayedMax = 45_000;
+        const long MaxWalBytes = 512L << 20;
+        const int MaxReplayedEntries = 45_000;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         var kv = new KV.KVClient(cluster[0].Channel);
         var largest = 0L;
         var value = ByteString.CopyFrom(new byte[10_000]);
-        // 0.6 GB through the log, over and over the same keys.
+        // Write 0.6 GB through the WAL by overwriting the same keys.
         for (var n = 0; n < 60_000; n += 500)
         {
             await Task.WhenAll(
@@ -137,9 +144,11 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
             .Split('\n')
             .Last(line => line.Contains("booted member", StringComparison.Ordinal));
         var (applied, last) = (Number(booted, "applied"), Number(booted, "last-index"));
-        output.WriteLine($"log at most {largest >> 20} MiB; the restart replayed {last - applied} entries of {last}");
-        Assert.True(largest < LogBytesMax, $"the log grew to {largest >> 20} MiB");
-        Assert.True(last - applied < EntriesReplayedMax, $"a restart replays {last - applied} entries");
+        output.WriteLine(
+            $"the WAL peaked at {largest >> 20} MiB; the restart replayed {last - applied} of {last} entries"
+        );
+        Assert.True(largest < MaxWalBytes, $"the WAL grew to {largest >> 20} MiB");
+        Assert.True(last - applied < MaxReplayedEntries, $"the restart replayed {last - applied} entries");
     }
 
     static ByteString Key(int number) => ByteString.CopyFromUtf8($"k{number}");
@@ -166,20 +175,20 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         );
     }
 
-    static async Task AwaitWordsAsync(
+    static async Task WaitForLogAsync(
         MemberProcess member,
-        string words,
+        string message,
         int before,
         CancellationToken cancellationToken
     )
     {
         for (var attempt = 0; attempt < 9_000; attempt++)
         {
-            if (Count(member, words) > before)
+            if (Count(member, message) > before)
                 return;
             await Task.Delay(20, cancellationToken);
         }
-        throw new TimeoutException($"{member.Name} does not say \"{words}\":\n{member.LogTail()}");
+        throw new TimeoutException($"{member.Name} did not log \"{message}\":\n{member.LogTail()}");
     }
 
     static int Count(MemberProcess member, string text) => member.Log().Split(text).Length - 1;
@@ -195,7 +204,7 @@ public sealed class SnapshotInstallTests(ITestOutputHelper output)
         return long.Parse(line[from..].TakeWhile(char.IsAsciiDigit).ToArray(), CultureInfo.InvariantCulture);
     }
 
-    static async Task AgreeAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
+    static async Task AssertHashesMatchAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
         var revision = (await cluster[0].StatusAsync(cancellationToken)).Header.Revision;
         var hashes = new HashSet<uint>();

@@ -7,8 +7,10 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The leader's replica thread blocks in an apply: strace holds up its read of a row that is not
-/// cached.</summary>
+/// <summary>
+/// Blocks the leader's replica thread while it applies an entry. The test uses strace to delay the thread when it reads
+/// an uncached row from disk.
+/// </summary>
 public sealed class StuckLoopTests
 {
     static readonly ByteString Key = ByteString.CopyFromUtf8("cold");
@@ -16,7 +18,7 @@ public sealed class StuckLoopTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_stuck_leader_is_replaced_and_fails_livez_until_it_continues()
+    public async Task A_stuck_leader_is_replaced_and_fails_livez_until_it_resumes()
     {
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
@@ -49,7 +51,10 @@ public sealed class StuckLoopTests
         await UntilAsync(async () => await LivezAsync(stuck) == HttpStatusCode.OK);
     }
 
-    /// <summary>Later writes evict the row from the caches, and a defragmentation flushes it.</summary>
+    /// <summary>
+    /// Writes a row and ensures that the next read of it goes to disk. Additional writes evict the row from the caches,
+    /// and a defragmentation flushes it to disk.
+    /// </summary>
     static async Task WriteColdRowAsync(MemberProcess member)
     {
         var (kv, value) = (new KV.KVClient(member.Channel), ByteString.CopyFrom(new byte[200_000]));

@@ -8,49 +8,50 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What watchers cost a member that serves them.</summary>
+/// <summary>Measures how much memory a member uses for watchers.</summary>
 public sealed class WatchMemoryTests(ITestOutputHelper output)
 {
     const long Mebibyte = 1024 * 1024;
 
     [Fact]
-    public async Task Ten_thousand_idle_watchers_cost_less_than_20_MiB()
+    public async Task Ten_thousand_idle_watchers_use_less_than_20_MiB()
     {
         const int Streams = 10;
-        const int WatchersOnOne = 1000;
+        const int WatchersPerStream = 1000;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
-        // What any first watchers and writes cost (code, pools) is not the watchers'.
+        // Warm up first, so that the measurement excludes the memory that is allocated once for code and pools.
         using (await OpenAsync(cluster[0], 200))
             await PutAsync(cluster[0], "idle", 200, valueBytes: 100);
         var before = cluster[0].ResidentBytes();
         var streams = new List<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>>();
         for (var n = 0; n < Streams; n++)
-            streams.Add(await OpenAsync(cluster[0], WatchersOnOne));
+            streams.Add(await OpenAsync(cluster[0], WatchersPerStream));
         var cost = cluster[0].ResidentBytes() - before;
         streams.ForEach(stream => stream.Dispose());
-        output.WriteLine($"{Streams * WatchersOnOne} idle watchers: {cost / Mebibyte} MiB");
-        Assert.True(cost < 20 * Mebibyte, $"10,000 idle watchers cost {cost / Mebibyte} MiB.");
+        output.WriteLine($"{Streams * WatchersPerStream} idle watchers: {cost / Mebibyte} MiB");
+        Assert.True(cost < 20 * Mebibyte, $"10,000 idle watchers used {cost / Mebibyte} MiB.");
     }
 
     [Fact]
-    public async Task A_watch_client_that_does_not_read_costs_no_memory_and_misses_nothing()
+    public async Task A_watch_client_that_does_not_read_uses_bounded_memory_and_misses_no_events()
     {
         const int Puts = 1500;
         const int ValueBytes = 100_000;
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await PutAsync(cluster[0], "unwatched", Puts, ValueBytes);
-        var before = await HeldBytesAsync(cluster[0], cancellationToken);
+        var before = await LiveHeapBytesAsync(cluster[0], cancellationToken);
         using var watch = await OpenAsync(cluster[0], 1, "slow");
         await PutAsync(cluster[0], "slow", Puts, ValueBytes);
-        var with = await HeldBytesAsync(cluster[0], cancellationToken);
+        var with = await LiveHeapBytesAsync(cluster[0], cancellationToken);
         output.WriteLine(
-            $"150 MB written: {before / Mebibyte} MiB held unwatched, then {with / Mebibyte} MiB with a silent watcher"
+            $"live heap after writing 150 MB: {before / Mebibyte} MiB without a watcher, {with / Mebibyte} MiB with a"
+                + $" stalled watcher"
         );
         Assert.True(
             with < before + (32 * Mebibyte),
-            $"A silent watcher let what the member holds grow from {before / Mebibyte} to {with / Mebibyte} MiB."
+            $"A stalled watcher grew the live heap from {before / Mebibyte} to {with / Mebibyte} MiB."
         );
 
         var next = 0;
@@ -62,9 +63,11 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
         Assert.Equal(Puts, next);
     }
 
-    /// <summary>What was still in use at the last garbage collection. Resident memory also counts what the runtime
-    /// keeps for the next burst of writes.</summary>
-    static async Task<long> HeldBytesAsync(MemberProcess member, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the live heap size at the last garbage collection. Resident memory is unsuitable here, because it
+    /// includes memory that the runtime reserves for the next burst of writes.
+    /// </summary>
+    static async Task<long> LiveHeapBytesAsync(MemberProcess member, CancellationToken cancellationToken)
     {
         const string Size = "dotnet_gc_last_collection_heap_size_bytes{";
         using var http = new HttpClient { BaseAddress = new(member.ClientUrl) };
@@ -90,8 +93,10 @@ public sealed class WatchMemoryTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>A stream on a connection of its own with a small window, with that many watches created on
-    /// it.</summary>
+    /// <summary>
+    /// Opens a watch stream on a dedicated connection with a small flow control window, and creates the given number of
+    /// watches on it.
+    /// </summary>
     static async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(
         MemberProcess member,
         int watchers,

@@ -11,16 +11,15 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Input that no client would send, at a real member: it must not end, must not grow, and must serve others meanwhile.
-/// FUZZ_CASES sets how many of each
-/// (500), FUZZ_SEED which.
+/// Sends malformed input to a real member, which must not crash, must not leak resources, and must keep serving other
+/// clients. FUZZ_CASES sets the number of cases of each kind, and FUZZ_SEED sets the seed.
 /// </summary>
 public sealed class FuzzTests(ITestOutputHelper output)
 {
-    static readonly int Cases = Ordeal.Cases;
+    static readonly int Cases = FuzzHarness.Cases;
 
-    /// <summary>Done as asked they would end the service of others, or take it from them, and rightly so.</summary>
-    static readonly string[] Mighty =
+    /// <summary>The methods that are excluded because a valid call would legitimately disrupt other clients.</summary>
+    static readonly string[] Disruptive =
     [
         "MemberAdd",
         "MemberRemove",
@@ -32,11 +31,11 @@ public sealed class FuzzTests(ITestOutputHelper output)
         "MoveLeader",
     ];
 
-    /// <summary>These wait for other clients, so the test cancels them.</summary>
+    /// <summary>The methods that block until another client acts. The test cancels calls to these methods.</summary>
     static readonly string[] Blocking = ["Lock", "Campaign", "Observe"];
 
-    /// <summary>A prefix of a kind that does not exist.</summary>
-    static readonly byte[] NoMessage = [9, 0, 0, 0, 0];
+    /// <summary>A gRPC message prefix with an invalid compression flag.</summary>
+    static readonly byte[] InvalidPrefix = [9, 0, 0, 0, 0];
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -52,27 +51,28 @@ public sealed class FuzzTests(ITestOutputHelper output)
             .SelectMany(service => service.Methods);
 
     [Fact]
-    public Task Requests_of_any_content_are_answered() =>
-        TormentAsync(
+    public Task Requests_with_arbitrary_content_get_a_response() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 var messages = new RandomMessages(random);
-                var methods = Methods.Where(method => !Mighty.Contains(method.Name)).ToArray();
+                var methods = Methods.Where(method => !Disruptive.Contains(method.Name)).ToArray();
                 using var http = Client(member);
                 for (var n = 0; n < Cases; n++)
                 {
                     var method = methods[random.Next(methods.Length)];
-                    var message = messages.Of(method.InputType).ToByteArray();
+                    var message = messages.Create(method.InputType).ToByteArray();
                     var body = Prefixed(random.Next(2) == 0 ? message : messages.Damage(message));
-                    // A watch outlives its last request, as in etcd: something that is no message ends it.
-                    await CallAsync(http, method, method.IsClientStreaming ? [.. body, .. NoMessage] : body);
+                    // As in etcd, a watch stays open after its last request, so an invalid message is appended to close
+                    // it.
+                    await CallAsync(http, method, method.IsClientStreaming ? [.. body, .. InvalidPrefix] : body);
                 }
             }
         );
 
     [Fact]
     public Task Gateway_requests_with_malformed_json_or_framing_are_rejected() =>
-        TormentAsync(
+        FuzzAsync(
             async (member, random) =>
             {
                 (string Path, MessageDescriptor Type)[] routes =
@@ -87,7 +87,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                 for (var n = 0; n < Cases / 4; n++)
                 {
                     var (path, type) = routes[random.Next(routes.Length)];
-                    var json = Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(messages.Of(type)));
+                    var json = Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(messages.Create(type)));
                     byte[] chunks = [.. Encoding.ASCII.GetBytes($"{json.Length:x}\r\n"), .. json, .. "\r\n0\r\n\r\n"u8];
                     var (framing, body) = random.Next(3) switch
                     {
@@ -100,32 +100,33 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     );
                     using var connection = await RawConnection.OpenAsync(member.ClientPort, Cancellation);
                     await connection.TrySendAsync((byte[])[.. head, .. messages.Damage(body)], Cancellation);
-                    // Without a pause, the member would usually see the end of the connection first.
+                    // Without a delay, the member would usually detect the closed connection before it reads the
+                    // request.
                     await Task.Delay(5, Cancellation);
                     connection.Finish();
-                    await EndsAsync(connection);
+                    await WaitForCloseAsync(connection);
                 }
             }
         );
 
     [Fact]
-    public Task What_is_no_message_is_refused_by_every_method() =>
-        TormentAsync(
+    public Task Every_method_rejects_malformed_messages() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 using var http = Client(member);
                 foreach (var method in Methods)
                 {
-                    // A field without a number; a length beyond the end; a number without an end; a prefix of no known
-                    // kind; no prefix.
+                    // The cases are: field number zero, a field length that exceeds the message, an unterminated
+                    // varint, an invalid gRPC prefix, a truncated prefix, and a prefix with an oversized length.
                     byte[][] bodies =
                     [
                         Prefixed([0]),
                         Prefixed([0x0a, 0xff, 0xff, 0xff, 0x7f]),
                         Prefixed([0x08, .. Enumerable.Repeat((byte)0xff, 12)]),
-                        NoMessage,
+                        InvalidPrefix,
                         [0, 0],
-                        Prefixed(Noise(random, 40), 0x7fffffff),
+                        Prefixed(RandomBytes(random, 40), 0x7fffffff),
                     ];
                     foreach (var body in bodies)
                         Assert.NotEqual(0, await CallAsync(http, method, body));
@@ -134,18 +135,18 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
-    public Task Messages_within_messages_without_end_are_refused() =>
-        TormentAsync(
+    public Task Deeply_nested_messages_are_rejected() =>
+        FuzzAsync(
             async (member, _) =>
             {
                 using var http = Client(member);
                 var method = KvMethod("Txn");
-                // Txn.success[0].request_txn.success[0]...; and an unknown group in a group in a group...
+                // First nest transactions (Txn.success[0].request_txn.success[0]...), and then nest unknown groups.
                 byte[] nested = [];
                 for (var depth = 0; depth < 10_000; depth++)
                     nested = Field(2, Field(4, nested));
                 Assert.NotEqual(0, await CallAsync(http, method, Prefixed(nested)));
-                foreach (var each in Methods.Where(each => !Mighty.Contains(each.Name)))
+                foreach (var each in Methods.Where(each => !Disruptive.Contains(each.Name)))
                     await CallAsync(
                         http,
                         each,
@@ -157,8 +158,8 @@ public sealed class FuzzTests(ITestOutputHelper output)
         );
 
     [Fact]
-    public Task Frames_of_any_content_end_their_connection_at_most() =>
-        TormentAsync(
+    public Task Random_HTTP2_frames_affect_only_their_own_connection() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 for (var n = 0; n < Cases / 10; n++)
@@ -173,7 +174,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                                     type,
                                     (byte)random.Next(256),
                                     random.Next(-1, 12),
-                                    Noise(random, random.Next(300))
+                                    RandomBytes(random, random.Next(300))
                                 ),
                                 Cancellation
                             )
@@ -182,17 +183,17 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     }
 
                     connection.Finish();
-                    await EndsAsync(connection);
+                    await WaitForCloseAsync(connection);
                 }
             }
         );
 
     [Fact]
-    public Task Anything_instead_of_a_greeting_is_turned_away_on_the_client_and_the_peer_port() =>
-        TormentAsync(
+    public Task Invalid_connection_prefaces_are_rejected_on_the_client_and_peer_ports() =>
+        FuzzAsync(
             async (member, random) =>
             {
-                byte[][] greetings =
+                byte[][] prefaces =
                 [
                     RawConnection.Preface.ToArray(),
                     "GET /raft/connect HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\n"u8.ToArray(),
@@ -205,18 +206,18 @@ public sealed class FuzzTests(ITestOutputHelper output)
                         random.Next(2) == 0 ? member.ClientPort : member.PeerPort,
                         Cancellation
                     );
-                    var greeting = greetings[random.Next(greetings.Length)];
-                    await connection.TrySendAsync(greeting.AsMemory(0, random.Next(greeting.Length + 1)), Cancellation);
-                    await connection.TrySendAsync(Noise(random, random.Next(200)), Cancellation);
+                    var preface = prefaces[random.Next(prefaces.Length)];
+                    await connection.TrySendAsync(preface.AsMemory(0, random.Next(preface.Length + 1)), Cancellation);
+                    await connection.TrySendAsync(RandomBytes(random, random.Next(200)), Cancellation);
                     connection.Finish();
-                    await EndsAsync(connection);
+                    await WaitForCloseAsync(connection);
                 }
             }
         );
 
     [Fact]
-    public Task Whoever_says_nothing_or_too_little_is_cut_off() =>
-        TormentAsync(
+    public Task Connections_that_send_no_preface_or_a_partial_one_are_closed() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 const int count = 300;
@@ -237,14 +238,14 @@ public sealed class FuzzTests(ITestOutputHelper output)
                         );
                 }
 
-                await Task.WhenAll(slow.Select(EndsAsync));
+                await Task.WhenAll(slow.Select(WaitForCloseAsync));
                 slow.ForEach(connection => connection.Dispose());
             }
         );
 
     [Fact]
-    public Task Headers_without_end_are_refused() =>
-        TormentAsync(
+    public Task Oversized_headers_are_rejected() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 for (var n = 0; n < 20; n++)
@@ -256,7 +257,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
                         ),
                         Cancellation
                     );
-                    await EndsAsync(text);
+                    await WaitForCloseAsync(text);
 
                     using var frames = await RawConnection.OpenHttp2Async(member.ClientPort, Cancellation);
                     await frames.TrySendAsync(
@@ -283,15 +284,15 @@ public sealed class FuzzTests(ITestOutputHelper output)
                             );
                         sent++
                     ) { }
-                    await EndsAsync(frames);
+                    await WaitForCloseAsync(frames);
                 }
             }
         );
 
-    /// <summary>CVE-2023-44487: streams that are opened and given up at once, of a write, a read and a watch.</summary>
+    /// <summary>Reproduces the HTTP/2 rapid reset attack (CVE-2023-44487) with write, read and watch streams.</summary>
     [Fact]
-    public Task Streams_that_are_reset_at_once_cost_nobody_else_anything() =>
-        TormentAsync(
+    public Task Rapid_stream_resets_do_not_affect_other_clients() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 const int batch = 50;
@@ -335,13 +336,13 @@ public sealed class FuzzTests(ITestOutputHelper output)
             }
         );
 
-    Task TormentAsync(Func<MemberProcess, Random, Task> inflict) =>
-        Ordeal.OfOneMemberAsync(inflict, null, output, Cancellation);
+    Task FuzzAsync(Func<MemberProcess, Random, Task> attack) =>
+        FuzzHarness.RunOnSingleMemberAsync(attack, null, output, Cancellation);
 
     static HttpClient Client(MemberProcess member) =>
         new() { BaseAddress = new(member.ClientUrl), Timeout = TimeSpan.FromSeconds(20) };
 
-    /// <returns>The gRPC status. A stream that the server resets counts as refused (internal, 13).</returns>
+    /// <returns>The gRPC status code. A stream that the server resets counts as INTERNAL (13).</returns>
     static async Task<int> CallAsync(HttpClient http, MethodDescriptor method, byte[] body)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/{method.Service.FullName}/{method.Name}")
@@ -367,8 +368,8 @@ public sealed class FuzzTests(ITestOutputHelper output)
                     : "none";
             Assert.True(
                 int.TryParse(status, out var code) && code is >= 0 and <= 16,
-                $"{method.FullName} answered {Convert.ToHexString(body.AsSpan(0, Math.Min(body.Length, 200)))}"
-                    + $" with status {status}"
+                $"{method.FullName} responded to {Convert.ToHexString(body.AsSpan(0, Math.Min(body.Length, 200)))} with"
+                    + $" status {status}"
             );
             return code;
         }
@@ -384,13 +385,15 @@ public sealed class FuzzTests(ITestOutputHelper output)
         }
         catch (TaskCanceledException exception) when (!Cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"{method.FullName} did not answer {Convert.ToHexString(body)}", exception);
+            throw new TimeoutException($"{method.FullName} did not respond to {Convert.ToHexString(body)}", exception);
         }
     }
 
-    /// <summary>The server closes within its own limits: ten seconds to show a protocol, five for a peer to introduce
-    /// itself.</summary>
-    static Task EndsAsync(RawConnection connection) =>
+    /// <summary>
+    /// Waits for the server to close the connection. The server allows ten seconds for protocol detection and five
+    /// seconds for a peer handshake.
+    /// </summary>
+    static Task WaitForCloseAsync(RawConnection connection) =>
         connection.ReadToEndAsync(Cancellation).WaitAsync(TimeSpan.FromSeconds(40), Cancellation);
 
     static MethodDescriptor KvMethod(string name) =>
@@ -404,14 +407,14 @@ public sealed class FuzzTests(ITestOutputHelper output)
         return body;
     }
 
-    static byte[] Noise(Random random, int count)
+    static byte[] RandomBytes(Random random, int count)
     {
         var bytes = new byte[count];
         random.NextBytes(bytes);
         return bytes;
     }
 
-    /// <summary>A field that holds a message.</summary>
+    /// <summary>Encodes a length-delimited protobuf field.</summary>
     static byte[] Field(int number, byte[] content)
     {
         using var buffer = new MemoryStream();

@@ -6,46 +6,51 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Hostile beginnings of TLS connections, on the client and the peer port of a real member. Settings as for
-/// <see cref="FuzzTests"/>.</summary>
+/// <summary>
+/// Sends malicious TLS handshakes to the client and peer ports of a real member. Uses the same settings as
+/// <see cref="FuzzTests"/>.
+/// </summary>
 public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
 {
-    /// <summary>The member gives a handshake five seconds; the machine may be busy.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    /// <summary>
+    /// The time to wait for the member to close a connection. The member's handshake timeout is five seconds, and the
+    /// additional time is headroom for a busy machine.
+    /// </summary>
+    static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(40);
 
     readonly ClusterCertificates certificates = new();
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>A ClientHello that is cut short, has any of its bytes changed, or is followed by anything.</summary>
+    /// <summary>Sends ClientHello messages that are truncated, corrupted or followed by random data.</summary>
     [Fact]
-    public Task Greetings_of_any_content_are_turned_away() =>
-        TormentAsync(
+    public Task Malformed_ClientHello_messages_are_rejected() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 var hello = await ClientHelloAsync();
-                for (var n = 0; n < Ordeal.Cases / 10; n++)
+                for (var n = 0; n < FuzzHarness.Cases / 10; n++)
                 {
                     using var connection = await RawConnection.OpenAsync(Port(member, n), Cancellation);
-                    var said = hello.ToArray();
+                    var mutated = hello.ToArray();
                     for (var changes = random.Next(5); changes > 0; changes--)
-                        said[random.Next(said.Length)] = (byte)random.Next(256);
+                        mutated[random.Next(mutated.Length)] = (byte)random.Next(256);
                     await connection.TrySendAsync(
-                        said.AsMemory(0, random.Next(4) == 0 ? random.Next(said.Length) : said.Length),
+                        mutated.AsMemory(0, random.Next(4) == 0 ? random.Next(mutated.Length) : mutated.Length),
                         Cancellation
                     );
                     var more = new byte[random.Next(300)];
                     random.NextBytes(more);
                     await connection.TrySendAsync(more, Cancellation);
                     connection.Finish();
-                    await EndsAsync(connection);
+                    await WaitForCloseAsync(connection);
                 }
             }
         );
 
     [Fact]
-    public Task Whoever_shakes_hands_byte_by_byte_is_cut_off() =>
-        TormentAsync(
+    public Task A_handshake_sent_one_byte_at_a_time_times_out() =>
+        FuzzAsync(
             async (member, random) =>
             {
                 const int count = 200;
@@ -56,8 +61,9 @@ public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
                         .Select(async n =>
                         {
                             using var connection = await RawConnection.OpenAsync(Port(member, n), Cancellation);
-                            var ended = EndsAsync(connection);
-                            // Slow enough not to come to the end, and never quite silent.
+                            var ended = WaitForCloseAsync(connection);
+                            // Send slowly enough that the handshake never completes, but never let the connection go
+                            // idle.
                             for (var at = 0; at < hello.Length && !ended.IsCompleted; at++)
                             {
                                 if (!await connection.TrySendAsync(hello.AsMemory(at, 1), Cancellation))
@@ -71,11 +77,13 @@ public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
             }
         );
 
-    /// <summary>Half of them have shaken hands and say nothing; half have not even begun to. The ordeal's other client
-    /// is served all the while.</summary>
+    /// <summary>
+    /// Half of the connections complete the handshake and then stay idle. The other half never start the handshake. The
+    /// well-behaved client must be served throughout.
+    /// </summary>
     [Fact]
-    public Task A_thousand_idle_connections_keep_nobody_waiting() =>
-        TormentAsync(
+    public Task A_thousand_idle_connections_do_not_delay_other_clients() =>
+        FuzzAsync(
             async (member, _) =>
             {
                 const int count = 1000;
@@ -106,14 +114,17 @@ public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
             }
         );
 
-    /// <summary>Every hello costs the member a signature; who goes away then has paid nothing for it.</summary>
+    /// <summary>
+    /// The member computes a signature for each ClientHello, while a client that disconnects immediately does almost no
+    /// work.
+    /// </summary>
     [Fact]
-    public Task Handshakes_that_are_given_up_leave_nothing_behind() =>
-        TormentAsync(
+    public Task Abandoned_handshakes_leak_no_resources() =>
+        FuzzAsync(
             async (member, _) =>
             {
                 var hello = await ClientHelloAsync();
-                for (var n = 0; n < Ordeal.Cases; n++)
+                for (var n = 0; n < FuzzHarness.Cases; n++)
                 {
                     using var connection = await RawConnection.OpenAsync(Port(member, n), Cancellation);
                     await connection.TrySendAsync(hello, Cancellation);
@@ -123,10 +134,10 @@ public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
 
     static int Port(MemberProcess member, int n) => n % 2 == 0 ? member.ClientPort : member.PeerPort;
 
-    Task TormentAsync(Func<MemberProcess, Random, Task> inflict) =>
-        Ordeal.OfOneMemberAsync(inflict, certificates, output, Cancellation);
+    Task FuzzAsync(Func<MemberProcess, Random, Task> attack) =>
+        FuzzHarness.RunOnSingleMemberAsync(attack, certificates, output, Cancellation);
 
-    /// <summary>What a client says first: written into memory, where no answer comes.</summary>
+    /// <summary>Captures a ClientHello by starting a handshake on a memory stream, which never responds.</summary>
     static async Task<byte[]> ClientHelloAsync()
     {
         using var wire = new MemoryStream();
@@ -137,8 +148,8 @@ public sealed class HandshakeFuzzTests(ITestOutputHelper output) : IDisposable
         return wire.ToArray();
     }
 
-    static Task<long> EndsAsync(RawConnection connection) =>
-        connection.ReadToEndAsync(Cancellation).WaitAsync(Patience, Cancellation);
+    static Task<long> WaitForCloseAsync(RawConnection connection) =>
+        connection.ReadToEndAsync(Cancellation).WaitAsync(CloseTimeout, Cancellation);
 
     public void Dispose() => certificates.Dispose();
 }

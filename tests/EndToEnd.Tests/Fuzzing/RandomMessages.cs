@@ -3,18 +3,18 @@ using Google.Protobuf.Reflection;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Requests of any of etcd's types with arbitrary content, and the same with damaged bytes.</summary>
+/// <summary>Generates etcd requests of any type with random content, and corrupts their encoded bytes.</summary>
 sealed class RandomMessages(Random random)
 {
-    const int DepthMax = 4;
+    const int MaxDepth = 4;
     static readonly long[] Numbers = [0, 1, -1, 2, 1000, int.MaxValue, int.MinValue, long.MaxValue, long.MinValue];
 
-    public IMessage Of(MessageDescriptor type, int depth = 0)
+    public IMessage Create(MessageDescriptor type, int depth = 0)
     {
         var message = type.Parser.ParseFrom(ByteString.Empty);
         foreach (var field in type.Fields.InDeclarationOrder().Where(_ => random.Next(2) == 0))
         {
-            if (field.IsMap || (field.FieldType == FieldType.Message && depth == DepthMax))
+            if (field.IsMap || (field.FieldType == FieldType.Message && depth == MaxDepth))
                 continue;
             if (!field.IsRepeated)
                 field.Accessor.SetValue(message, Value(field, depth));
@@ -26,7 +26,10 @@ sealed class RandomMessages(Random random)
         return message;
     }
 
-    /// <summary>Some bytes changed, cut off, doubled or put in.</summary>
+    /// <summary>
+    /// Returns a copy of the message that is randomly corrupted by changing, truncating, duplicating or inserting
+    /// bytes.
+    /// </summary>
     public byte[] Damage(byte[] message)
     {
         var bytes = message.ToList();
@@ -56,7 +59,7 @@ sealed class RandomMessages(Random random)
     object Value(FieldDescriptor field, int depth) =>
         field.FieldType switch
         {
-            FieldType.Message => Of(field.MessageType, depth + 1),
+            FieldType.Message => Create(field.MessageType, depth + 1),
             FieldType.Enum => random.Next(-1, 6),
             FieldType.Bool => random.Next(2) == 0,
             FieldType.Bytes => ByteString.CopyFrom(Bytes()),

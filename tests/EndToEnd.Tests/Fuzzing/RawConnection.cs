@@ -5,8 +5,7 @@ using System.Text;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A TCP connection on which anything can be said, and HTTP/2 frames (RFC 9113 §4) of whatever
-/// content.</summary>
+/// <summary>A TCP connection that can send arbitrary bytes and arbitrary HTTP/2 frames (RFC 9113 §4).</summary>
 sealed class RawConnection : IDisposable
 {
     public const byte Data = 0,
@@ -22,7 +21,7 @@ sealed class RawConnection : IDisposable
 
     public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
-    /// <param name="from">The client's own address; null: the system chooses.</param>
+    /// <param name="from">The local address to bind, or <c>null</c> to let the system choose.</param>
     public static async Task<RawConnection> OpenAsync(
         int port,
         CancellationToken cancellationToken,
@@ -36,7 +35,7 @@ sealed class RawConnection : IDisposable
         return connection;
     }
 
-    /// <summary>With preface and empty settings sent.</summary>
+    /// <summary>Opens a connection and sends the HTTP/2 preface and an empty SETTINGS frame.</summary>
     public static async Task<RawConnection> OpenHttp2Async(
         int port,
         CancellationToken cancellationToken,
@@ -58,7 +57,9 @@ sealed class RawConnection : IDisposable
         return frame;
     }
 
-    /// <summary>A gRPC call's header block: literals that the receiver does not remember (RFC 7541 §6.2.2).</summary>
+    /// <summary>
+    /// Returns the header block of a gRPC call, encoded as literals without indexing (RFC 7541 §6.2.2).
+    /// </summary>
     public static byte[] CallHeaders(string path) =>
         [
             .. Header(":method", "POST"),
@@ -69,11 +70,11 @@ sealed class RawConnection : IDisposable
             .. Header("te", "trailers"),
         ];
 
-    /// <summary>Name and value of up to 126 bytes each.</summary>
+    /// <summary>Encodes a literal header. The name and the value can each be up to 126 bytes long.</summary>
     public static byte[] Header(string name, string value) =>
         [0, (byte)name.Length, .. Encoding.ASCII.GetBytes(name), (byte)value.Length, .. Encoding.ASCII.GetBytes(value)];
 
-    /// <summary>False when the server has closed the connection.</summary>
+    /// <summary>Sends the bytes. Returns <c>false</c> if the server has closed the connection.</summary>
     public async Task<bool> TrySendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         try
@@ -88,7 +89,7 @@ sealed class RawConnection : IDisposable
         }
     }
 
-    /// <summary>Says that nothing follows.</summary>
+    /// <summary>Shuts down the sending side of the connection.</summary>
     public void Finish()
     {
         try
@@ -97,11 +98,13 @@ sealed class RawConnection : IDisposable
         }
         catch (SocketException)
         {
-            // Closed by the server already.
+            // The server has already closed the connection.
         }
     }
 
-    /// <summary>Throws away what comes until the server closes the connection.</summary>
+    /// <summary>
+    /// Discards incoming data until the server closes the connection, and returns the number of bytes received.
+    /// </summary>
     public async Task<long> ReadToEndAsync(CancellationToken cancellationToken)
     {
         var buffer = new byte[16 << 10];
@@ -113,7 +116,7 @@ sealed class RawConnection : IDisposable
         }
         catch (SocketException)
         {
-            // A reset is an end, too.
+            // A reset also counts as a close.
         }
 
         return total;

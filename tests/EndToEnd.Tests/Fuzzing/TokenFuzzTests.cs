@@ -7,7 +7,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A token is parsed before anything is known about the client.</summary>
+/// <summary>Fuzzes the token parser, which runs before the client is authenticated.</summary>
 public sealed class TokenFuzzTests : IDisposable
 {
     readonly string keyFile = Path.GetTempFileName();
@@ -15,7 +15,7 @@ public sealed class TokenFuzzTests : IDisposable
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_malformed_signed_token_is_unauthenticated_and_logs_no_stack_trace()
+    public async Task A_malformed_JWT_is_rejected_as_unauthenticated_and_logs_no_stack_trace()
     {
         await File.WriteAllTextAsync(keyFile, new string('k', 64), Cancellation);
         await using var cluster = await LoopbackCluster.StartAsync(
@@ -26,8 +26,8 @@ public sealed class TokenFuzzTests : IDisposable
         );
         var parts = (await EnableAuthAsync(cluster[0])).Split('.');
         var kv = new KV.KVClient(cluster[0].Channel);
-        var messages = new RandomMessages(new Random(Ordeal.Seed));
-        for (var n = 0; n < Ordeal.Cases; n++)
+        var messages = new RandomMessages(new Random(FuzzHarness.Seed));
+        for (var n = 0; n < FuzzHarness.Cases; n++)
         {
             var changed = parts.ToArray();
             changed[n % 2] = Base64Url.EncodeToString(messages.Damage(Base64Url.DecodeFromChars(parts[n % 2])));
@@ -40,12 +40,12 @@ public sealed class TokenFuzzTests : IDisposable
             );
             Assert.True(failure.StatusCode == StatusCode.Unauthenticated, $"{token}: {failure.Status}");
         }
-        Assert.DoesNotContain(cluster[0].Log().Split('\n'), Ordeal.IsStackTrace);
+        Assert.DoesNotContain(cluster[0].Log().Split('\n'), FuzzHarness.IsStackTrace);
     }
 
     public void Dispose() => File.Delete(keyFile);
 
-    /// <returns>A token of root.</returns>
+    /// <returns>An auth token for root.</returns>
     static async Task<string> EnableAuthAsync(MemberProcess member)
     {
         var auth = new Auth.AuthClient(member.Channel);

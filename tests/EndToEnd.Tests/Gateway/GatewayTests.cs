@@ -8,7 +8,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The JSON gateway and plain HTTP, beside etcd's.</summary>
+/// <summary>Compares the JSON gateway and the plain HTTP endpoints with those of etcd.</summary>
 public sealed class GatewayTests
 {
     static readonly string RequestsFile = Path.Combine(
@@ -17,37 +17,39 @@ public sealed class GatewayTests
     );
 
     [Fact]
-    public Task Who_speaks_JSON_hears_from_the_store_what_it_hears_from_etcd() => CompareAsync(Product.Store);
+    public Task The_gateway_returns_the_same_responses_as_the_etcd_gateway() => CompareAsync(Product.Store);
 
-    /// <summary>If etcd differed from itself, the comparison would be asking for chance. To be asked for after a change
-    /// of it.</summary>
+    /// <summary>
+    /// Verifies that the responses to all test requests are deterministic. Run this test after changing the requests or
+    /// the comparison.
+    /// </summary>
     [Fact(Explicit = true)]
-    public Task Who_speaks_JSON_hears_the_same_from_two_etcds() => CompareAsync(Product.Etcd);
+    public Task Two_etcd_gateways_return_the_same_responses() => CompareAsync(Product.Etcd);
 
     static async Task CompareAsync(Product product)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, cancellationToken);
-        // Web pages may speak with etcd unless it is told otherwise, with the store only when it is.
+        // etcd allows all CORS origins by default, while the store requires an explicit --cors flag.
         await using var other = await LoopbackCluster.StartAsync(product, 1, cancellationToken, null, "--cors=*");
-        using var expecting = new HttpConversation(etcd[0]);
-        using var finding = new HttpConversation(other[0]);
+        using var reference = new HttpSession(etcd[0]);
+        using var candidate = new HttpSession(other[0]);
         var differences = new StringBuilder();
-        foreach (var exchange in HttpConversation.Read(RequestsFile))
+        foreach (var exchange in HttpSession.Read(RequestsFile))
         {
-            var answers = await Task.WhenAll(
-                expecting.SayAsync(exchange, cancellationToken),
-                finding.SayAsync(exchange, cancellationToken)
+            var responses = await Task.WhenAll(
+                reference.SendAsync(exchange, cancellationToken),
+                candidate.SendAsync(exchange, cancellationToken)
             );
-            if (answers[0] != answers[1])
-                differences.AppendLine($"--- {exchange}\nexpected:\n{answers[0]}\nfound:\n{answers[1]}");
+            if (responses[0] != responses[1])
+                differences.AppendLine($"--- {exchange}\nexpected:\n{responses[0]}\nfound:\n{responses[1]}");
         }
 
         Assert.True(differences.Length == 0, differences.ToString());
     }
 
     [Fact]
-    public async Task Curl_watches_and_sees_what_curl_puts()
+    public async Task A_curl_watch_receives_the_events_of_curl_puts()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
@@ -82,7 +84,7 @@ public sealed class GatewayTests
         Shell.RunAsync("curl", ["-s", .. arguments], null, TimeSpan.FromSeconds(30));
 
     [Fact]
-    public async Task A_snapshot_taken_as_JSON_is_whole()
+    public async Task A_snapshot_downloaded_as_JSON_is_complete()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
@@ -105,7 +107,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_large_range_has_every_row_in_order()
+    public async Task A_large_range_returns_every_key_in_order()
     {
         const int Keys = 3000;
         var cancellationToken = TestContext.Current.CancellationToken;
@@ -139,7 +141,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task A_browser_watches_over_a_WebSocket()
+    public async Task A_browser_can_watch_over_a_WebSocket()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
@@ -178,7 +180,7 @@ public sealed class GatewayTests
     }
 
     [Fact]
-    public async Task Pages_and_names_that_were_not_asked_in_stay_out()
+    public async Task Origins_and_hosts_that_are_not_on_the_allowlists_are_rejected()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var store = await LoopbackCluster.StartAsync(

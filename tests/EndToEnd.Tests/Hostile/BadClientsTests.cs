@@ -6,10 +6,10 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What an ordinary client, and the member's memory, notice of three bad ones at the same time.</summary>
+/// <summary>Measures how three concurrent abusive clients affect a normal client and the member's memory.</summary>
 /// <remarks>
-/// HOSTILE_SECONDS=60 is the full length. What needs a quiet machine only runs when asked for, as in `make soak`:
-/// `-explicit only`, which also measures etcd.
+/// Set HOSTILE_SECONDS=60 for a full-length run. Tests that need an idle machine run only with <c>-explicit only</c>,
+/// as in <c>make soak</c>. That mode also measures etcd.
 /// </remarks>
 public sealed class BadClientsTests(ITestOutputHelper output)
 {
@@ -22,62 +22,69 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     static readonly TimeSpan Round = TimeSpan.FromSeconds(5);
 
-    /// <summary>Memory that has not grown for so many rounds is full.</summary>
-    const int RoundsFull = 6;
-    const int RoundsMost = 36;
+    /// <summary>Memory use counts as stable after this many rounds without growth.</summary>
+    const int StableRounds = 6;
+    const int MaxRounds = 36;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    static TimeSpan Length =>
+    static TimeSpan Duration =>
         TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable("HOSTILE_SECONDS") ?? "10"));
 
     [Fact]
-    public async Task Ten_thousand_requests_in_flight_reads_never_taken_and_silence_keep_nobody_from_writing()
+    public async Task A_request_flood_unread_responses_and_idle_connections_do_not_block_other_writes()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await FillAsync(cluster[0]);
         using var bad = Attack(cluster[0], AllKinds, TimeSpan.FromMinutes(2));
         await Task.Delay(TimeSpan.FromSeconds(1), Token);
-        var (puts, gets) = Ordinary(cluster[0], Length);
-        Assert.False(bad.HasExited, "the bad clients ended too early");
+        var (puts, gets) = RunNormalLoad(cluster[0], Duration);
+        Assert.False(bad.HasExited, "the abusive clients exited too early");
         bad.Kill();
         var seen = new Latencies();
         seen.Add((puts, gets));
         output.WriteLine($"put  {seen.Puts}\nget  {seen.Gets}");
         Assert.Equal((0, 0), (puts.Failed, gets.Failed));
-        Assert.True(puts.Answered > 0 && gets.Answered > 0);
+        Assert.True(puts.Succeeded > 0 && gets.Succeeded > 0);
     }
 
     [Fact(Explicit = true)]
-    public async Task Ten_thousand_requests_in_flight_reads_never_taken_and_silence_cost_others_little()
+    public async Task A_request_flood_unread_responses_and_idle_connections_add_little_latency_for_others()
     {
         var (before, with, grown) = await MeasureAsync(Product.Store);
-        // Beside the factor of two: a turn or two of the scheduler, on machines that have other things to do.
+        // The latency may double. On a busy machine, allow an additional one or two scheduler time slices.
         var allowed = 2 * before + TimeSpan.FromMilliseconds(10);
-        Assert.True(with <= allowed, $"p99 was {before.TotalMilliseconds} ms and became {with.TotalMilliseconds} ms");
-        Assert.True(grown <= 64 * Mebibyte, $"{grown / Mebibyte} MiB grown");
+        Assert.True(
+            with <= allowed,
+            $"p99 latency rose from {before.TotalMilliseconds} ms to {with.TotalMilliseconds} ms"
+        );
+        Assert.True(grown <= 64 * Mebibyte, $"memory grew by {grown / Mebibyte} MiB");
     }
 
     [Fact]
-    public async Task Asks_for_everything_again_and_again_takes_none_of_it_and_keeps_nobody_from_reading()
+    public async Task A_client_that_repeatedly_requests_all_keys_without_reading_does_not_block_other_reads()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await FillAsync(cluster[0]);
         using var bad = Attack(cluster[0], "read", TimeSpan.FromMinutes(2));
         await Task.Delay(TimeSpan.FromSeconds(3), Token);
         var read = await ReadAllAsync(cluster[0], TimeSpan.FromSeconds(30));
-        Assert.False(bad.HasExited, "the bad client ended too early");
+        Assert.False(bad.HasExited, "the abusive client exited too early");
         bad.Kill();
         Assert.EndsWith(" s", read, StringComparison.Ordinal);
     }
 
     [Fact(Explicit = true)]
-    public Task Etcd_beside_it() => MeasureAsync(Product.Etcd);
+    public Task Etcd_is_measured_under_the_same_attack_for_comparison() => MeasureAsync(Product.Etcd);
 
-    /// <summary>Alone and beside the bad ones in turns: whatever else the machine does meets both.</summary>
+    /// <summary>
+    /// Alternates rounds with and without the abusive clients, so that other load on the machine affects both
+    /// measurements equally.
+    /// </summary>
     async Task<(TimeSpan Before, TimeSpan With, long GrownBytes)> MeasureAsync(Product product)
     {
-        // As a Kubernetes has it. Each revision that is kept takes memory, whoever has written it.
+        // Compact periodically, as in a Kubernetes cluster. Every retained revision uses memory, regardless of which
+        // client wrote it.
         await using var cluster = await LoopbackCluster.StartAsync(
             product,
             1,
@@ -88,57 +95,64 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         );
         var member = cluster[0];
         await FillAsync(member);
-        var (alone, beside) = (new Latencies(), new Latencies());
-        var before = Fill(member);
-        var most = 0L;
-        var readIn = "";
-        for (var measured = TimeSpan.Zero; measured < Length; measured += Round)
+        var (baseline, underAttack) = (new Latencies(), new Latencies());
+        var before = WarmUp(member);
+        var peak = 0L;
+        var fullRead = "";
+        for (var measured = TimeSpan.Zero; measured < Duration; measured += Round)
         {
-            alone.Add(Ordinary(member, Round));
+            baseline.Add(RunNormalLoad(member, Round));
             using var stop = new CancellationTokenSource();
             using var bad = Attack(member, Environment.GetEnvironmentVariable("HOSTILE_KINDS") ?? AllKinds, 10 * Round);
             var memory = WatchMemoryAsync(member, stop.Token);
             await Task.Delay(TimeSpan.FromSeconds(1), Token);
-            beside.Add(Ordinary(member, Round));
-            // Last of all: what this program does with so much would hold its own requests up.
-            if (measured + Round >= Length)
-                readIn = await ReadAllAsync(member, 5 * Round);
-            Assert.False(bad.HasExited, "the bad clients ended too early");
+            underAttack.Add(RunNormalLoad(member, Round));
+            // Do the large read last, because processing its response would delay the other requests of the test
+            // process.
+            if (measured + Round >= Duration)
+                fullRead = await ReadAllAsync(member, 5 * Round);
+            Assert.False(bad.HasExited, "the abusive clients exited too early");
             bad.Kill();
             await stop.CancelAsync();
             var during = await memory;
-            output.WriteLine($"  round: {during / Mebibyte} MiB at most, {member.ResidentBytes() / Mebibyte} after");
-            most = Math.Max(most, during);
+            output.WriteLine(
+                $"  round: peak {during / Mebibyte} MiB, {member.ResidentBytes() / Mebibyte} MiB afterward"
+            );
+            peak = Math.Max(peak, during);
         }
 
-        output.WriteLine($"{product}, {Length.TotalSeconds} s");
-        output.WriteLine($"  put  {alone.Puts}  ->  {beside.Puts}");
-        output.WriteLine($"  get  {alone.Gets}  ->  {beside.Gets}");
+        output.WriteLine($"{product}, {Duration.TotalSeconds} s");
+        output.WriteLine($"  put  {baseline.Puts}  ->  {underAttack.Puts}");
+        output.WriteLine($"  get  {baseline.Gets}  ->  {underAttack.Gets}");
         output.WriteLine(
-            $"  everything read in {readIn}; memory {before / Mebibyte} MiB, {(most - before) / Mebibyte} MiB more"
+            $"  full read: {fullRead}; memory: {before / Mebibyte} MiB, grew by {(peak - before) / Mebibyte} MiB"
         );
-        var (gets, puts) = (beside.Gets.P99 / alone.Gets.P99, beside.Puts.P99 / alone.Puts.P99);
+        var (gets, puts) = (underAttack.Gets.P99 / baseline.Gets.P99, underAttack.Puts.P99 / baseline.Puts.P99);
         return gets > puts
-            ? (alone.Gets.P99, beside.Gets.P99, most - before)
-            : (alone.Puts.P99, beside.Puts.P99, most - before);
+            ? (baseline.Gets.P99, underAttack.Gets.P99, peak - before)
+            : (baseline.Puts.P99, underAttack.Puts.P99, peak - before);
     }
 
-    /// <summary>Caches and write buffers fill up whoever writes: by some 100 MiB, in a minute or two. Tells the most
-    /// bytes that were seen.</summary>
-    static long Fill(MemberProcess member)
+    /// <summary>
+    /// Runs a normal load until memory use is stable, and returns the peak resident bytes. Caches and write buffers
+    /// grow by about 100 MiB in the first minute or two under any write load.
+    /// </summary>
+    static long WarmUp(MemberProcess member)
     {
-        var most = 0L;
-        for (var (round, full) = (0, 0); round < RoundsMost && full < RoundsFull; round++)
+        var peak = 0L;
+        for (var (round, stable) = (0, 0); round < MaxRounds && stable < StableRounds; round++)
         {
-            Ordinary(member, Round);
+            RunNormalLoad(member, Round);
             var now = member.ResidentBytes();
-            full = now > most + (most / 100) ? 0 : full + 1;
-            most = Math.Max(most, now);
+            stable = now > peak + (peak / 100) ? 0 : stable + 1;
+            peak = Math.Max(peak, now);
         }
-        return most;
+        return peak;
     }
 
-    /// <summary>With the lowest priority: see there.</summary>
+    /// <summary>
+    /// Starts the abusive clients at the lowest CPU priority, so that only their effect on the member is measured.
+    /// </summary>
     static Process Attack(MemberProcess member, string kinds, TimeSpan time) =>
         Shell.Start(
             new ProcessStartInfo(
@@ -155,8 +169,8 @@ public sealed class BadClientsTests(ITestOutputHelper output)
             )
         );
 
-    /// <summary>Eight puts and eight gets at a time.</summary>
-    static (LoadResult Puts, LoadResult Gets) Ordinary(MemberProcess member, TimeSpan time)
+    /// <summary>Runs a normal load of eight concurrent puts and eight concurrent gets.</summary>
+    static (LoadResult Puts, LoadResult Gets) RunNormalLoad(MemberProcess member, TimeSpan time)
     {
         var puts = Task.Factory.StartNew(() => Run(new PutWorkload()), TaskCreationOptions.LongRunning);
         var gets = Run(new GetWorkload());
@@ -172,30 +186,30 @@ public sealed class BadClientsTests(ITestOutputHelper output)
 
     static async Task<long> WatchMemoryAsync(MemberProcess member, CancellationToken stop)
     {
-        var most = 0L;
+        var peak = 0L;
         while (!stop.IsCancellationRequested)
         {
-            most = Math.Max(most, member.ResidentBytes());
+            peak = Math.Max(peak, member.ResidentBytes());
             await Task.Delay(50, CancellationToken.None);
         }
-        return most;
+        return peak;
     }
 
-    /// <summary>A large read of somebody who takes it.</summary>
+    /// <summary>Reads all keys like a well-behaved client, and returns the duration or the error as text.</summary>
     static async Task<string> ReadAllAsync(MemberProcess member, TimeSpan within)
     {
         var started = Stopwatch.GetTimestamp();
-        using var patience = new CancellationTokenSource(within);
+        using var timeout = new CancellationTokenSource(within);
         try
         {
             var kv = new Store.Protocol.Etcdserverpb.KV.KVClient(member.Channel);
             var all = Google.Protobuf.ByteString.CopyFrom(0);
-            await kv.RangeAsync(new() { Key = all, RangeEnd = all }, cancellationToken: patience.Token);
+            await kv.RangeAsync(new() { Key = all, RangeEnd = all }, cancellationToken: timeout.Token);
             return $"{Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s";
         }
         catch (global::Grpc.Core.RpcException exception)
         {
-            return $"nothing: {exception.Status}";
+            return $"failed: {exception.Status}";
         }
     }
 
@@ -231,7 +245,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         loop.Fill(GetWorkload.StoredKeys.Length);
     }
 
-    /// <summary>What one kind of request has seen in all rounds.</summary>
+    /// <summary>Accumulates the results of one request type over all rounds.</summary>
     sealed class Latency
     {
         readonly Histogram all = new();
@@ -265,7 +279,7 @@ public sealed class BadClientsTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Puts each of the keys once.</summary>
+    /// <summary>Writes each key once.</summary>
     sealed class StoredWorkload(byte[][] keys) : IWorkload
     {
         readonly byte[] value = Keys.Value(new Random(7));

@@ -7,8 +7,9 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Three members under load. One member at a time has a random bit flipped in a random file, while it runs or while it
-/// is down, mixed with restarts and replacements. BIT_FLIPS sets the number of flips (8), BIT_FLIP_SEED the seed.
+/// Flips random bits in random files of a three-member cluster under load. Only one member is corrupted at a time, and
+/// it may be running or stopped. Between flips, the test also restarts and replaces members. BIT_FLIPS sets the number
+/// of flips (default 8), and BIT_FLIP_SEED sets the seed.
 /// </summary>
 public sealed class BitFlipTests(ITestOutputHelper output)
 {
@@ -20,7 +21,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Flipped_bits_lose_no_write_and_every_member_heals()
+    public async Task Bit_flips_lose_no_writes_and_every_member_recovers()
     {
         output.WriteLine($"BIT_FLIP_SEED={Seed}");
         await using var cluster = await LoopbackCluster.StartAsync(
@@ -33,7 +34,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             "--snapshot-catchup-entries=50",
             "--scrub-interval=250ms",
             "--scrub-bytes-per-second=256MiB",
-            // The check would delay each replacement by five seconds.
+            // The strict reconfiguration check would delay each replacement by five seconds.
             "--strict-reconfig-check=false"
         );
         await using var load = new CheckedLoad(cluster, Seed);
@@ -44,7 +45,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             {
                 await CorruptAsync(cluster[random.Next(3)], load);
                 if (flip % 4 == 0)
-                    await DisturbAsync(cluster, load, replace: flip % 8 == 0);
+                    await RestartOrReplaceAsync(cluster, load, replace: flip % 8 == 0);
             }
             await load.VerifyAsync(Token);
         }
@@ -56,8 +57,11 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         output.WriteLine($"{Flips} flips, {rebuilds} rebuilds at startup, {load.Acknowledged} acknowledged writes");
     }
 
-    /// <summary>Returns when the member has been verified, so that only one member is corrupt at a time. A flip in the
-    /// log of a running member shows at its next start at the latest.</summary>
+    /// <summary>
+    /// Corrupts a member and returns only after the member is verified to be intact again, so that at most one member
+    /// is corrupt at a time. A flipped bit in the WAL of a running member is detected at the latest when the member
+    /// restarts.
+    /// </summary>
     async Task CorruptAsync(MemberProcess victim, CheckedLoad load)
     {
         if (random.Next(2) == 0)
@@ -76,19 +80,22 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         victim.Start();
         if (random.Next(4) == 0)
         {
-            // The crash may interrupt the rebuild.
+            // Kill the member again after a random delay, which may interrupt its rebuild.
             await Task.Delay(random.Next(50, 400), Token);
             victim.Kill();
             victim.Start();
         }
         await load.VerifyAsync(victim, revision: 0, Token);
-        await ScrubbedAsync(victim);
+        await WaitForCleanScrubAsync(victim);
         await load.VerifyAsync(victim, revision: 0, Token);
         await load.ProgressAsync(5, Token);
     }
 
-    /// <summary>Reads may be served from memory, so only the scrubber shows that no corrupt file is left.</summary>
-    static async Task ScrubbedAsync(MemberProcess member)
+    /// <summary>
+    /// Waits for a scrub that finds no corruption. Reads may be served from memory, so only a scrub proves that no
+    /// corrupt file remains.
+    /// </summary>
+    static async Task WaitForCleanScrubAsync(MemberProcess member)
     {
         using var http = new HttpClient();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -99,7 +106,10 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             await Task.Delay(50, timeout.Token);
     }
 
-    /// <summary>Chooses the kind of file first, so that tables do not crowd out the small files.</summary>
+    /// <summary>
+    /// Flips a random bit. The file type is chosen before the file, because otherwise the numerous SST files would
+    /// receive almost all of the flips.
+    /// </summary>
     void Flip(MemberProcess victim)
     {
         while (true)
@@ -111,7 +121,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
                     .Where(file => file.Length > 0)
                     .OrderBy(file => file.FullName, StringComparer.Ordinal)
                     .GroupBy(file => file.Extension is "" ? file.Name.Split('-')[0] : file.Extension)
-                    // The files that hold the data get more of the flips.
+                    // WAL and SST files contain the data, so they get more of the flips.
                     .SelectMany(kind => Enumerable.Repeat(kind.ToArray(), kind.Key is ".wal" or ".sst" ? 4 : 1))
                     .ToArray();
                 var path = random.GetItems(random.GetItems(kinds, 1)[0], 1)[0].FullName;
@@ -127,7 +137,7 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         }
     }
 
-    async Task DisturbAsync(LoopbackCluster cluster, CheckedLoad load, bool replace)
+    async Task RestartOrReplaceAsync(LoopbackCluster cluster, CheckedLoad load, bool replace)
     {
         var member = cluster[random.Next(3)];
         var id = (await member.StatusAsync(Token)).Header.MemberId;
@@ -145,7 +155,8 @@ public sealed class BitFlipTests(ITestOutputHelper output)
         Directory.Delete(member.DataDirectory, recursive: true);
         foreach (var other in cluster.Members.Where(other => other != member))
         {
-            // Both others must list the new member before it starts. A change that fails may still have been applied.
+            // Both other members must list the new member before it starts. A change that returns an error may still
+            // have been applied.
             var client = new Cluster.ClusterClient(other.Channel);
             for (var attempt = 0; ; attempt++)
             {
@@ -177,8 +188,8 @@ public sealed class BitFlipTests(ITestOutputHelper output)
             await member.StopAsync(TimeSpan.FromMinutes(1));
     }
 
-    static int Setting(string name, int otherwise) =>
+    static int Setting(string name, int defaultValue) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var value)
             ? value
-            : otherwise;
+            : defaultValue;
 }

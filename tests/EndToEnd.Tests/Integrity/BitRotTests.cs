@@ -8,7 +8,7 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>One bit flips in an SST file of a running member.</summary>
+/// <summary>Flips one bit in an SST file of a running member.</summary>
 public sealed class BitRotTests
 {
     const int ValueBytes = 1 << 20;
@@ -16,9 +16,9 @@ public sealed class BitRotTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Corruption_on_the_leader_does_not_reach_a_follower_that_needs_a_snapshot_and_heals()
+    public async Task A_corrupt_leader_recovers_and_does_not_send_its_corruption_to_a_follower_in_a_snapshot()
     {
-        // So many bytes make the leader flush its state and cut its log.
+        // This much data makes the leader flush its state and truncate its log.
         const int Values = 70;
         await using var cluster = await LoopbackCluster.StartAsync(
             Product.Store,
@@ -54,7 +54,7 @@ public sealed class BitRotTests
     }
 
     [Fact]
-    public async Task A_single_member_reports_corruption_takes_no_backup_and_serves_the_rest_also_after_a_restart()
+    public async Task A_sole_corrupt_member_reports_it_rejects_backups_and_serves_intact_data_across_restarts()
     {
         const int Values = 4;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
@@ -86,7 +86,7 @@ public sealed class BitRotTests
         Assert.Equal(StatusCode.OK, await ReadAsync(member, new() { Key = Key(Values - 1) }));
         await FillAsync(member, 1);
         Assert.Equal(StatusCode.OK, await ReadAsync(member, new() { Key = Key(0) }));
-        Assert.Contains("no healthy member is available", member.Log(), StringComparison.Ordinal);
+        Assert.Contains("/StateUnrepairable\"", member.Log(), StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", member.Log(), StringComparison.Ordinal);
     }
 

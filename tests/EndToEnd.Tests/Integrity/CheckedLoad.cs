@@ -11,8 +11,8 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Clients that write and read through random members. Each key is written once, with a value that follows from the
-/// key. A request may fail, but a read that succeeds must return every acknowledged write exactly.
+/// Runs clients that write and read through random members. Each key is written once, with a value derived from the
+/// key. A request is allowed to fail, but a successful read must return exactly the acknowledged data.
 /// </summary>
 sealed class CheckedLoad : IAsyncDisposable
 {
@@ -32,7 +32,10 @@ sealed class CheckedLoad : IAsyncDisposable
 
     public int Acknowledged => acknowledged.Count;
 
-    /// <summary>Waits until more writes have been acknowledged. Throws if a client has read wrong data.</summary>
+    /// <summary>
+    /// Waits until the given number of additional writes has been acknowledged. Throws if a client has read incorrect
+    /// data.
+    /// </summary>
     public async Task ProgressAsync(int writes, CancellationToken cancellationToken)
     {
         var (target, started) = (Acknowledged + writes, Stopwatch.GetTimestamp());
@@ -45,7 +48,10 @@ sealed class CheckedLoad : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the clients, and checks that all members are healthy, complete and equal.</summary>
+    /// <summary>
+    /// Stops the clients and verifies that all members are healthy, have every acknowledged write and have the same
+    /// hash.
+    /// </summary>
     public async Task VerifyAsync(CancellationToken cancellationToken)
     {
         await stopping.CancelAsync();
@@ -57,8 +63,10 @@ sealed class CheckedLoad : IAsyncDisposable
         Assert.Single(hashes);
     }
 
-    /// <summary>Reads all of the member's data until that succeeds, and returns its hash. A read that meets
-    /// corruption makes the member rebuild itself.</summary>
+    /// <summary>
+    /// Reads all of the member's data, retrying until the read succeeds, and returns the member's hash. A read that
+    /// encounters corruption triggers a rebuild of the member.
+    /// </summary>
     public async Task<uint> VerifyAsync(MemberProcess member, long revision, CancellationToken cancellationToken)
     {
         var started = Stopwatch.GetTimestamp();
@@ -121,7 +129,8 @@ sealed class CheckedLoad : IAsyncDisposable
     static void Check(MemberProcess member, string key, long revision, Store.Protocol.Mvccpb.KeyValue? found) =>
         Assert.True(
             found is { Version: 1 } && found.ModRevision == revision && found.Value.Equals(ValueOf(key)),
-            $"{member.Name} returns {found?.ToString() ?? "nothing"} for {key}, written at revision {revision}."
+            $"{member.Name} returned {found?.ToString() ?? "nothing"} for {key}, which was written at revision"
+                + $" {revision}."
         );
 
     static ByteString ValueOf(string key) => ByteString.CopyFrom(SHA512.HashData(Encoding.UTF8.GetBytes(key)));

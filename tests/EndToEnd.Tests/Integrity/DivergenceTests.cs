@@ -9,42 +9,47 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// One member of three holds another value than the others, and every checksum on its disk is right. It must be found,
-/// must not serve, and must be given the right state without anybody's help.
+/// Changes a value on one of three members while keeping all checksums on its disk valid. The cluster must detect the
+/// divergence, and the member must stop serving and be rebuilt automatically.
 /// </summary>
 public sealed class DivergenceTests
 {
-    /// <summary>A member that is stopped in order leaves them in the files of its state: what stands in the log alone
-    /// would be put right by replaying it.</summary>
+    /// <summary>
+    /// The number of writes that is needed for a graceful shutdown to flush the data to the state files. If the data
+    /// existed only in the WAL, replaying the WAL would undo the modification.
+    /// </summary>
     const int WritesUntilFlushed = 1_500;
 
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    static readonly TimeSpan RebuildTimeout = TimeSpan.FromMinutes(3);
 
-    /// <summary>Its clients go on at another member, and their watches with them.</summary>
+    /// <summary>
+    /// The member rejects requests, so that its clients and their watches fail over to another member.
+    /// </summary>
     [Fact]
-    public async Task A_member_that_comes_to_another_state_stops_serving_and_is_rebuilt()
+    public async Task A_diverged_member_stops_serving_and_is_rebuilt()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
         await WriteAsync(cluster[0], cancellationToken);
-        var victim = await OtherThanLeaderAsync(cluster, cancellationToken);
+        var victim = await PickFollowerAsync(cluster, cancellationToken);
         await EditAsync(victim, cancellationToken);
 
         using var seen = new Observer(victim);
-        // Until here all have applied alike. On the victim this transaction takes the other path.
-        await BranchAsync(cluster.Members.First(member => member != victim), cancellationToken);
-        await HealsAsync(cluster, victim, cancellationToken);
+        // So far, all members have applied the same changes. This transaction compares the modified value, so the
+        // victim executes a different branch than the other members.
+        await RunDivergingTxnAsync(cluster.Members.First(member => member != victim), cancellationToken);
+        await WaitForRebuildAsync(cluster, victim, cancellationToken);
         await seen.StopAsync();
 
-        const string Away =
-            "Unavailable: etcdserver: the state of this member is corrupt and is being rebuilt; use another member";
+        const string RebuildingError =
+            "Unavailable: etcdserver: this member's database is corrupt and is being rebuilt; use another member";
         Assert.Contains(seen.Puts, error => error.Contains("is being rebuilt", StringComparison.Ordinal));
-        Assert.Contains(Away, seen.Ranges);
-        Assert.Equal(Away, seen.EndOfWatch);
+        Assert.Contains(RebuildingError, seen.Ranges);
+        Assert.Equal(RebuildingError, seen.WatchError);
         Assert.Contains(seen.Probes, probe =>
             probe.Contains("[-]data_corruption failed: alarm activated: CORRUPT", StringComparison.Ordinal)
         );
-        Assert.Contains("it stops serving and is rebuilt from the leader", victim.Log(), StringComparison.Ordinal);
+        Assert.Contains("/Diverged\"", victim.Log(), StringComparison.Ordinal);
         Assert.Contains("installed snapshot", victim.Log(), StringComparison.Ordinal);
         foreach (var member in cluster.Members)
         {
@@ -52,16 +57,16 @@ public sealed class DivergenceTests
             Assert.Equal("yes", await ValueAsync(member, "branch", cancellationToken));
         }
 
-        await AgreeAsync(cluster, cancellationToken);
+        await AssertHashesMatchAsync(cluster, cancellationToken);
     }
 
     [Fact]
-    public async Task A_leader_that_differs_from_the_majority_hands_over_and_is_rebuilt()
+    public async Task A_leader_that_diverges_from_the_majority_steps_down_and_is_rebuilt()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
         await WriteAsync(cluster[0], cancellationToken);
-        var victim = await OtherThanLeaderAsync(cluster, cancellationToken);
+        var victim = await PickFollowerAsync(cluster, cancellationToken);
         await EditAsync(victim, cancellationToken);
         var id = (await victim.StatusAsync(cancellationToken)).Header.MemberId;
         var leader = await cluster.LeaderAsync(cancellationToken);
@@ -70,24 +75,24 @@ public sealed class DivergenceTests
             cancellationToken: cancellationToken
         );
 
-        await BranchAsync(victim, cancellationToken);
-        await HealsAsync(cluster, victim, cancellationToken);
+        await RunDivergingTxnAsync(victim, cancellationToken);
+        await WaitForRebuildAsync(cluster, victim, cancellationToken);
 
         Assert.NotEqual(victim, await cluster.LeaderAsync(cancellationToken));
         Assert.Equal("yes", await ValueAsync(victim, "branch", cancellationToken));
-        await AgreeAsync(cluster, cancellationToken);
+        await AssertHashesMatchAsync(cluster, cancellationToken);
     }
 
     [Theory]
     [InlineData("--corrupt-check-time=1s")]
     [InlineData("--feature-gates=InitialCorruptCheck=true")]
     [InlineData("--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s")]
-    public async Task What_changed_on_disk_is_found_by_the_checks_of_everything(params string[] flags)
+    public async Task Full_hash_checks_detect_data_that_was_modified_on_disk(params string[] flags)
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken, null, flags);
         await WriteAsync(cluster[0], cancellationToken);
-        var victim = await OtherThanLeaderAsync(cluster, cancellationToken);
+        var victim = await PickFollowerAsync(cluster, cancellationToken);
         await EditAsync(victim, cancellationToken);
         var other = cluster.Members.First(member => member != victim);
         await new KV.KVClient(other.Channel).CompactAsync(
@@ -95,20 +100,20 @@ public sealed class DivergenceTests
             cancellationToken: cancellationToken
         );
 
-        await HealsAsync(cluster, victim, cancellationToken);
+        await WaitForRebuildAsync(cluster, victim, cancellationToken);
         Assert.Equal("right", await ValueAsync(victim, "edited", cancellationToken));
-        await AgreeAsync(cluster, cancellationToken);
+        await AssertHashesMatchAsync(cluster, cancellationToken);
     }
 
     static async Task WriteAsync(MemberProcess member, CancellationToken cancellationToken)
     {
         var kv = new KV.KVClient(member.Channel);
         await PutAsync(kv, "edited", "right", cancellationToken);
-        const int AtOnce = 250;
-        for (var n = 0; n < WritesUntilFlushed; n += AtOnce)
+        const int BatchSize = 250;
+        for (var n = 0; n < WritesUntilFlushed; n += BatchSize)
         {
             await Task.WhenAll(
-                Enumerable.Range(n, AtOnce).Select(i => PutAsync(kv, $"k{i % 500}", "v", cancellationToken))
+                Enumerable.Range(n, BatchSize).Select(i => PutAsync(kv, $"k{i % 500}", "v", cancellationToken))
             );
         }
     }
@@ -119,13 +124,15 @@ public sealed class DivergenceTests
             cancellationToken: cancellationToken
         );
 
-    static async Task<MemberProcess> OtherThanLeaderAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
+    static async Task<MemberProcess> PickFollowerAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
         var leader = await cluster.LeaderAsync(cancellationToken);
         return cluster.Members.First(member => member != leader);
     }
 
-    /// <summary>Stops the member, changes the value in its files, with all checksums, and starts it again.</summary>
+    /// <summary>
+    /// Stops the member, changes a value in its files while keeping all checksums valid, and restarts it.
+    /// </summary>
     static async Task EditAsync(MemberProcess victim, CancellationToken cancellationToken)
     {
         await victim.StopAsync();
@@ -134,7 +141,7 @@ public sealed class DivergenceTests
         await victim.WaitUntilReadyAsync(cancellationToken);
     }
 
-    static async Task BranchAsync(MemberProcess member, CancellationToken cancellationToken)
+    static async Task RunDivergingTxnAsync(MemberProcess member, CancellationToken cancellationToken)
     {
         static RequestOp Put(string value) =>
             new()
@@ -162,14 +169,18 @@ public sealed class DivergenceTests
         await new KV.KVClient(member.Channel).TxnAsync(txn, cancellationToken: cancellationToken);
     }
 
-    /// <summary>The member has said that it is wrong, and no alarm is left.</summary>
-    static async Task HealsAsync(LoopbackCluster cluster, MemberProcess victim, CancellationToken cancellationToken)
+    /// <summary>Waits until the member has logged that its CORRUPT alarm was cleared and no alarms remain.</summary>
+    static async Task WaitForRebuildAsync(
+        LoopbackCluster cluster,
+        MemberProcess victim,
+        CancellationToken cancellationToken
+    )
     {
         var started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < Patience)
+        while (Stopwatch.GetElapsedTime(started) < RebuildTimeout)
         {
             await Task.Delay(100, cancellationToken);
-            if (!victim.Log().Contains("cleared the CORRUPT alarm of a member", StringComparison.Ordinal))
+            if (!victim.Log().Contains("/CorruptAlarmCleared\"", StringComparison.Ordinal))
                 continue;
             var alarms = await new Maintenance.MaintenanceClient(victim.Channel).AlarmAsync(
                 new AlarmRequest(),
@@ -192,7 +203,7 @@ public sealed class DivergenceTests
             .Kvs.Single()
             .Value.ToStringUtf8();
 
-    static async Task AgreeAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
+    static async Task AssertHashesMatchAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
         var revision = (await cluster[0].StatusAsync(cancellationToken)).Header.Revision;
         var hashes = new HashSet<uint>();
@@ -212,7 +223,7 @@ public sealed class DivergenceTests
         Assert.Single(hashes);
     }
 
-    /// <summary>Watches the member, reads from it and probes it, as fast as it answers.</summary>
+    /// <summary>Continuously watches, reads, writes and probes a member, and records the errors.</summary>
     sealed class Observer : IDisposable
     {
         readonly CancellationTokenSource stopping = new();
@@ -233,7 +244,7 @@ public sealed class DivergenceTests
 
         public ConcurrentBag<string> Probes { get; } = [];
 
-        public string EndOfWatch { get; private set; } = "";
+        public string WatchError { get; private set; } = "";
 
         public async Task StopAsync()
         {
@@ -259,7 +270,10 @@ public sealed class DivergenceTests
             }
         }
 
-        /// <summary>Plain puts take a faster path than all other writes.</summary>
+        /// <summary>
+        /// Sends puts continuously and records their errors. Plain puts are tested separately, because they take a
+        /// faster code path than other writes.
+        /// </summary>
         async Task WriteAsync(MemberProcess member)
         {
             var kv = new KV.KVClient(member.Channel);
@@ -287,7 +301,7 @@ public sealed class DivergenceTests
             }
             catch (RpcException e)
             {
-                EndOfWatch = $"{e.StatusCode}: {e.Status.Detail}";
+                WatchError = $"{e.StatusCode}: {e.Status.Detail}";
             }
         }
 
@@ -295,9 +309,9 @@ public sealed class DivergenceTests
         {
             while (!stopping.IsCancellationRequested)
             {
-                using var answer = await http.GetAsync(new Uri($"{member.ClientUrl}/readyz?verbose"));
-                if (!answer.IsSuccessStatusCode)
-                    Probes.Add(await answer.Content.ReadAsStringAsync());
+                using var response = await http.GetAsync(new Uri($"{member.ClientUrl}/readyz?verbose"));
+                if (!response.IsSuccessStatusCode)
+                    Probes.Add(await response.Content.ReadAsStringAsync());
             }
         }
 

@@ -1,6 +1,6 @@
 namespace EndToEnd.Tests;
 
-/// <summary>Corrupts files in place, also while a member has them open.</summary>
+/// <summary>Corrupts files in place, even while a member has them open.</summary>
 static class FileFaults
 {
     public static void Flip(string path, long offset, int bit = 0)
@@ -18,7 +18,7 @@ static class FileFaults
         RandomAccess.Write(file, new byte[to - from], from);
     }
 
-    /// <summary>The length of the file without the zeros that a log segment is preallocated with.</summary>
+    /// <summary>Returns the length of a file without the trailing zeros of a preallocated WAL segment.</summary>
     public static long UsedBytes(string path)
     {
         using var file = Open(path);

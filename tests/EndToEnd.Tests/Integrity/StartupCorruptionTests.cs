@@ -7,28 +7,30 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A member that finds its files corrupt or missing when it starts.</summary>
+/// <summary>Tests a member that finds corrupt or missing files at startup.</summary>
 public sealed class StartupCorruptionTests
 {
-    static readonly string[] Fast = ["--heartbeat-interval=50", "--election-timeout=500"];
+    static readonly string[] FastElectionFlags = ["--heartbeat-interval=50", "--election-timeout=500"];
 
-    /// <summary>Each one gets the directory "member". The first restarts the log, so that the later ones cannot
-    /// rebuild the state from it.</summary>
+    /// <summary>
+    /// The faults to inject. Each action receives the path of the "member" directory. The first fault resets the WAL,
+    /// so that the member cannot recover from the later faults by replaying the WAL.
+    /// </summary>
     static readonly (string Name, Action<string> Corrupt)[] Faults =
     [
         ("last log record", member => FileFaults.Flip(Segment(member), FileFaults.UsedBytes(Segment(member)) - 1)),
         ("tables", member => Array.ForEach(Files(member, "*.sst"), table => FileFaults.Flip(table, 10))),
         ("pointer to the state", member => FileFaults.Flip(Path.Combine(member, "state", "current"), 10)),
         ("end of the log", member => FileFaults.Zero(Segment(member), 1024, FileFaults.UsedBytes(Segment(member)))),
-        ("everything but the peers file", LoseAllButPeers),
+        ("everything but the peers file", DeleteAllExceptPeersFile),
     ];
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_member_rebuilds_itself_under_its_own_id()
+    public async Task A_corrupt_member_rebuilds_its_data_and_keeps_its_member_ID()
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, Fast);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, FastElectionFlags);
         await using var load = new CheckedLoad(cluster, seed: 1);
         var victim = await cluster.LeaderAsync(Token);
         var id = (await victim.StatusAsync(Token)).Header.MemberId;
@@ -40,7 +42,7 @@ public sealed class StartupCorruptionTests
             corrupt(MemberDirectory(victim));
             var logged = victim.Log().Length;
             victim.Start();
-            await LoggedAsync(victim, "rebuilt this member", logged, name);
+            await WaitForLogAsync(victim, "rebuild completed", logged, name);
             Assert.Empty(Directory.GetDirectories(victim.DataDirectory, "quarantine", SearchOption.AllDirectories));
         }
         await load.VerifyAsync(Token);
@@ -48,9 +50,9 @@ public sealed class StartupCorruptionTests
     }
 
     [Fact]
-    public async Task A_member_that_lost_its_log_does_not_vote_until_the_holder_of_its_writes_is_back()
+    public async Task A_member_that_lost_its_WAL_does_not_vote_until_the_member_that_has_its_writes_returns()
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, Fast);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, FastElectionFlags);
         var (holder, victim, behind) = (cluster[0], cluster[1], cluster[2]);
         await behind.StopAsync();
         await holder.WaitUntilReadyAsync(Token);
@@ -60,24 +62,24 @@ public sealed class StartupCorruptionTests
         victim.Kill();
         FileFaults.Flip(Segment(MemberDirectory(victim)), 1100);
 
-        // Without a healthy member, nothing is changed.
+        // The member must not modify its files while no healthy member is available.
         var before = Contents(victim);
         victim.Start();
-        await LoggedAsync(victim, "looking for a healthy member");
+        await WaitForLogAsync(victim, "/CorruptAtStartup\"");
         victim.Kill();
         Assert.Equal(before, Contents(victim));
 
-        // The recovery survives a crash.
-        var monitoring = $"http://127.0.0.1:{Ports.Take()}";
+        // The member must resume its recovery after a crash.
+        var monitoring = $"http://127.0.0.1:{Ports.Allocate()}";
         behind.Start();
         for (var start = 0; start < 2; start++)
         {
             victim.Kill();
             var logged = victim.Log().Length;
             victim.Start($"--listen-metrics-urls={monitoring}");
-            await LoggedAsync(victim, "waiting for a quorum of intact members", logged);
+            await WaitForLogAsync(victim, "waiting for a quorum of intact members", logged);
         }
-        await LoggedAsync(
+        await WaitForLogAsync(
             behind,
             "is starting a new election",
             behind.Log().LastIndexOf("starting an etcd server", StringComparison.Ordinal)
@@ -92,7 +94,8 @@ public sealed class StartupCorruptionTests
         var metrics = await http.GetStringAsync(new Uri($"{monitoring}/metrics"), Token);
         Assert.Contains("log_recovery_phase 1\n", metrics, StringComparison.Ordinal);
         Assert.True(Directory.Exists(Path.Combine(MemberDirectory(victim), "wal", "quarantine")));
-        // Two election timeouts, in which a vote would have elected the member that lacks the write.
+        // Wait for two election timeouts. If the victim voted during this time, the member that lacks the write would
+        // become the leader.
         await Task.Delay(TimeSpan.FromSeconds(1), Token);
 
         holder.Start();
@@ -104,11 +107,11 @@ public sealed class StartupCorruptionTests
         }
     }
 
-    /// <summary>The operator must not count this member towards a quorum.</summary>
+    /// <summary>The operator must not count this member toward a quorum.</summary>
     [Fact]
-    public async Task A_member_that_cannot_recover_its_log_says_so_in_its_status()
+    public async Task A_member_that_cannot_recover_its_WAL_reports_it_in_its_status()
     {
-        string[] flags = [.. Fast, "--experimental-wait-cluster-ready-timeout=100ms"];
+        string[] flags = [.. FastElectionFlags, "--experimental-wait-cluster-ready-timeout=100ms"];
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token, null, flags);
         var (lost, victim, intact) = (cluster[0], cluster[1], cluster[2]);
         await victim.StopAsync();
@@ -116,7 +119,7 @@ public sealed class StartupCorruptionTests
         Directory.Delete(Path.Combine(MemberDirectory(victim), "wal"), recursive: true);
         var logged = victim.Log().Length;
         victim.Start();
-        await LoggedAsync(victim, "ready to serve client requests", logged);
+        await WaitForLogAsync(victim, "ready to serve client requests", logged);
         using var channel = victim.NewChannel();
         var status = await new Maintenance.MaintenanceClient(channel).StatusAsync(new(), cancellationToken: Token);
         Assert.True(status.IsRecovering);
@@ -124,7 +127,7 @@ public sealed class StartupCorruptionTests
     }
 
     [Fact]
-    public async Task A_sole_member_exits_and_names_the_salvage_command()
+    public async Task A_sole_corrupt_member_exits_and_suggests_the_salvage_command()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
@@ -142,7 +145,7 @@ public sealed class StartupCorruptionTests
         Assert.Equal(before, Contents(member));
     }
 
-    static void LoseAllButPeers(string member)
+    static void DeleteAllExceptPeersFile(string member)
     {
         Directory.Delete(Path.Combine(member, "wal"), recursive: true);
         File.Delete(Path.Combine(member, "identity"));
@@ -162,7 +165,7 @@ public sealed class StartupCorruptionTests
                 .Select(path => (path, Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))))),
         ];
 
-    static async Task LoggedAsync(MemberProcess member, string text, int from = 0, string fault = "")
+    static async Task WaitForLogAsync(MemberProcess member, string text, int from = 0, string fault = "")
     {
         var started = Stopwatch.GetTimestamp();
         while (member.Log().IndexOf(text, from, StringComparison.Ordinal) < 0)

@@ -7,26 +7,29 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The cluster of KUBECONFIG, as a person at a terminal sees it.</summary>
+/// <summary>Runs kubectl against the cluster that KUBECONFIG points to, as a user would.</summary>
 static class Kubectl
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static Task<ShellResult> TryAsync(params string[] arguments) =>
-        Shell.RunAsync("kubectl", arguments, null, TimeSpan.FromMinutes(2), cancellationToken: Stop);
+        Shell.RunAsync("kubectl", arguments, null, TimeSpan.FromMinutes(2), cancellationToken: Cancellation);
 
-    /// <summary>What it printed.</summary>
-    /// <exception cref="InvalidOperationException">It failed; the message holds the command and what it
-    /// said.</exception>
+    /// <summary>Runs kubectl and returns its standard output.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The command failed. The message contains the command and its output.
+    /// </exception>
     public static async Task<string> RunAsync(params string[] arguments) =>
         (await TryAsync(arguments)).Succeeded().Output;
 
-    public static async Task<JsonElement> GetAsync(params string[] what) =>
-        JsonDocument.Parse(await RunAsync(["get", "-o", "json", .. what])).RootElement;
+    public static async Task<JsonElement> GetAsync(params string[] arguments) =>
+        JsonDocument.Parse(await RunAsync(["get", "-o", "json", .. arguments])).RootElement;
 
-    /// <summary>An object of the operator's API. Whoever waits asks for it four times a second, and each start of
-    /// kubectl takes a tenth of a second of processor time from what is waited for.</summary>
-    /// <exception cref="InvalidOperationException">The API server said no, or nothing.</exception>
+    /// <summary>
+    /// Reads one of the operator's custom resources directly from the API server. Tests poll four times per second, and
+    /// each start of kubectl would use 0.1 s of CPU time that the system under test needs.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The API server returned an error or did not respond.</exception>
     public static async Task<JsonElement> ReadAsync(string plural, string name, string @namespace = "default")
     {
         try
@@ -38,7 +41,7 @@ static class Kubectl
                     @namespace,
                     plural,
                     name,
-                    Stop
+                    Cancellation
                 );
         }
         catch (Exception failure) when (failure is HttpOperationException or HttpRequestException)
@@ -53,31 +56,30 @@ static class Kubectl
 
     public static async Task ApplyAsync(string yaml) => (await FileAsync("apply", yaml)).Succeeded();
 
-    /// <summary>Looks four times a second. An API server that does not answer at once is one more thing to wait
-    /// for.</summary>
-    /// <param name="lacking">What is still missing; null when nothing is.</param>
-    public static async Task UntilAsync(Func<Task<string?>> lacking, TimeSpan within)
+    /// <summary>Polls a condition four times per second. API server errors and timeouts are retried.</summary>
+    /// <param name="check">Returns <c>null</c> if the condition is met, and otherwise a failure message.</param>
+    public static async Task UntilAsync(Func<Task<string?>> check, TimeSpan within)
     {
         var waited = Stopwatch.StartNew();
-        while (await LackingAsync() is { } lack)
+        while (await CheckAsync() is { } failureMessage)
         {
-            Assert.True(waited.Elapsed < within, lack);
-            await Task.Delay(TimeSpan.FromMilliseconds(250), Stop);
+            Assert.True(waited.Elapsed < within, failureMessage);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Cancellation);
         }
 
-        async Task<string?> LackingAsync()
+        async Task<string?> CheckAsync()
         {
             try
             {
-                return await lacking();
+                return await check();
             }
-            catch (Exception unanswered) when (unanswered is TimeoutException or InvalidOperationException)
+            catch (Exception pending) when (pending is TimeoutException or InvalidOperationException)
             {
-                return unanswered.Message;
+                return pending.Message;
             }
         }
     }
 
     public static Task<ShellResult> FileAsync(string verb, string yaml) =>
-        Shell.RunAsync("kubectl", [verb, "-f", "-"], null, TimeSpan.FromMinutes(1), yaml, Stop);
+        Shell.RunAsync("kubectl", [verb, "-f", "-"], null, TimeSpan.FromMinutes(1), yaml, Cancellation);
 }

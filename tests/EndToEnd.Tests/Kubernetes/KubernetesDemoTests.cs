@@ -6,16 +6,16 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// The main job on a real Kubernetes (issue: `make demo`), and what is left running by it: seen by kubectl, and scraped
-/// by a real Prometheus.
+/// Checks the output of <c>make demo</c> on a real Kubernetes cluster, and inspects the resulting installation with
+/// kubectl and a real Prometheus.
 /// </summary>
 [Collection<KubernetesInstallation>]
 public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper output)
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void The_demo_writes_and_reads_a_key_through_the_service_and_heals_a_deleted_pod()
+    public void The_demo_writes_and_reads_a_key_and_recovers_from_a_deleted_pod()
     {
         demo.RequireKubernetes();
         Assert.Contains("hello from StoreCluster", demo.Output, StringComparison.Ordinal);
@@ -24,20 +24,20 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
     }
 
     [Fact]
-    public void The_sample_is_ready_90_seconds_after_it_is_applied()
+    public void The_sample_is_ready_within_90_seconds_after_it_is_applied()
     {
         demo.RequireKubernetes();
-        const string before = "  Ready ";
-        var said = Assert.Single(demo.Output.Split('\n'), line =>
-            line.StartsWith(before, StringComparison.Ordinal)
+        const string prefix = "  Ready ";
+        var readyLine = Assert.Single(demo.Output.Split('\n'), line =>
+            line.StartsWith(prefix, StringComparison.Ordinal)
             && line.EndsWith(" s after kubectl apply", StringComparison.Ordinal)
         );
-        output.WriteLine(said.Trim());
-        Assert.InRange(int.Parse(said[before.Length..].Split(' ')[0], CultureInfo.InvariantCulture), 1, 89);
+        output.WriteLine(readyLine.Trim());
+        Assert.InRange(int.Parse(readyLine[prefix.Length..].Split(' ')[0], CultureInfo.InvariantCulture), 1, 89);
     }
 
     [Fact]
-    public async Task The_status_tells_three_ready_members_and_one_leader()
+    public async Task The_status_reports_three_ready_members_and_one_leader()
     {
         demo.RequireKubernetes();
         var cluster = await Kubectl.GetAsync("-f", "crds/examples/storecluster.yaml");
@@ -60,16 +60,20 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
     public async Task Prometheus_scrapes_the_operator_and_every_member()
     {
         demo.RequirePodAddresses();
-        await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Stop);
-        await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Stop);
-        await prometheus.UntilAsync("count(up{job=\"store-operator\"} == 1) >= bool 1", 1, Stop);
-        await prometheus.UntilAsync("sum(etcd_server_has_leader{job=~\"etcd/.*\"})", 3, Stop);
-        await prometheus.UntilAsync("sum(etcd_server_is_leader{job=~\"etcd/.*\"})", 1, Stop);
-        await prometheus.UntilAsync("max(storeoperator_cluster_condition{type=\"Ready\",status=\"True\"})", 1, Stop);
+        await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Cancellation);
+        await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Cancellation);
+        await prometheus.UntilAsync("count(up{job=\"store-operator\"} == 1) >= bool 1", 1, Cancellation);
+        await prometheus.UntilAsync("sum(etcd_server_has_leader{job=~\"etcd/.*\"})", 3, Cancellation);
+        await prometheus.UntilAsync("sum(etcd_server_is_leader{job=~\"etcd/.*\"})", 1, Cancellation);
+        await prometheus.UntilAsync(
+            "max(storeoperator_cluster_condition{type=\"Ready\",status=\"True\"})",
+            1,
+            Cancellation
+        );
     }
 
     [Fact]
-    public async Task Prometheus_has_nothing_against_the_operators_metrics()
+    public async Task The_operator_metrics_pass_the_promtool_checks()
     {
         demo.RequireKubernetes();
         var pods = (await Kubectl.GetAsync("pods", "-n", "store-system"))
@@ -89,28 +93,28 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
     }
 
     [Fact]
-    public async Task Every_expression_of_the_dashboards_has_data()
+    public async Task Every_dashboard_query_returns_data()
     {
         demo.RequirePodAddresses();
-        await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Stop);
-        await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Stop);
+        await using var prometheus = await Prometheus.StartAsync(await Kubectl.GetAsync("pods", "-A"), Cancellation);
+        await prometheus.UntilAsync("count(up{job=~\"etcd/.*\"} == 1)", 3, Cancellation);
         var panels =
             from file in Directory.GetFiles(
                 Path.Combine(Binaries.RepositoryRoot, "charts/store-operator/monitoring/dashboards"),
                 "*.json"
             )
-            // The demo has no backups; those of theirs are asked in Store.Agent.Tests.
+            // The demo has no backups. Store.Agent.Tests covers the queries of the backup dashboard.
             where Path.GetFileName(file) != "backups.json"
             let dashboard = JsonDocument.Parse(File.ReadAllText(file)).RootElement
             from panel in dashboard.GetProperty("panels").EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()
-            select WithAllChosen(dashboard, target.GetProperty("expr").GetString()!);
+            select ExpandVariables(dashboard, target.GetProperty("expr").GetString()!);
         foreach (var expression in panels.ToList())
-            await prometheus.UntilAnyAsync(expression, Stop);
+            await prometheus.UntilAnyAsync(expression, Cancellation);
     }
 
     [Fact]
-    public async Task An_invalid_StoreCluster_is_refused_by_the_schema()
+    public async Task An_invalid_StoreCluster_is_rejected_by_the_schema()
     {
         demo.RequireKubernetes();
         var applied = await Kubectl.FileAsync(
@@ -126,21 +130,21 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
         Assert.Contains("spec.replicas", applied.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>As Grafana would send it.</summary>
-    static string WithAllChosen(JsonElement dashboard, string expression)
+    /// <summary>Returns the query that Grafana sends when "All" is selected for every variable.</summary>
+    static string ExpandVariables(JsonElement dashboard, string expression)
     {
-        var asked = expression.Replace("$__rate_interval", "10s", StringComparison.Ordinal);
+        var query = expression.Replace("$__rate_interval", "10s", StringComparison.Ordinal);
         foreach (var variable in dashboard.GetProperty("templating").GetProperty("list").EnumerateArray())
         {
             if (variable.TryGetProperty("allValue", out var all))
-                asked = asked.Replace(
+                query = query.Replace(
                     $"${variable.GetProperty("name").GetString()}",
                     all.GetString(),
                     StringComparison.Ordinal
                 );
         }
 
-        return asked;
+        return query;
     }
 
     static string? Condition(JsonElement status, string type) =>

@@ -3,24 +3,26 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The tests that share one installation of the operator on one Kubernetes.</summary>
+/// <summary>The collection of tests that share one operator installation on one Kubernetes cluster.</summary>
 [CollectionDefinition]
 public sealed class KubernetesInstallation : ICollectionFixture<KubernetesDemo>;
 
-/// <summary>Runs `make demo` once, and `make demo-down` at the end. Where DEMO_LOG names what a `make demo` has said,
-/// its installation is used and stays.</summary>
+/// <summary>
+/// Runs <c>make demo</c> once before the tests and <c>make demo-down</c> after them. If DEMO_LOG points to the output
+/// of an earlier <c>make demo</c>, the tests use that installation and leave it running.
+/// </summary>
 public sealed class KubernetesDemo : IAsyncLifetime
 {
     readonly string? log = Environment.GetEnvironmentVariable("DEMO_LOG");
-    readonly IKubernetes? kubernetes = KubernetesChoice.Of(
-        Environment.GetEnvironmentVariable(KubernetesChoice.Variable),
+    readonly IKubernetes? kubernetes = KubernetesSelector.Of(
+        Environment.GetEnvironmentVariable(KubernetesSelector.Variable),
         Environment.GetEnvironmentVariable("KUBECONFIG")
     );
 
     public bool HasKubernetes => kubernetes is not null;
 
-    /// <summary>Whether this process reaches pods by their addresses.</summary>
-    public bool ReachesPods => kubernetes?.ReachesPods == true;
+    /// <summary>Whether this process can reach pods by IP address.</summary>
+    public bool CanReachPods => kubernetes?.CanReachPods == true;
 
     public string Output { get; private set; } = "";
 
@@ -32,11 +34,12 @@ public sealed class KubernetesDemo : IAsyncLifetime
         {
             Output = await File.ReadAllTextAsync(log);
             if (!Output.Contains("Left running", StringComparison.Ordinal))
-                throw new InvalidOperationException($"make demo has failed:\n{Output}");
+                throw new InvalidOperationException($"make demo failed:\n{Output}");
             return;
         }
         await kubernetes.StartAsync(CancellationToken.None);
-        // A run that was killed leaves its StoreCluster, which is Ready before it is applied.
+        // A killed test run leaves its StoreCluster behind. Remove it, because it would already be Ready when the demo
+        // applies the manifest.
         await RemoveAsync();
         var run = await Shell.RunAsync("make", ["demo"], null, TimeSpan.FromMinutes(25));
         Output = run.Succeeded().Output;
@@ -45,20 +48,20 @@ public sealed class KubernetesDemo : IAsyncLifetime
     public void RequireKubernetes() =>
         Assert.SkipUnless(
             HasKubernetes,
-            "needs a Kubernetes: set KUBECONFIG (and LOAD_IMAGE for clusters that are not kind, k3d or"
-                + " minikube), or E2E_CLUSTER=k3s where Docker is"
+            "requires a Kubernetes cluster; set KUBECONFIG (and LOAD_IMAGE unless the cluster is kind, k3d or"
+                + " minikube), or set E2E_CLUSTER=k3s if Docker is available"
         );
 
     public void RequirePodAddresses()
     {
         RequireKubernetes();
         Assert.SkipUnless(
-            ReachesPods,
-            "needs pods that this process reaches by their addresses, which those of a K3s in Docker are not"
+            CanReachPods,
+            "requires pod IP addresses that are reachable from this process, which K3s in Docker does not provide"
         );
     }
 
-    /// <summary>Where this process reaches the StoreCluster's client Service.</summary>
+    /// <summary>Returns the endpoint at which this process can reach the client Service of a StoreCluster.</summary>
     internal async Task<ClientEndpoint> ClientEndpointAsync(string name)
     {
         RequireKubernetes();

@@ -3,22 +3,24 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>The smoke test on the oldest supported Kubernetes, with the images that `make demo` built.</summary>
+/// <summary>
+/// Runs a smoke test on the oldest supported Kubernetes version, with the images that <c>make demo</c> built.
+/// </summary>
 [Collection<KubernetesInstallation>]
 public sealed class KubernetesOldestVersionTests(KubernetesDemo demo)
 {
-    static readonly OwnKubernetes Oldest = new("/run/kube-oldest", "7743", "10.89", version: "1.29.4");
+    static readonly DedicatedKubernetes OldestKubernetes = new("/run/kube-oldest", "7743", "10.89", version: "1.29.4");
 
-    static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
+    static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(6);
 
     [Fact]
     public async Task The_chart_installs_and_an_empty_spec_serves_a_key_over_mTLS()
     {
         demo.RequireKubernetes();
-        OwnKubernetes.Require();
+        DedicatedKubernetes.Require();
         try
         {
-            (await Oldest.RunAsync("up", Limit, "--nodes", "1")).Succeeded();
+            (await OldestKubernetes.RunAsync("up", WaitTimeout, "--nodes", "1")).Succeeded();
             Assert.Contains("Server Version: v1.29.", await RunAsync("kubectl version"), StringComparison.Ordinal);
             await RunAsync("$LOAD_IMAGE out/images/store.tar out/images/operator.tar");
             await RunAsync(
@@ -42,10 +44,10 @@ public sealed class KubernetesOldestVersionTests(KubernetesDemo demo)
         }
         finally
         {
-            await Oldest.RunAsync("down", Limit);
+            await OldestKubernetes.RunAsync("down", WaitTimeout);
         }
     }
 
     static async Task<string> RunAsync(string line, string? input = null) =>
-        (await Oldest.ShellAsync(line, Limit, input)).Succeeded().Output;
+        (await OldestKubernetes.ShellAsync(line, WaitTimeout, input)).Succeeded().Output;
 }

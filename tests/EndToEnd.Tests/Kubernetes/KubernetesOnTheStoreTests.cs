@@ -4,22 +4,24 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// A whole Kubernetes keeps its state in three members of the store: API server, controllers, scheduler and a node that
-/// runs pods. Its own self-test passes while the store's leader is killed under it, more than once.
+/// Runs a complete Kubernetes cluster (API server, controllers, scheduler and a node that runs pods) on a three-member
+/// store. The cluster's self-test must pass while the store's leader is killed repeatedly.
 /// </summary>
 public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
 {
-    static readonly OwnKubernetes Own = new("/run/kube-on-store", "7443", "10.86");
+    static readonly DedicatedKubernetes Dedicated = new("/run/kube-on-store", "7443", "10.86");
 
-    /// <summary>Enough: Kubernetes' controllers wait twice as long after each watch that they lose, up to half a
-    /// minute, and with more kills the test would be of their patience.</summary>
-    const int KillsMax = 3;
+    /// <summary>
+    /// The maximum number of times that the leader is killed. Kubernetes controllers double their backoff after each
+    /// lost watch, up to 30 seconds. With more kills, the test would mostly measure that backoff.
+    /// </summary>
+    const int MaxKills = 3;
 
     [Fact]
-    public async Task A_kubernetes_on_three_members_passes_its_self_test_while_the_leader_is_killed()
+    public async Task Kubernetes_on_three_members_passes_its_self_test_while_the_leader_is_killed()
     {
         var stop = TestContext.Current.CancellationToken;
-        OwnKubernetes.Require();
+        DedicatedKubernetes.Require();
         await using var store = await LoopbackCluster.StartAsync(Product.Store, 3, stop);
         try
         {
@@ -27,7 +29,7 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
             (await KubeAsync("up", TimeSpan.FromMinutes(6), "--nodes", "1", "--etcd-servers", endpoints)).Succeeded();
             var selfTest = KubeAsync("selftest", TimeSpan.FromMinutes(12));
             var kills = 0;
-            while (!selfTest.IsCompleted && kills < KillsMax)
+            while (!selfTest.IsCompleted && kills < MaxKills)
             {
                 var leader = await store.LeaderAsync(stop);
                 leader.Kill();
@@ -41,9 +43,9 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
             output.WriteLine($"the leader was killed {kills} times\n{result.Output}");
             if (result.ExitCode != 0)
                 Assert.Fail(
-                    $"the self-test failed, the leader having been killed {kills} times:\n{result}\n{store.Logs()}"
+                    $"the self-test failed after the leader was killed {kills} times:\n{result}\n{store.Logs()}"
                 );
-            Assert.True(kills >= 2, $"the leader was killed {kills} times only");
+            Assert.True(kills >= 2, $"the leader was killed only {kills} times");
         }
         finally
         {
@@ -51,6 +53,6 @@ public sealed class KubernetesOnTheStoreTests(ITestOutputHelper output)
         }
 
         Task<ShellResult> KubeAsync(string script, TimeSpan limit, params string[] arguments) =>
-            Own.RunAsync(script, limit, arguments);
+            Dedicated.RunAsync(script, limit, arguments);
     }
 }

@@ -6,11 +6,13 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Somebody deletes a namespace, and the definition of its custom resources, from a Kubernetes on the store.
-/// `store restore | kubectl apply` brings both back, and the application runs again.</summary>
+/// <summary>
+/// Deletes a namespace from a Kubernetes cluster that runs on the store, together with the CRD of the custom resources
+/// in that namespace. <c>store restore | kubectl apply</c> must restore both, so that the application runs again.
+/// </summary>
 public sealed class KubernetesUndoTests(ITestOutputHelper output)
 {
-    static readonly OwnKubernetes Own = new("/run/kube-undo", "7643", "10.88");
+    static readonly DedicatedKubernetes Dedicated = new("/run/kube-undo", "7643", "10.88");
 
     const string Application = """
         apiVersion: v1
@@ -59,14 +61,17 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
                 - {name: bank, secret: {secretName: bank} }
         """;
 
-    const string Offer = """
+    const string OfferManifest = """
         apiVersion: shop.example/v1
         kind: Offer
         metadata: {name: monday, namespace: shop}
         spec: {apple: 2}
         """;
 
-    /// <summary>Kinds that some supported Kubernetes stores in a version that it does not serve.</summary>
+    /// <summary>
+    /// Manifests of cluster-scoped resources. For each of these kinds, at least one supported Kubernetes release stores
+    /// objects in an API version that its API server does not serve.
+    /// </summary>
     const string ClusterScoped = """
         apiVersion: apiextensions.k8s.io/v1
         kind: CustomResourceDefinition
@@ -109,15 +114,15 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         spec: {selectors: [{cel: {expression: "device.driver == 'gpu.example'"} }]}
         """;
 
-    static readonly TimeSpan Soon = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_deleted_namespace_works_again_from_history_and_from_backups()
+    public async Task A_deleted_namespace_is_restored_from_the_history_and_from_backups()
     {
-        OwnKubernetes.Require();
-        await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, Stop);
+        DedicatedKubernetes.Require();
+        await using var store = await LoopbackCluster.StartAsync(Product.Store, 1, Cancellation);
         try
         {
             (await KubeAsync("up", "--nodes", "1", "--etcd-servers", store[0].ClientUrl)).Succeeded();
@@ -125,15 +130,15 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
             using var agent = StartAgent(store, out var status);
             try
             {
-                await ComesBackAsync(store[0], "history");
-                // The operator of etcd compacts, as a Kubernetes API server does every five minutes.
-                await ComesBackAsync(store[0], "backups", revision => CompactAsync(store[0], status, revision));
+                await DeleteAndRestoreAsync(store[0], "history");
+                // Compact the history, as a Kubernetes API server does every five minutes.
+                await DeleteAndRestoreAsync(store[0], "backups", revision => CompactAsync(store[0], status, revision));
             }
             finally
             {
                 agent.Kill(entireProcessTree: true);
             }
-            await ClusterScopedObjectsComeBackAsync(store[0]);
+            await DeleteAndRestoreClusterScopedAsync(store[0]);
         }
         finally
         {
@@ -141,7 +146,7 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>With the one image that every node has.</summary>
+    /// <summary>Installs the application with the pause image, which is the only image that every node has.</summary>
     static async Task InstallAsync()
     {
         var images = await KubeAsync("in-node", "node-1", "ctr", "-n", "k8s.io", "images", "ls", "-q");
@@ -150,30 +155,33 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
             .Output.Split('\n')
             .First(name => name.Contains("pause", StringComparison.Ordinal));
         await ShellAsync("kubectl apply -f -", Application.Replace("IMAGE", pause, StringComparison.Ordinal));
-        await UntilAsync("kubectl apply -f -", Offer);
-        await WorksAsync();
+        await UntilAsync("kubectl apply -f -", OfferManifest);
+        await AssertApplicationRunsAsync();
     }
 
-    /// <param name="meanwhile">Is given the revision before the deletion.</param>
-    async Task ComesBackAsync(MemberProcess member, string source, Func<long, Task>? meanwhile = null)
+    /// <summary>Deletes and restores the application.</summary>
+    /// <param name="beforeRestore">
+    /// Runs between the deletion and the restore, and receives the revision before the deletion.
+    /// </param>
+    async Task DeleteAndRestoreAsync(MemberProcess member, string source, Func<long, Task>? beforeRestore = null)
     {
         var before = await RevisionAsync(member);
         await ShellAsync("kubectl delete namespace shop && kubectl delete crd offers.shop.example");
-        if (meanwhile is not null)
-            await meanwhile(before);
+        if (beforeRestore is not null)
+            await beforeRestore(before);
 
         var clock = Stopwatch.StartNew();
         var restore = string.Create(
             CultureInfo.InvariantCulture,
             $"{Binaries.Store} restore /registry/ --to {before} --namespace shop --endpoints {member.ClientUrl}"
         );
-        // A custom resource can be applied once its definition is in force: the last line of the first time says so.
+        // The first attempt may fail, because a custom resource can be applied only after its CRD is established.
         await UntilAsync($"set -o pipefail; {restore} | kubectl apply -f -");
-        await WorksAsync();
-        output.WriteLine($"from {source}: it works {clock.Elapsed.TotalSeconds:0} s after the command");
+        await AssertApplicationRunsAsync();
+        output.WriteLine($"restore from {source}: the application was running after {clock.Elapsed.TotalSeconds:0} s");
     }
 
-    static async Task ClusterScopedObjectsComeBackAsync(MemberProcess member)
+    static async Task DeleteAndRestoreClusterScopedAsync(MemberProcess member)
     {
         const string Content = "jsonpath='{.items[*].spec}{.items[*].parameters}'";
         await ShellAsync("kubectl apply -f -", ClusterScoped);
@@ -188,7 +196,7 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         Assert.Equal(original, await ShellAsync($"kubectl get -f - -o {Content}", ClusterScoped));
     }
 
-    static async Task WorksAsync()
+    static async Task AssertApplicationRunsAsync()
     {
         await UntilAsync("kubectl -n shop rollout status deployment/web --timeout=10s");
         const string Read =
@@ -206,13 +214,13 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
         await Kubectl.UntilAsync(
             async () =>
                 JsonDocument
-                    .Parse(await http.GetStringAsync(agent, Stop))
+                    .Parse(await http.GetStringAsync(agent, Cancellation))
                     .RootElement.GetProperty("recoverableRevision")
                     is var recoverable
                 && recoverable.GetInt64() < before
-                    ? $"revision {before} is not backed up, only {recoverable}"
+                    ? $"revision {before} is not backed up; the recoverable revision is {recoverable}"
                     : null,
-            Soon
+            WaitTimeout
         );
         var now = await RevisionAsync(member);
         string[] compaction = ["compaction", "--physical", now.ToString(CultureInfo.InvariantCulture)];
@@ -221,9 +229,12 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
 
     static Process StartAgent(LoopbackCluster store, out Uri status)
     {
-        var url = $"http://127.0.0.1:{Ports.Take()}";
+        var url = $"http://127.0.0.1:{Ports.Allocate()}";
         status = new Uri(url + "/status");
-        var (location, scratch) = (Path.Combine(store.Folder, "backups"), Path.Combine(store.Folder, "scratch"));
+        var (location, scratch) = (
+            Path.Combine(store.DirectoryPath, "backups"),
+            Path.Combine(store.DirectoryPath, "scratch")
+        );
         Directory.CreateDirectory(location);
         var agent = $"exec {Binaries.Store} agent --endpoint {store[0].ClientUrl} --location {location}";
         return Shell.Start(
@@ -240,14 +251,14 @@ public sealed class KubernetesUndoTests(ITestOutputHelper output)
     static Task UntilAsync(string line, string? input = null) =>
         Kubectl.UntilAsync(
             async () => await RunAsync(line, input) is { ExitCode: not 0 } failed ? failed.ToString() : null,
-            Soon
+            WaitTimeout
         );
 
     static async Task<string> ShellAsync(string line, string? input = null) =>
         (await RunAsync(line, input)).Succeeded().Output;
 
-    static Task<ShellResult> RunAsync(string line, string? input) => Own.ShellAsync(line, Soon, input);
+    static Task<ShellResult> RunAsync(string line, string? input) => Dedicated.ShellAsync(line, WaitTimeout, input);
 
     static Task<ShellResult> KubeAsync(string script, params string[] arguments) =>
-        Own.RunAsync(script, TimeSpan.FromMinutes(6), arguments);
+        Dedicated.RunAsync(script, TimeSpan.FromMinutes(6), arguments);
 }

@@ -6,18 +6,18 @@ using LocalCluster;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Debian's Prometheus, scraping the pods that say `prometheus.io/scrape: "true"` at the port and path that they name.
-/// Debian builds it without the discovery of Kubernetes, so what is found by these annotations is written into its
-/// configuration here.
+/// Runs Debian's Prometheus to scrape the pods that are annotated with <c>prometheus.io/scrape: "true"</c>, at the port
+/// and path in their annotations. Debian's build has no Kubernetes service discovery, so this class generates a static
+/// configuration from the annotations.
 /// </summary>
 sealed class Prometheus : IAsyncDisposable
 {
     readonly Process process;
-    readonly string folder;
+    readonly string directory;
     readonly HttpClient http;
 
-    Prometheus(Process process, string folder, HttpClient http) =>
-        (this.process, this.folder, this.http) = (process, folder, http);
+    Prometheus(Process process, string directory, HttpClient http) =>
+        (this.process, this.directory, this.http) = (process, directory, http);
 
     public static Task<Prometheus> StartAsync(
         JsonElement pods,
@@ -30,58 +30,59 @@ sealed class Prometheus : IAsyncDisposable
             rules
         );
 
-    /// <param name="scrapes">As its configuration has them.</param>
-    /// <param name="rules">The text of a file of rules; null for none.</param>
+    /// <summary>Starts Prometheus.</summary>
+    /// <param name="scrapes">The entries of <c>scrape_configs</c>.</param>
+    /// <param name="rules">The content of a rule file, or <c>null</c> for no rules.</param>
     public static async Task<Prometheus> StartAsync(
         IEnumerable<object> scrapes,
         CancellationToken cancellationToken,
         string? rules = null
     )
     {
-        var folder = Directory.CreateTempSubdirectory("prometheus-").FullName;
-        var configuration = Path.Combine(folder, "prometheus.yaml");
+        var directory = Directory.CreateTempSubdirectory("prometheus-").FullName;
+        var configuration = Path.Combine(directory, "prometheus.yaml");
         await File.WriteAllTextAsync(configuration, Configuration(scrapes), cancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "rules.yaml"), rules ?? "groups: []", cancellationToken);
-        var port = Ports.Take();
+        await File.WriteAllTextAsync(Path.Combine(directory, "rules.yaml"), rules ?? "groups: []", cancellationToken);
+        var port = Ports.Allocate();
         var start = new ProcessStartInfo(
             "prometheus",
             [
                 $"--config.file={configuration}",
-                $"--storage.tsdb.path={folder}/data",
+                $"--storage.tsdb.path={directory}/data",
                 $"--web.listen-address=127.0.0.1:{port}",
                 "--log.level=error",
             ]
         );
-        return new(Shell.Start(start), folder, new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}/") });
+        return new(Shell.Start(start), directory, new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}/") });
     }
 
-    /// <summary>Asks until the expression's one value is the wanted one.</summary>
+    /// <summary>Polls until the expression returns exactly one sample with the expected value.</summary>
     public async Task UntilAsync(string expression, double wanted, CancellationToken cancellationToken)
     {
         var deadline = DateTime.UtcNow.AddSeconds(180);
-        var answer = "";
+        var response = "";
         while (DateTime.UtcNow < deadline)
         {
             try
             {
-                answer = await http.GetStringAsync(
+                response = await http.GetStringAsync(
                     $"api/v1/query?query={Uri.EscapeDataString(expression)}",
                     cancellationToken
                 );
-                var result = JsonDocument.Parse(answer).RootElement.GetProperty("data").GetProperty("result");
+                var result = JsonDocument.Parse(response).RootElement.GetProperty("data").GetProperty("result");
                 if (result.GetArrayLength() == 1 && Value(result[0]) == wanted)
                     return;
             }
-            catch (HttpRequestException refused)
+            catch (HttpRequestException failure)
             {
-                answer = refused.Message;
+                response = failure.Message;
             }
             await Task.Delay(200, cancellationToken);
         }
-        throw new TimeoutException($"{expression} did not become {wanted}; the last answer was {answer}");
+        throw new TimeoutException($"{expression} did not become {wanted}; the last response was {response}");
     }
 
-    /// <summary>Asks until the expression has a value, whatever it is.</summary>
+    /// <summary>Polls until the expression returns any sample.</summary>
     public async Task UntilAnyAsync(string expression, CancellationToken cancellationToken)
     {
         for (
@@ -90,23 +91,23 @@ sealed class Prometheus : IAsyncDisposable
             await Task.Delay(200, cancellationToken)
         )
         {
-            var answer = await http.GetAsync(
+            var response = await http.GetAsync(
                 $"api/v1/query?query={Uri.EscapeDataString(expression)}",
                 cancellationToken
             );
-            var text = await answer.Content.ReadAsStringAsync(cancellationToken);
-            if (!answer.IsSuccessStatusCode)
+            var text = await response.Content.ReadAsStringAsync(cancellationToken);
+            if (!response.IsSuccessStatusCode)
                 throw new InvalidOperationException($"{expression}: {text}");
             if (JsonDocument.Parse(text).RootElement.GetProperty("data").GetProperty("result").GetArrayLength() > 0)
                 return;
         }
-        throw new TimeoutException($"{expression} has no value");
+        throw new TimeoutException($"{expression} returned no data");
     }
 
     static double Value(JsonElement sample) =>
         double.Parse(sample.GetProperty("value")[1].GetString()!, CultureInfo.InvariantCulture);
 
-    /// <summary>JSON is YAML.</summary>
+    /// <summary>Returns the configuration as JSON, which is valid YAML.</summary>
     static string Configuration(IEnumerable<object> scrapes) =>
         JsonSerializer.Serialize(
             new Dictionary<string, object>(StringComparer.Ordinal)
@@ -139,7 +140,9 @@ sealed class Prometheus : IAsyncDisposable
         };
     }
 
-    /// <summary>As the chart's PodMonitor has it for members, one job a cluster.</summary>
+    /// <summary>
+    /// Returns the name of the scrape job. As with the chart's PodMonitor, all members of a cluster share one job.
+    /// </summary>
     static string Job(JsonElement metadata)
     {
         var labels = metadata.GetProperty("labels");
@@ -160,6 +163,6 @@ sealed class Prometheus : IAsyncDisposable
         await process.WaitForExitAsync();
         process.Dispose();
         http.Dispose();
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 }

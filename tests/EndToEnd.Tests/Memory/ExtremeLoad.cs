@@ -3,11 +3,13 @@ using Store.Protocol.Etcdserverpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Valid requests at their extremes of size and rate. Each pattern runs until its client ends.</summary>
+/// <summary>
+/// Generates valid requests that are extremely large or frequent. Each load pattern runs until its client is canceled.
+/// </summary>
 /// <param name="revision">Returns a recent revision of the cluster.</param>
 sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision)
 {
-    const int ValueBytesMax = 1_500_000;
+    const int MaxValueBytes = 1_500_000;
     const int LargeKeys = 32;
     const long Leases = 1_000_000;
 
@@ -20,7 +22,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
     public static IReadOnlyList<(string Name, Func<ExtremeLoad, Task> Run)> Patterns { get; } =
     [
         ("large overwrites", load => load.OverwriteAsync()),
-        ("rejected writes", load => load.RejectedAsync()),
+        ("rejected writes", load => load.RejectedPutsAsync()),
         ("small puts", load => load.SmallPutsAsync()),
         ("tiny keys", load => load.TinyKeysAsync()),
         ("long keys", load => load.LongKeysAsync()),
@@ -38,7 +40,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
 
     Task OverwriteAsync()
     {
-        var (value, previous) = (Bytes(OneOf(60_000, 200_000, 1_000_000, ValueBytesMax)), OneOf(false, true));
+        var (value, previous) = (Bytes(OneOf(60_000, 200_000, 1_000_000, MaxValueBytes)), OneOf(false, true));
         return client.RepeatAsync(OneOf(1, 16, 200), n => client.CallAsync(
                 "KV/Put",
                 new PutRequest
@@ -50,12 +52,12 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
             ));
     }
 
-    Task RejectedAsync()
+    Task RejectedPutsAsync()
     {
         var put = new PutRequest
         {
             Key = Large(0),
-            Value = Bytes(OneOf(60_000, ValueBytesMax)),
+            Value = Bytes(OneOf(60_000, MaxValueBytes)),
             Lease = -1,
         };
         return client.RepeatAsync(OneOf(16, 200), _ => client.CallAsync("KV/Put", put));
@@ -79,7 +81,10 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
         );
     }
 
-    /// <summary>Many leases, and a few with many keys. They expire during later patterns.</summary>
+    /// <summary>
+    /// Creates either many leases or a few leases with many keys. The leases expire while later load patterns are
+    /// running.
+    /// </summary>
     Task LeasesAsync()
     {
         var (seconds, withKeys) = (OneOf(2, 20), OneOf(false, true));
@@ -149,7 +154,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
             new() { Key = Large(random.Next()) },
         ];
 
-    /// <summary>Thousands of parts in a few kilobytes.</summary>
+    /// <summary>Sends transactions that pack thousands of operations into a few kilobytes.</summary>
     Task WideTransactionsAsync()
     {
         var inner = new TxnRequest { Compare = { Enumerable.Repeat(new Compare { Key = Prefix }, 60) } };
@@ -159,7 +164,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
         return client.RepeatAsync(OneOf(8, 500), _ => client.CallAsync("KV/Txn", txn));
     }
 
-    /// <summary>Short requests that read or rewrite large values.</summary>
+    /// <summary>Sends small requests that read or rewrite large values.</summary>
     Task CopyingTransactionsAsync() => client.RepeatAsync(OneOf(4, 200), n =>
         {
             var operations = Enumerable
@@ -184,7 +189,10 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
         );
     }
 
-    /// <summary>Deletes all keys at once if it may, else in sixteen parts, and compacts.</summary>
+    /// <summary>
+    /// Deletes all keys and compacts. In case the single large delete is rejected, the keys are also deleted in sixteen
+    /// smaller ranges.
+    /// </summary>
     Task CleanupAsync() => client.RepeatAsync(1, async n =>
         {
             var all = new DeleteRangeRequest
@@ -240,7 +248,7 @@ sealed class ExtremeLoad(GreedyClient client, Random random, Func<long> revision
 
     static byte[] RandomBytes()
     {
-        var bytes = new byte[ValueBytesMax];
+        var bytes = new byte[MaxValueBytes];
         new Random(1).NextBytes(bytes);
         return bytes;
     }

@@ -12,23 +12,23 @@ namespace EndToEnd.Tests;
 /// responses without parsing them and tolerates every error.</summary>
 sealed class GreedyClient : IDisposable
 {
-    /// <summary>After an error, so that rejected requests do not take all of the CPU from the members.</summary>
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    /// <summary>The delay after an error, which keeps rejected requests from starving the members of CPU.</summary>
+    static readonly TimeSpan ErrorDelay = TimeSpan.FromMilliseconds(100);
 
     readonly GrpcChannel channel;
     readonly CallInvoker invoker;
     readonly ConcurrentDictionary<string, int> outcomes;
-    readonly CancellationToken ended;
+    readonly CancellationToken cancellationToken;
 
-    /// <param name="outcomes">Counts the responses by their status.</param>
+    /// <param name="outcomes">The response counts by status, which this client updates.</param>
     public GreedyClient(
         MemberProcess member,
         IPAddress source,
         ConcurrentDictionary<string, int> outcomes,
-        CancellationToken ended
+        CancellationToken cancellationToken
     )
     {
-        (this.outcomes, this.ended) = (outcomes, ended);
+        (this.outcomes, this.cancellationToken) = (outcomes, cancellationToken);
         var handler = new SocketsHttpHandler
         {
             EnableMultipleHttp2Connections = true,
@@ -46,7 +46,7 @@ sealed class GreedyClient : IDisposable
         invoker = channel.CreateCallInvoker();
     }
 
-    /// <summary>Keeps so many calls in flight. Each gets the next number.</summary>
+    /// <summary>Keeps the given number of calls in flight. Each call receives the next sequence number.</summary>
     public Task RepeatAsync(int concurrency, Func<int, Task> call)
     {
         var count = 0;
@@ -56,13 +56,13 @@ sealed class GreedyClient : IDisposable
                 .Select(async _ =>
                 {
                     await Task.Yield();
-                    while (!ended.IsCancellationRequested)
+                    while (!cancellationToken.IsCancellationRequested)
                         await call(Interlocked.Increment(ref count));
                 })
         );
     }
 
-    /// <param name="path">Such as "KV/Put".</param>
+    /// <param name="path">The service and method, such as "KV/Put".</param>
     public async Task CallAsync(string path, IMessage request)
     {
         try
@@ -73,14 +73,14 @@ sealed class GreedyClient : IDisposable
         }
         catch (RpcException error)
         {
-            if (!ended.IsCancellationRequested)
+            if (!cancellationToken.IsCancellationRequested)
                 Count(error.Status.DebugException is null ? error.Status.Detail : "connection failed");
-            await Task.Delay(Pause, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ErrorDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>Opens a call, sends the requests, and keeps it open until the end.</summary>
-    /// <param name="reads">False: it never reads a response.</param>
+    /// <summary>Opens a call, sends the requests, and keeps the call open until the client is canceled.</summary>
+    /// <param name="reads">Whether to read the responses.</param>
     public async Task HoldAsync(string path, IEnumerable<IMessage> requests, bool reads)
     {
         try
@@ -90,20 +90,23 @@ sealed class GreedyClient : IDisposable
                 null,
                 Options
             );
-            await Task.WhenAll(SendAsync(call.RequestStream, requests), reads ? DrainAsync(call.ResponseStream) : Rest);
+            await Task.WhenAll(
+                SendAsync(call.RequestStream, requests),
+                reads ? DrainAsync(call.ResponseStream) : UntilCanceled
+            );
         }
         catch (Exception error)
             when (error is RpcException or OperationCanceledException or InvalidOperationException or IOException)
         {
-            await Rest.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await UntilCanceled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     public void Dispose() => channel.Dispose();
 
-    CallOptions Options => new(cancellationToken: ended);
+    CallOptions Options => new(cancellationToken: cancellationToken);
 
-    Task Rest => Task.Delay(Timeout.Infinite, ended);
+    Task UntilCanceled => Task.Delay(Timeout.Infinite, cancellationToken);
 
     void Count(string outcome) => outcomes.AddOrUpdate(outcome, 1, (_, count) => count + 1);
 
@@ -116,7 +119,7 @@ sealed class GreedyClient : IDisposable
 
     async Task DrainAsync(IAsyncStreamReader<string> responses)
     {
-        while (await responses.MoveNext(ended)) { }
+        while (await responses.MoveNext(cancellationToken)) { }
     }
 
     static Method<IMessage, string> MethodOf(MethodType type, string path) =>

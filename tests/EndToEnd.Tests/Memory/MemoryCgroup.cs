@@ -5,8 +5,10 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A memory cgroup, version 1 or 2, that limits one member as a container does. Dispose of it after the
-/// member has stopped.</summary>
+/// <summary>
+/// A memory cgroup (v1 or v2) that limits the memory of one member, as a container would. Dispose of the cgroup after
+/// the member has stopped.
+/// </summary>
 [UnsupportedOSPlatform("windows")]
 sealed class MemoryCgroup : IDisposable
 {
@@ -16,7 +18,7 @@ sealed class MemoryCgroup : IDisposable
 
     readonly string path = Path.Combine(Parent(), $"store-test-{Guid.NewGuid():N}");
 
-    /// <summary>Skips the test where cgroups cannot be created.</summary>
+    /// <summary>Creates the cgroup, or skips the test if cgroups cannot be created.</summary>
     public MemoryCgroup(int mebibytes)
     {
         var limit = (mebibytes * (1L << 20)).ToString(CultureInfo.InvariantCulture);
@@ -35,16 +37,19 @@ sealed class MemoryCgroup : IDisposable
             Write(swap, "0");
     }
 
-    /// <summary>Processes that the kernel killed for exceeding the limit.</summary>
-    public long Kills => Read(IsVersion1 ? "memory.oom_control" : "memory.events", "oom_kill");
+    /// <summary>The number of processes that the kernel's OOM killer has killed in this cgroup.</summary>
+    public long OomKills => Read(IsVersion1 ? "memory.oom_control" : "memory.events", "oom_kill");
 
-    /// <summary>The memory that the kernel cannot reclaim by dropping or writing file pages.</summary>
+    /// <summary>
+    /// The amount of anonymous memory, in bytes. Unlike file-backed pages, this memory cannot be reclaimed by the
+    /// kernel.
+    /// </summary>
     public long AnonymousBytes => Read("memory.stat", IsVersion1 ? "rss" : "anon");
 
-    /// <summary>Makes each start of the member enter this cgroup first.</summary>
-    public void Contain(MemberProcess member)
+    /// <summary>Configures the member to join this cgroup every time it starts.</summary>
+    public void AddMember(MemberProcess member)
     {
-        var script = Path.Combine(member.Folder, "store-in-cgroup");
+        var script = Path.Combine(member.DirectoryPath, "store-in-cgroup");
         File.WriteAllText(script, $"#!/bin/sh\necho $$ >'{path}/cgroup.procs' && exec '{member.Program}' \"$@\"\n");
         File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         member.Program = script;
@@ -56,8 +61,10 @@ sealed class MemoryCgroup : IDisposable
             Directory.Delete(path);
     }
 
-    /// <summary>In version 2 a cgroup with processes cannot have limited children, so the new one is a
-    /// sibling.</summary>
+    /// <summary>
+    /// Returns the parent for the new cgroup. In cgroup v2, a cgroup that contains processes cannot have children with
+    /// limits, so the new cgroup is a sibling of the current one.
+    /// </summary>
     static string Parent()
     {
         var own = File.ReadLines("/proc/self/cgroup")

@@ -8,14 +8,16 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Request patterns that once took a single member past its container's limit.</summary>
+/// <summary>
+/// Regression tests for request patterns that once pushed a single member over its container's memory limit.
+/// </summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class MemoryLimitTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task Compacting_one_revision_at_a_time_takes_constant_memory() => SurviveAsync([], async (kv, member) =>
+    public Task Compacting_one_revision_at_a_time_uses_constant_memory() => SurviveAsync([], async (kv, member) =>
         {
             const int Revisions = 6_000;
             var put = new PutRequest { Key = ByteString.CopyFromUtf8("key") };
@@ -24,12 +26,12 @@ public sealed class MemoryLimitTests
             );
             for (var revision = 2; revision <= Revisions; revision++)
                 await kv.CompactAsync(new() { Revision = revision }, cancellationToken: Token);
-            // A flush makes RocksDB process all range deletions in its memtable.
+            // Defragmentation triggers a flush, which makes RocksDB process all range deletions in its memtable.
             await new Maintenance.MaintenanceClient(member.Channel).DefragmentAsync(new(), cancellationToken: Token);
         });
 
     [Fact]
-    public Task Writes_that_a_full_quota_rejects_do_not_pile_up_in_the_log() =>
+    public Task Writes_rejected_by_a_full_quota_do_not_accumulate_in_the_log() =>
         SurviveAsync(["--quota-backend-bytes=500000"], async (kv, _) =>
         {
             var put = new PutRequest
@@ -47,7 +49,7 @@ public sealed class MemoryLimitTests
         });
 
     [Fact]
-    public Task Keys_beyond_their_share_of_memory_are_rejected_until_others_are_deleted() =>
+    public Task Keys_that_exceed_the_memory_budget_are_rejected_until_other_keys_are_deleted() =>
         SurviveAsync([], async (kv, _) =>
         {
             static PutRequest Put(int n) => new() { Key = ByteString.CopyFromUtf8($"{n}".PadRight(500_000, 'k')) };
@@ -71,32 +73,35 @@ public sealed class MemoryLimitTests
     {
         using var cgroup = new MemoryCgroup(128);
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
-        cgroup.Contain(cluster[0]);
+        cgroup.AddMember(cluster[0]);
         cluster[0].Start();
         await cluster[0].WaitForExitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal((int)ExitCode.InvalidConfiguration, cluster[0].ExitCode);
-        Assert.Contains("128MiB is below the minimum of 256MiB", cluster[0].Log(), StringComparison.Ordinal);
+        Assert.Matches("128MiB.*minimum.*256MiB", cluster[0].Log());
     }
 
-    /// <summary>Runs the load against a member in 256 MiB, which then has to recover from a crash there.</summary>
+    /// <summary>
+    /// Runs the load against a member limited to 256 MiB, and then verifies that the member recovers from a crash
+    /// within the same limit.
+    /// </summary>
     static async Task SurviveAsync(string[] flags, Func<KV.KVClient, MemberProcess, Task> load)
     {
         using var cgroup = new MemoryCgroup(256);
         await using var cluster = LoopbackCluster.Create(
             Product.Store,
             1,
-            folder: null,
+            directory: null,
             ["--unsafe-no-fsync", .. flags]
         );
         var member = cluster[0];
-        cgroup.Contain(member);
+        cgroup.AddMember(member);
         member.Start();
         await member.WaitUntilReadyAsync(Token);
         await load(new(member.Channel), member);
         member.Kill();
         member.Start();
         await member.WaitUntilReadyAsync(Token);
-        Assert.Equal(0, cgroup.Kills);
+        Assert.Equal(0, cgroup.OomKills);
     }
 
     static ParallelOptions Concurrently(int calls) =>

@@ -11,8 +11,10 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Three members in cgroups of 256 MiB under random mixes of <see cref="ExtremeLoad"/>, while one of them
-/// stalls or restarts. MEMORY_SECONDS sets the duration, and MEMORY_SEED repeats a mix.</summary>
+/// <summary>
+/// Runs random combinations of <see cref="ExtremeLoad"/> patterns against three members in 256 MiB cgroups, while one
+/// member is paused or restarted. MEMORY_SECONDS sets the duration. Set MEMORY_SEED to replay a run.
+/// </summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class MemoryMixTests(ITestOutputHelper output)
 {
@@ -20,11 +22,13 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
 
     static readonly TimeSpan Duration = TimeSpan.FromSeconds(Setting("MEMORY_SECONDS") ?? 12);
 
-    /// <summary>Short runs change patterns quickly, so that they see all of them.</summary>
-    static readonly TimeSpan PatternMax = TimeSpan.FromSeconds(Math.Min(Duration.TotalSeconds / 3, 20));
+    /// <summary>
+    /// The maximum duration of one pattern. Short runs switch patterns quickly, so that they cover all of them.
+    /// </summary>
+    static readonly TimeSpan MaxPatternDuration = TimeSpan.FromSeconds(Math.Min(Duration.TotalSeconds / 3, 20));
 
-    /// <summary>Covers an election on an overloaded machine.</summary>
-    static readonly TimeSpan UnservedMax = TimeSpan.FromSeconds(30);
+    /// <summary>The longest acceptable outage, which allows for a leader election on an overloaded machine.</summary>
+    static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(30);
 
     readonly int seed = Setting("MEMORY_SEED") ?? Random.Shared.Next();
     readonly Stopwatch clock = new();
@@ -37,7 +41,7 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task No_member_is_killed_and_a_modest_client_is_served()
+    public async Task No_member_is_OOM_killed_and_a_well_behaved_client_is_still_served()
     {
         output.WriteLine($"MEMORY_SEED={seed}");
         using MemoryCgroup first = new(256),
@@ -47,12 +51,12 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         await using var cluster = LoopbackCluster.Create(
             Product.Store,
             3,
-            folder: null,
+            directory: null,
             "--quota-backend-bytes=1000000000"
         );
         foreach (var (cgroup, member) in cgroups.Zip(cluster.Members))
         {
-            cgroup.Contain(member);
+            cgroup.AddMember(member);
             member.Start();
         }
         await cluster.WaitUntilReadyAsync(Token);
@@ -60,21 +64,32 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
         end.CancelAfter(Duration);
         clock.Start();
-        var modest = ModestClientAsync(cluster, end.Token);
+        var goodClient = GoodClientAsync(cluster, end.Token);
         var load = Enumerable.Range(0, GreedyClients).Select(n => GreedyClientAsync(cluster, n, end.Token));
-        await Task.WhenAll([modest, ObserveAsync(cluster, cgroups, end), DisturbAsync(cluster, end.Token), .. load]);
+        await Task.WhenAll([
+            goodClient,
+            ObserveAsync(cluster, cgroups, end),
+            InjectLagAsync(cluster, end.Token),
+            .. load,
+        ]);
 
         foreach (var (outcome, count) in outcomes.OrderByDescending(each => each.Value))
             output.WriteLine($"{count, 9} {outcome}");
-        var story = $"MEMORY_SEED={seed}\n{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
-        Assert.True(cgroups.Sum(cgroup => cgroup.Kills) == 0, $"The kernel killed a member. {story}");
-        Assert.True(cluster.Members.All(member => member.IsRunning), $"A member exited. {story}");
+        var diagnostics = $"MEMORY_SEED={seed}\n{string.Join('\n', events.TakeLast(16))}\n{cluster.Logs()}";
+        Assert.True(cgroups.Sum(cgroup => cgroup.OomKills) == 0, $"A member was OOM-killed. {diagnostics}");
+        Assert.True(cluster.Members.All(member => member.IsRunning), $"A member exited. {diagnostics}");
         var exhausted = cluster
             .Members.SelectMany(member => member.Log().Split('\n'))
             .Where(line => line.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal))
             .ToList();
-        Assert.True(exhausted is [], $"A heap was exhausted.\n{string.Join('\n', exhausted.Take(8))}\n{story}");
-        Assert.True(await modest < UnservedMax, $"The modest client was not served for {await modest}. {story}");
+        Assert.True(
+            exhausted is [],
+            $"A member ran out of heap memory.\n{string.Join('\n', exhausted.Take(8))}\n{diagnostics}"
+        );
+        Assert.True(
+            await goodClient < MaxOutage,
+            $"The well-behaved client was not served for {await goodClient}. {diagnostics}"
+        );
         await cluster.WaitUntilReadyAsync(Token);
     }
 
@@ -86,35 +101,37 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         {
             var (name, run) = NextPattern(random);
             var member = cluster[random.Next(3)];
-            using var over = CancellationTokenSource.CreateLinkedTokenSource(end);
-            over.CancelAfter(PatternMax * (0.25 + 0.75 * random.NextDouble()));
-            Note($"{source} to {member.Name}: {name}");
-            using var client = new GreedyClient(member, source, outcomes, over.Token);
+            using var patternTimeout = CancellationTokenSource.CreateLinkedTokenSource(end);
+            patternTimeout.CancelAfter(MaxPatternDuration * (0.25 + 0.75 * random.NextDouble()));
+            RecordEvent($"{source} to {member.Name}: {name}");
+            using var client = new GreedyClient(member, source, outcomes, patternTimeout.Token);
             await run(new(client, new(random.Next()), () => Volatile.Read(ref revision)));
         }
     }
 
-    /// <summary>Each pattern once, then at random.</summary>
+    /// <summary>
+    /// Returns the next load pattern. Every pattern is returned once, after which patterns are chosen at random.
+    /// </summary>
     (string Name, Func<ExtremeLoad, Task> Run) NextPattern(Random random)
     {
         var (started, count) = (Interlocked.Increment(ref patternsStarted), ExtremeLoad.Patterns.Count);
         return ExtremeLoad.Patterns[started <= count ? (seed % count + started) % count : random.Next(count)];
     }
 
-    /// <summary>Updates one key and reads it back, at the two members that are not disturbed.</summary>
-    /// <returns>The longest time for which one of them did not serve it.</returns>
-    async Task<TimeSpan> ModestClientAsync(LoopbackCluster cluster, CancellationToken end)
+    /// <summary>Updates one key and reads it back on each of the two members that are never paused.</summary>
+    /// <returns>The longest time during which either member did not serve the client.</returns>
+    async Task<TimeSpan> GoodClientAsync(LoopbackCluster cluster, CancellationToken end)
     {
-        var gaps = await Task.WhenAll(cluster.Members.Take(2).Select(member => ModestClientAsync(member, end)));
-        output.WriteLine($"The modest client waited {gaps.Max().TotalSeconds:0.0} s at most.");
+        var gaps = await Task.WhenAll(cluster.Members.Take(2).Select(member => GoodClientAsync(member, end)));
+        output.WriteLine($"The well-behaved client waited at most {gaps.Max().TotalSeconds:0.0} s.");
         return gaps.Max();
     }
 
-    async Task<TimeSpan> ModestClientAsync(MemberProcess member, CancellationToken end)
+    async Task<TimeSpan> GoodClientAsync(MemberProcess member, CancellationToken end)
     {
         var (longest, served) = (TimeSpan.Zero, clock.Elapsed);
         var isServed = false;
-        while ((!end.IsCancellationRequested || !isServed) && longest < UnservedMax && member.IsRunning)
+        while ((!end.IsCancellationRequested || !isServed) && longest < MaxOutage && member.IsRunning)
         {
             isServed = await TryUpdateAsync(new(member.Channel), ByteString.CopyFromUtf8(member.Name));
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, (clock.Elapsed - served).Ticks));
@@ -124,11 +141,13 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
         return longest;
     }
 
-    /// <summary>When greedy clients have filled the store, it compacts as Kubernetes does, and still has to be able to
-    /// read.</summary>
+    /// <summary>
+    /// Writes a key and reads it back. If the greedy clients have filled the store and the write is rejected, this
+    /// method compacts the history as Kubernetes does. The read must succeed even then.
+    /// </summary>
     async Task<bool> TryUpdateAsync(KV.KVClient kv, ByteString key)
     {
-        var options = new CallOptions(deadline: DateTime.UtcNow + UnservedMax, cancellationToken: Token);
+        var options = new CallOptions(deadline: DateTime.UtcNow + MaxOutage, cancellationToken: Token);
         var value = ByteString.CopyFromUtf8($"{clock.Elapsed}");
         var put = await OutcomeAsync(kv.PutAsync(new() { Key = key, Value = value }, options));
         var read = kv.RangeAsync(new() { Key = key }, options);
@@ -145,56 +164,58 @@ public sealed class MemoryMixTests(ITestOutputHelper output)
     {
         await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var status = call.GetStatus();
-        outcomes.AddOrUpdate($"modest client: {status.StatusCode} {status.Detail}", 1, (_, count) => count + 1);
+        outcomes.AddOrUpdate($"well-behaved client: {status.StatusCode} {status.Detail}", 1, (_, count) => count + 1);
         return status.StatusCode;
     }
 
-    /// <summary>Makes the third member lag behind, so that it needs the log of the others or a snapshot.</summary>
-    async Task DisturbAsync(LoopbackCluster cluster, CancellationToken end)
+    /// <summary>
+    /// Makes the third member lag, so that it must catch up from the other members' log or from a snapshot.
+    /// </summary>
+    async Task InjectLagAsync(LoopbackCluster cluster, CancellationToken end)
     {
         var (random, member) = (new Random(seed - 1), cluster[2]);
-        while (await SleepAsync(PatternMax * (0.5 + random.NextDouble()), end))
+        while (await SleepAsync(MaxPatternDuration * (0.5 + random.NextDouble()), end))
         {
             member.Pause();
-            Note($"{member.Name} is paused");
-            await SleepAsync(PatternMax * random.NextDouble(), end);
+            RecordEvent($"paused {member.Name}");
+            await SleepAsync(MaxPatternDuration * random.NextDouble(), end);
             lock (restarting)
             {
                 if (random.Next(2) == 0 && member.IsRunning)
                 {
                     member.Kill();
                     member.Start();
-                    Note($"{member.Name} is restarted");
+                    RecordEvent($"restarted {member.Name}");
                 }
             }
             member.Resume();
         }
     }
 
-    /// <summary>Records the peak memory, and ends the run early when a member has died.</summary>
+    /// <summary>Records the peak memory use, and stops the run early if a member dies.</summary>
     async Task ObserveAsync(LoopbackCluster cluster, MemoryCgroup[] cgroups, CancellationTokenSource end)
     {
         var peak = 0L;
-        while (await SleepAsync(TimeSpan.FromMilliseconds(100), end.Token) && AllRun())
+        while (await SleepAsync(TimeSpan.FromMilliseconds(100), end.Token) && AreAllRunning())
             peak = Math.Max(peak, cgroups.Max(cgroup => cgroup.AnonymousBytes));
         output.WriteLine($"Anonymous memory peaked at {peak >> 20} MiB in {clock.Elapsed.TotalSeconds:0} s.");
         await end.CancelAsync();
 
-        bool AllRun()
+        bool AreAllRunning()
         {
             lock (restarting)
                 return cluster.Members.All(member => member.IsRunning);
         }
     }
 
-    void Note(string what)
+    void RecordEvent(string description)
     {
-        var line = $"{clock.Elapsed.TotalSeconds, 7:0.0} s  {what}";
+        var line = $"{clock.Elapsed.TotalSeconds, 7:0.0} s  {description}";
         events.Enqueue(line);
         output.WriteLine(line);
     }
 
-    /// <returns>False once the run has ended.</returns>
+    /// <returns><c>false</c> if the run has finished.</returns>
     static async Task<bool> SleepAsync(TimeSpan time, CancellationToken end)
     {
         await Task.Delay(time, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

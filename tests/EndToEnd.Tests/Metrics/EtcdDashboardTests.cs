@@ -6,8 +6,8 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// What etcd's dashboard in Grafana draws and what the alerts of etcd's mixin look at, asked of a real Prometheus that
-/// scrapes three members of the store.
+/// Runs the queries of etcd's Grafana dashboard and of the etcd mixin's alerts against a real Prometheus that scrapes
+/// three store members.
 /// </summary>
 public sealed class EtcdDashboardTests
 {
@@ -38,7 +38,8 @@ public sealed class EtcdDashboardTests
     ];
 
     /// <summary>
-    /// Without their thresholds: an alert that is silent because its metric is missing is the danger.
+    /// The alert expressions without their thresholds. They are used to detect an alert that can never fire because its
+    /// metric is missing.
     /// </summary>
     static readonly string[] Alerts =
     [
@@ -66,7 +67,7 @@ public sealed class EtcdDashboardTests
     ];
 
     [Fact]
-    public async Task Every_panel_of_etcds_dashboard_and_every_alert_of_its_mixin_has_data()
+    public async Task Every_etcd_dashboard_panel_and_mixin_alert_has_data()
     {
         var stop = TestContext.Current.CancellationToken;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, stop);

@@ -3,13 +3,15 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>What Prometheus itself says of the store's /metrics.</summary>
+/// <summary>Lints the store's /metrics output with promtool.</summary>
 public sealed class MetricsTests
 {
-    /// <summary>etcd has gauges called ..._total and more that the linter dislikes, and alerts that rely on their
-    /// names. The store has those, and no fault of its own.</summary>
+    /// <summary>
+    /// Some etcd metrics violate the lint rules, such as gauges whose names end in _total. The store keeps these names
+    /// because existing alerts depend on them, but it must not add new violations.
+    /// </summary>
     [Fact]
-    public async Task Prometheus_reads_the_metrics_and_dislikes_none_that_it_would_like_of_etcd()
+    public async Task Promtool_parses_the_metrics_and_reports_only_violations_that_etcd_also_has()
     {
         var (store, etcd) = (await CheckAsync(Product.Store), await CheckAsync(Product.Etcd));
         Assert.Empty(store.Except(etcd));

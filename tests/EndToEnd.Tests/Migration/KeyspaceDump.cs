@@ -6,13 +6,15 @@ using Store.Protocol.Etcdserverpb;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Everything that clients can read of a member: every key as of every revision that compaction has left,
-/// leases with their keys, and the hash.</summary>
+/// <summary>
+/// Dumps everything that clients can read from a member: every key at every uncompacted revision, the leases with their
+/// keys, and the hash.
+/// </summary>
 static class KeyspaceDump
 {
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    /// <param name="from">The first revision to read; the last one is the newest.</param>
+    /// <param name="from">The first revision to read. The dump continues to the current revision.</param>
     public static async Task<string> ReadAsync(MemberProcess member, long from, CancellationToken cancellationToken)
     {
         var kv = new KV.KVClient(member.Channel);

@@ -6,15 +6,15 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>From etcd to the store and back, by snapshots, with etcd's own tools on etcd's side.</summary>
+/// <summary>Migrates from etcd to the store and back with snapshots, using etcd's own tools on the etcd side.</summary>
 public sealed class MigrationTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("migration-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("migration-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Three_members_of_etcd_become_three_of_the_store_and_etcd_again_with_every_revision_and_lease()
+    public async Task A_three_member_cluster_migrates_from_etcd_and_back_with_every_revision_and_lease()
     {
         string before;
         long compacted;
@@ -36,7 +36,7 @@ public sealed class MigrationTests : IDisposable
             compacted = await FillAsync(store[1], seed: 2);
             after = await KeyspaceDump.ReadAsync(store[1], compacted, Token);
             await SaveAsync(store[2], "from-store");
-            await SameStatusAsync("from-store");
+            await AssertSameStatusAsync("from-store");
         }
 
         await using var back = LoopbackCluster.Create(Product.Etcd, 3);
@@ -45,26 +45,26 @@ public sealed class MigrationTests : IDisposable
         await StartAsync(back);
         foreach (var member in back.Members)
             Assert.Equal(after, await KeyspaceDump.ReadAsync(member, compacted, Token));
-        // etcd goes on writing into the file that was ours.
+        // etcd must be able to keep writing to a database file that the store created.
         await FillAsync(back[0], seed: 3);
         await EtcdctlAsync(back[0], "defrag");
         await SaveAsync(back[1], "from-etcd-again");
     }
 
     [Fact]
-    public async Task A_snapshot_is_of_one_moment_while_writes_go_on()
+    public async Task A_snapshot_is_consistent_under_concurrent_writes()
     {
         await using (var store = await LoopbackCluster.StartAsync(Product.Store, 1, Token))
         {
-            using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
-            var writing = WritePairsAsync(store[0], enough.Token);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
+            var writing = WritePairsAsync(store[0], stop.Token);
             for (var i = 0; i < 5; i++)
-                await SaveAsync(store[0], $"moment-{i}");
-            await enough.CancelAsync();
+                await SaveAsync(store[0], $"snapshot-{i}");
+            await stop.CancelAsync();
             Assert.True(await writing > 10);
         }
         await using var etcd = LoopbackCluster.Create(Product.Etcd, 1);
-        await RestoreAsync(etcd, etcd[0], "moment-4");
+        await RestoreAsync(etcd, etcd[0], "snapshot-4");
         await StartAsync(etcd);
         var range = await new KV.KVClient(etcd[0].Channel).RangeAsync(
             new() { Key = Text("pair"), RangeEnd = Text("pais") },
@@ -76,7 +76,7 @@ public sealed class MigrationTests : IDisposable
     }
 
     [Fact]
-    public async Task By_default_a_restored_store_is_ahead_of_all_that_clients_have_seen_and_watchers_begin_anew()
+    public async Task By_default_a_restore_bumps_the_revision_and_cancels_old_watches_as_compacted()
     {
         long newest;
         await using (var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Token))
@@ -105,12 +105,14 @@ public sealed class MigrationTests : IDisposable
         Assert.Equal(newest - 1 + 1_000_000_000, watch.ResponseStream.Current.CompactRevision);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
-    string FileOf(string name) => Path.Combine(folder, name + ".db");
+    string FileOf(string name) => Path.Combine(directory, name + ".db");
 
-    /// <summary>Random puts, deletions and transactions, some on leases, some of them large, then a compaction in the
-    /// middle; its revision.</summary>
+    /// <summary>
+    /// Writes random transactions of puts and deletes, some with leases or large values, and then compacts part of the
+    /// history. Returns the compacted revision.
+    /// </summary>
     internal static async Task<long> FillAsync(MemberProcess member, int seed)
     {
         var random = new Random(seed);
@@ -152,7 +154,7 @@ public sealed class MigrationTests : IDisposable
         return ByteString.CopyFrom(value);
     }
 
-    /// <summary>Two keys, always changed together; how many times they were.</summary>
+    /// <summary>Updates two keys atomically until canceled, and returns the number of updates.</summary>
     static async Task<int> WritePairsAsync(MemberProcess member, CancellationToken cancellationToken)
     {
         var kv = new KV.KVClient(member.Channel);
@@ -177,8 +179,11 @@ public sealed class MigrationTests : IDisposable
         ).Succeeded();
     }
 
-    /// <summary>etcdutl's own numbers, but for the version that 3.5 does not know.</summary>
-    async Task SameStatusAsync(string name)
+    /// <summary>
+    /// Verifies that <c>store snapshot status</c> reports the same numbers as etcdutl. The version is checked
+    /// separately, because etcdutl 3.5 does not report it.
+    /// </summary>
+    async Task AssertSameStatusAsync(string name)
     {
         string[] arguments = ["snapshot", "status", FileOf(name), "-w", "json"];
         var etcdutl = JsonDocument

@@ -2,7 +2,10 @@ using LocalCluster;
 
 namespace EndToEnd.Tests;
 
-/// <summary>`etcdutl snapshot restore` or `store snapshot restore`, whichever the cluster to be needs.</summary>
+/// <summary>
+/// Runs <c>etcdutl snapshot restore</c> or <c>store snapshot restore</c>, depending on the product of the target
+/// cluster.
+/// </summary>
 static class SnapshotRestore
 {
     public static async Task RunAsync(LoopbackCluster cluster, MemberProcess member, string file, params string[] more)

@@ -5,35 +5,35 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>--force-new-cluster: a quorum is lost for good, one member is left.</summary>
+/// <summary>Tests --force-new-cluster after a permanent quorum loss with one surviving member.</summary>
 public sealed class ForceNewClusterTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_last_member_goes_on_alone_with_all_keys_and_ids_and_the_others_are_kept_out()
+    public async Task The_last_member_continues_alone_with_all_keys_and_IDs_and_rejects_the_old_members()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
-        var (left, lost) = (cluster[0], cluster[1]);
+        var (survivor, lost) = (cluster[0], cluster[1]);
         for (var i = 0; i < 50; i++)
             await PutAsync(cluster[2], $"key-{i}", $"{i}");
-        var before = await ListAsync(left);
+        var before = await ListAsync(survivor);
         var leader = await cluster.LeaderAsync(Token);
         foreach (var member in cluster.Members.OrderBy(member => member == leader))
             member.Kill();
 
-        left.Start("--force-new-cluster");
-        await left.WaitUntilReadyAsync(Token);
-        var after = await ListAsync(left);
-        Assert.Equal([left.Name], after.Members.Select(member => member.Name));
+        survivor.Start("--force-new-cluster");
+        await survivor.WaitUntilReadyAsync(Token);
+        var after = await ListAsync(survivor);
+        Assert.Equal([survivor.Name], after.Members.Select(member => member.Name));
         Assert.Equal(
-            (before.Header.ClusterId, before.Members.Single(member => member.Name == left.Name).ID),
+            (before.Header.ClusterId, before.Members.Single(member => member.Name == survivor.Name).ID),
             (after.Header.ClusterId, after.Members[0].ID)
         );
         Assert.Equal(
             50,
             (
-                await new KV.KVClient(left.Channel).RangeAsync(
+                await new KV.KVClient(survivor.Channel).RangeAsync(
                     new()
                     {
                         Key = Text("key-"),
@@ -44,24 +44,24 @@ public sealed class ForceNewClusterTests
                 )
             ).Count
         );
-        await PutAsync(left, "after", "x");
+        await PutAsync(survivor, "after", "x");
 
-        // One of the old members comes back: it is told that it was removed, and ends.
+        // When an old member returns, it learns that it was removed and exits.
         lost.Start();
         await lost.WaitForExitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(0, lost.ExitCode);
         Assert.Contains("permanently removed", lost.LogTail(), StringComparison.Ordinal);
 
-        // Without the flag it stays what it has become, and grows again.
-        await left.StopAsync();
-        left.Start();
-        await left.WaitUntilReadyAsync(Token);
-        var (clientPort, peerPort) = (Ports.Take(), Ports.Take());
-        await new Cluster.ClusterClient(left.Channel).MemberAddAsync(
+        // After a restart without the flag, the member keeps its new membership and the cluster can grow again.
+        await survivor.StopAsync();
+        survivor.Start();
+        await survivor.WaitUntilReadyAsync(Token);
+        var (clientPort, peerPort) = (Ports.Allocate(), Ports.Allocate());
+        await new Cluster.ClusterClient(survivor.Channel).MemberAddAsync(
             new() { PeerURLs = { $"http://127.0.0.1:{peerPort}" } },
             cancellationToken: Token
         );
-        await using var joined = Joining(cluster, left, clientPort, peerPort);
+        await using var joined = CreateJoiningMember(cluster, survivor, clientPort, peerPort);
         joined.Start();
         await joined.WaitUntilReadyAsync(Token);
         Assert.Equal(2, (await ListAsync(joined)).Members.Count);
@@ -76,18 +76,18 @@ public sealed class ForceNewClusterTests
         );
     }
 
-    static MemberProcess Joining(LoopbackCluster cluster, MemberProcess seed, int clientPort, int peerPort)
+    static MemberProcess CreateJoiningMember(LoopbackCluster cluster, MemberProcess seed, int clientPort, int peerPort)
     {
-        var folder = Path.Combine(cluster.Folder, "joined");
+        var directory = Path.Combine(cluster.DirectoryPath, "joined");
         return new(
             Product.Store,
             "joined",
-            folder,
+            directory,
             clientPort,
             peerPort,
             [
                 "--name=joined",
-                $"--data-dir={Path.Combine(folder, "data")}",
+                $"--data-dir={Path.Combine(directory, "data")}",
                 $"--listen-client-urls=http://127.0.0.1:{clientPort}",
                 $"--advertise-client-urls=http://127.0.0.1:{clientPort}",
                 $"--listen-peer-urls=http://127.0.0.1:{peerPort}",

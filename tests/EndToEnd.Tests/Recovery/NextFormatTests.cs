@@ -6,54 +6,51 @@ using DowngradeAction = Store.Protocol.Etcdserverpb.DowngradeRequest.Types.Downg
 
 namespace EndToEnd.Tests;
 
-/// <summary>Two builds, of which one carries the next format of the state on disk: members are rolled from one to the
-/// other and back while clients write.</summary>
+/// <summary>
+/// Performs rolling updates and rollbacks between two builds while clients write. The newer build supports the next
+/// version of the on-disk state format.
+/// </summary>
 public sealed class NextFormatTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Members_roll_to_the_next_format_and_back_until_all_have_agreed_to_it()
+    public async Task Members_can_be_upgraded_and_rolled_back_until_all_of_them_support_the_next_format()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var writing = WriteAsync(cluster, enough.Token);
-        await VersionAsync(cluster, "3.7.0");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var writing = WriteAsync(cluster, stop.Token);
+        await WaitForClusterVersionAsync(cluster, "3.7.0");
 
-        // Two of three go forward, and both go back: the old format was written all the time.
-        await RollAsync(cluster[0], Binaries.NextStore);
-        await RollAsync(cluster[1], Binaries.NextStore);
-        await VersionAsync(cluster, "3.7.0");
-        await RollAsync(cluster[0], Binaries.Store);
-        await RollAsync(cluster[1], Binaries.Store);
-        await VersionAsync(cluster, "3.7.0");
+        // Upgrade two of three members and roll them back. The cluster keeps writing the old format throughout.
+        await RestartWithAsync(cluster[0], Binaries.NextStore);
+        await RestartWithAsync(cluster[1], Binaries.NextStore);
+        await WaitForClusterVersionAsync(cluster, "3.7.0");
+        await RestartWithAsync(cluster[0], Binaries.Store);
+        await RestartWithAsync(cluster[1], Binaries.Store);
+        await WaitForClusterVersionAsync(cluster, "3.7.0");
 
-        // All three: now they agree to the next version, and write its format.
+        // After all three members are upgraded, they agree on the next version and write its format.
         foreach (var member in cluster.Members)
-            await RollAsync(member, Binaries.NextStore);
-        await VersionAsync(cluster, "3.8.0");
-        await enough.CancelAsync();
-        await AllAreThereAsync(cluster, await writing);
+            await RestartWithAsync(member, Binaries.NextStore);
+        await WaitForClusterVersionAsync(cluster, "3.8.0");
+        await stop.CancelAsync();
+        await AssertAllWritesPresentAsync(cluster, await writing);
 
-        // From here on the build before refuses the data, in one line, and leaves them as they are.
+        // The previous build now rejects the data directory with a one-line error and does not modify it.
         await cluster[2].StopAsync();
         cluster[2].Program = Binaries.Store;
         cluster[2].Start();
         await cluster[2].WaitForExitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal((int)Store.Protocol.ExitCode.DataIncompatible, cluster[2].ExitCode);
-        Assert.Contains(
-            "the state on disk has format 2 but this version reads formats up to 1: start the version that"
-                + " wrote it, or a newer one",
-            cluster[2].LogTail(),
-            StringComparison.Ordinal
-        );
+        Assert.Matches(@"format 2\b.*formats up to 1\b", cluster[2].LogTail());
         cluster[2].Program = Binaries.NextStore;
         cluster[2].Start();
         await cluster[2].WaitUntilReadyAsync(Token);
     }
 
     [Fact]
-    public async Task A_downgrade_brings_the_format_back_and_lets_the_version_before_take_over()
+    public async Task A_downgrade_restores_the_old_format_so_that_the_previous_version_can_run()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         foreach (var member in cluster.Members)
@@ -62,9 +59,9 @@ public sealed class NextFormatTests
             member.Start();
         }
         await cluster.WaitUntilReadyAsync(Token);
-        await VersionAsync(cluster, "3.8.0");
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var writing = WriteAsync(cluster, enough.Token);
+        await WaitForClusterVersionAsync(cluster, "3.8.0");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var writing = WriteAsync(cluster, stop.Token);
 
         Assert.Equal(
             "etcdserver: wrong downgrade target version format",
@@ -76,25 +73,25 @@ public sealed class NextFormatTests
         );
         Assert.Equal("", await DowngradeAsync(cluster[0], DowngradeAction.Validate, "3.7.0"));
         Assert.Equal("", await DowngradeAsync(cluster[0], DowngradeAction.Enable, "3.7.0"));
-        await VersionAsync(cluster, "3.7.0");
-        Assert.Equal((true, "3.7.0"), await UnderWayAsync(cluster[0]));
+        await WaitForClusterVersionAsync(cluster, "3.7.0");
+        Assert.Equal((true, "3.7.0"), await DowngradeStatusAsync(cluster[0]));
         foreach (var member in cluster.Members)
-            await RollAsync(member, Binaries.Store);
+            await RestartWithAsync(member, Binaries.Store);
 
-        // When the last has come up as 3.7 the job is done by itself.
-        for (var attempt = 0; attempt < 300 && (await UnderWayAsync(cluster[0])).Enabled; attempt++)
+        // The downgrade completes automatically when the last member starts with version 3.7.
+        for (var attempt = 0; attempt < 300 && (await DowngradeStatusAsync(cluster[0])).Enabled; attempt++)
             await Task.Delay(100, Token);
-        Assert.Equal((false, ""), await UnderWayAsync(cluster[0]));
+        Assert.Equal((false, ""), await DowngradeStatusAsync(cluster[0]));
         Assert.Equal(
             "etcdserver: no inflight downgrade job",
             await DowngradeAsync(cluster[0], DowngradeAction.Cancel, "")
         );
-        await VersionAsync(cluster, "3.7.0");
-        await enough.CancelAsync();
-        await AllAreThereAsync(cluster, await writing);
+        await WaitForClusterVersionAsync(cluster, "3.7.0");
+        await stop.CancelAsync();
+        await AssertAllWritesPresentAsync(cluster, await writing);
     }
 
-    /// <summary>What is refused, or nothing.</summary>
+    /// <summary>Sends a downgrade request and returns the error text, or an empty string on success.</summary>
     static async Task<string> DowngradeAsync(MemberProcess member, DowngradeAction action, string version)
     {
         try
@@ -112,13 +109,13 @@ public sealed class NextFormatTests
         }
     }
 
-    static async Task<(bool Enabled, string Target)> UnderWayAsync(MemberProcess member)
+    static async Task<(bool Enabled, string Target)> DowngradeStatusAsync(MemberProcess member)
     {
         var info = (await member.StatusAsync(Token)).DowngradeInfo;
         return (info.Enabled, info.TargetVersion);
     }
 
-    static async Task RollAsync(MemberProcess member, string program)
+    static async Task RestartWithAsync(MemberProcess member, string program)
     {
         await member.StopAsync();
         member.Program = program;
@@ -126,27 +123,27 @@ public sealed class NextFormatTests
         await member.WaitUntilReadyAsync(Token);
     }
 
-    static async Task VersionAsync(LoopbackCluster cluster, string expected)
+    static async Task WaitForClusterVersionAsync(LoopbackCluster cluster, string expected)
     {
         using var http = new HttpClient();
         foreach (var member in cluster.Members)
         {
-            var said = "";
+            var body = "";
             for (
                 var attempt = 0;
-                attempt < 300 && !said.Contains($"\"etcdcluster\":\"{expected}\"", StringComparison.Ordinal);
+                attempt < 300 && !body.Contains($"\"etcdcluster\":\"{expected}\"", StringComparison.Ordinal);
                 attempt++
             )
             {
                 if (attempt > 0)
                     await Task.Delay(100, Token);
-                said = await http.GetStringAsync(member.ClientUrl + "/version", Token);
+                body = await http.GetStringAsync(member.ClientUrl + "/version", Token);
             }
-            Assert.Contains($"\"etcdcluster\":\"{expected}\"", said, StringComparison.Ordinal);
+            Assert.Contains($"\"etcdcluster\":\"{expected}\"", body, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>Puts to whichever member answers, one after the other; how many were acknowledged.</summary>
+    /// <summary>Sends sequential puts to the members in turn, and returns the number of acknowledged puts.</summary>
     static async Task<int> WriteAsync(LoopbackCluster cluster, CancellationToken cancellationToken)
     {
         var acknowledged = 0;
@@ -165,13 +162,13 @@ public sealed class NextFormatTests
             }
             catch (Grpc.Core.RpcException) when (!Token.IsCancellationRequested)
             {
-                // Being rolled: the next one is asked.
+                // This member is being restarted, so try the next one.
             }
         }
         return acknowledged;
     }
 
-    static async Task AllAreThereAsync(LoopbackCluster cluster, int acknowledged)
+    static async Task AssertAllWritesPresentAsync(LoopbackCluster cluster, int acknowledged)
     {
         foreach (var member in cluster.Members)
         {
@@ -184,7 +181,7 @@ public sealed class NextFormatTests
                 },
                 cancellationToken: Token
             );
-            // The last one may have been written without its answer.
+            // The last put may have been applied without being acknowledged.
             Assert.InRange(all.Count, acknowledged, acknowledged + 1);
         }
     }

@@ -8,16 +8,17 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>`store recover`: two of three members are destroyed, and there is no Kubernetes.</summary>
+/// <summary>Tests <c>store recover</c> after two of three members are lost, without Kubernetes.</summary>
 public sealed partial class RecoverTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_disk_with_the_most_is_found_and_the_cluster_goes_on_from_it_when_somebody_agrees()
+    public async Task Recover_finds_the_most_up_to_date_directory_and_recovers_from_it_after_confirmation()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
-        // A former leader that is killed takes its term with it; a follower only has less.
+        // The lagging member must be a follower, so that it only lacks log entries. A killed leader would also have a
+        // different term than the other members.
         var leader = await cluster.LeaderAsync(Token);
         var behind = cluster.Members.First(member => member != leader);
         var ahead = cluster.Members.First(member => member != leader && member != behind);
@@ -27,7 +28,7 @@ public sealed partial class RecoverTests
         leader.Kill();
         var written = DateTimeOffset.FromUnixTimeMilliseconds(await LastWriteAsync(ahead));
         Assert.InRange(DateTimeOffset.UtcNow - written, TimeSpan.Zero, TimeSpan.FromSeconds(30));
-        // A start without a quorum writes nothing.
+        // Restarting a member that has no quorum must not change its last write time.
         ahead.Kill();
         ahead.Start();
         Assert.Equal(written.ToUnixTimeMilliseconds(), await LastWriteAsync(ahead));
@@ -35,19 +36,24 @@ public sealed partial class RecoverTests
 
         var compared = await RecoverAsync($"--data-dir={behind.DataDirectory}", $"--data-dir={ahead.DataDirectory}");
         Assert.Equal(0, compared.ExitCode);
-        Assert.Contains($"{ahead.Name} has the most", compared.Output, StringComparison.Ordinal);
+        Assert.Contains($"{ahead.Name} is the most up to date", compared.Output, StringComparison.Ordinal);
 
-        var asked = await RecoverAsync($"--data-dir={ahead.DataDirectory}");
-        Assert.Equal(1, asked.ExitCode);
-        Assert.Contains("Nobody answered, and nothing was changed", asked.Output, StringComparison.Ordinal);
+        var prompted = await RecoverAsync($"--data-dir={ahead.DataDirectory}");
+        Assert.Equal(1, prompted.ExitCode);
+        Assert.Contains("No confirmation", prompted.Output, StringComparison.Ordinal);
         foreach (var lost in new[] { behind, leader })
-            Assert.Contains($"{lost.Name} ({lost.PeerUrl}): will be removed", asked.Output, StringComparison.Ordinal);
-        // What is told before is what the member has afterwards, although its log was never flushed into its state.
-        Assert.Equal("71", Told().Match(asked.Output).Groups["revision"].Value);
+            Assert.Contains(
+                $"{lost.Name} ({lost.PeerUrl}): will be removed",
+                prompted.Output,
+                StringComparison.Ordinal
+            );
+        // The reported revision must match the member's revision after the recovery, even though the writes exist only
+        // in the WAL and were never flushed to the state files.
+        Assert.Equal("71", ReportedState().Match(prompted.Output).Groups["revision"].Value);
 
-        var agreed = await RecoverAsync("yes\n", [$"--data-dir={ahead.DataDirectory}"]);
-        Assert.Equal((0, ""), (agreed.ExitCode, agreed.Error));
-        await ServesAloneAsync(ahead, 50);
+        var confirmed = await RecoverAsync("yes\n", [$"--data-dir={ahead.DataDirectory}"]);
+        Assert.Equal((0, ""), (confirmed.ExitCode, confirmed.Error));
+        await AssertServesAloneAsync(ahead, 50);
 
         var again = await RecoverAsync($"--data-dir={behind.DataDirectory}", "--yes");
         Assert.Equal(1, again.ExitCode);
@@ -55,21 +61,21 @@ public sealed partial class RecoverTests
     }
 
     [Fact]
-    public async Task Killed_at_any_moment_it_has_done_nothing_or_all_of_it()
+    public async Task Recovery_is_atomic_when_it_is_killed_at_any_point()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         await PutAsync(cluster[0], 30);
-        var left = cluster[0];
-        await left.WaitUntilReadyAsync(Token);
+        var survivor = cluster[0];
+        await survivor.WaitUntilReadyAsync(Token);
         foreach (var member in cluster.Members)
             member.Kill();
-        var took = Stopwatch.StartNew();
-        await RecoverAsync($"--data-dir={left.DataDirectory}");
-        var (step, done) = (took.Elapsed / 8, false);
+        var stopwatch = Stopwatch.StartNew();
+        await RecoverAsync($"--data-dir={survivor.DataDirectory}");
+        var (step, done) = (stopwatch.Elapsed / 8, false);
         for (var i = 1; i <= 12 && !done; i++)
         {
             using var recovery = Process.Start(
-                new ProcessStartInfo(Binaries.Store, ["recover", $"--data-dir={left.DataDirectory}", "--yes"])
+                new ProcessStartInfo(Binaries.Store, ["recover", $"--data-dir={survivor.DataDirectory}", "--yes"])
                 {
                     RedirectStandardOutput = true,
                 }
@@ -77,17 +83,17 @@ public sealed partial class RecoverTests
             recovery.WaitForExit(step * i);
             recovery.Kill();
             await recovery.WaitForExitAsync(Token);
-            var found = await RecoverAsync($"--data-dir={left.DataDirectory}");
+            var found = await RecoverAsync($"--data-dir={survivor.DataDirectory}");
             done = found.ExitCode == 0;
             Assert.Contains(
-                done ? "the only member already" : "Nobody answered",
+                done ? "already the only member" : "No confirmation",
                 found.Output,
                 StringComparison.Ordinal
             );
         }
         if (!done)
-            Assert.Equal(0, (await RecoverAsync($"--data-dir={left.DataDirectory}", "--yes")).ExitCode);
-        await ServesAloneAsync(left, 30);
+            Assert.Equal(0, (await RecoverAsync($"--data-dir={survivor.DataDirectory}", "--yes")).ExitCode);
+        await AssertServesAloneAsync(survivor, 30);
     }
 
     [Fact]
@@ -115,7 +121,7 @@ public sealed partial class RecoverTests
         recovering.Kill();
         intact.Kill();
 
-        Assert.Matches("(?s)quarantined the previous log.*would not serve.*--quarantine", Inspect(recovering));
+        Assert.Matches("(?s)quarantined the previous WAL.*would not serve.*--quarantine", Inspect(recovering));
         Assert.Contains("never received cluster data", Inspect(wiped), StringComparison.Ordinal);
         Assert.Contains("2 of 3 voting members", Inspect(intact), StringComparison.Ordinal);
         var compared = await RecoverAsync([.. cluster.Members.Select(member => $"--data-dir={member.DataDirectory}")]);
@@ -137,14 +143,16 @@ public sealed partial class RecoverTests
     }
 
     [GeneratedRegex(@"revision (?<revision>\d+), \d+ keys")]
-    private static partial Regex Told();
+    private static partial Regex ReportedState();
 
     static Task<ShellResult> RecoverAsync(params string[] arguments) => RecoverAsync(null, arguments);
 
     static Task<ShellResult> RecoverAsync(string? input, string[] arguments) =>
         Shell.RunAsync(Binaries.Store, ["recover", .. arguments], null, TimeSpan.FromSeconds(60), input);
 
-    /// <summary>As the member tells once it knows that there is no leader.</summary>
+    /// <summary>
+    /// Returns the time of the last write, which the member reports once it knows that there is no leader.
+    /// </summary>
     static async Task<long> LastWriteAsync(MemberProcess member)
     {
         while (true)
@@ -156,13 +164,13 @@ public sealed partial class RecoverTests
             }
             catch (Grpc.Core.RpcException) when (!Token.IsCancellationRequested && member.IsRunning)
             {
-                // Starting.
+                // The member is still starting.
             }
             await Task.Delay(50, Token);
         }
     }
 
-    static async Task ServesAloneAsync(MemberProcess member, int keys)
+    static async Task AssertServesAloneAsync(MemberProcess member, int keys)
     {
         member.Start();
         await member.WaitUntilReadyAsync(Token);

@@ -6,50 +6,56 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Scripts and test suites stop a member, start it again and go on at once.</summary>
+/// <summary>
+/// Verifies that restarts are fast, because scripts and test suites restart a member and use it immediately.
+/// </summary>
 public sealed partial class RestartTests
 {
     const int Restarts = 3;
 
-    /// <summary>The leader then pauses for more than a second between two attempts to reach the member.</summary>
-    const int FailuresUntilPausesAreLong = 7;
+    /// <summary>The number of failed connection attempts after which the leader's backoff exceeds one second.</summary>
+    const int FailuresUntilLongBackoff = 7;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>
-    /// What a member needs by itself differs with the build and the machine; what the others add must hardly show. Of
-    /// several restarts the fastest counts.
+    /// Startup time depends on the build and the machine, so the test checks only that a follower does not take much
+    /// longer than a standalone member. The fastest of several restarts is used for the comparison.
     /// </summary>
     [Fact]
-    public async Task A_follower_that_comes_back_answers_nearly_as_soon_as_a_member_without_others()
+    public async Task A_restarted_follower_becomes_ready_almost_as_fast_as_a_standalone_member()
     {
-        await using var lone = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
+        await using var singleMember = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var leader = await cluster.LeaderAsync(Token);
         var follower = cluster.Members.First(member => member != leader);
-        var (alone, among) = (TimeSpan.MaxValue, TimeSpan.MaxValue);
-        for (var i = 0; i < Restarts || (i < 5 * Restarts && among > MostOf(alone)); i++)
+        var (standalone, inCluster) = (TimeSpan.MaxValue, TimeSpan.MaxValue);
+        for (var i = 0; i < Restarts || (i < 5 * Restarts && inCluster > LimitFor(standalone)); i++)
         {
-            Assert.Equal(0, await lone[0].StopAsync());
-            alone = Least(alone, await StartAsync(lone[0]));
+            Assert.Equal(0, await singleMember[0].StopAsync());
+            standalone = Min(standalone, await StartAsync(singleMember[0]));
             var failures = await FailuresAsync(leader);
             Assert.Equal(0, await follower.StopAsync());
-            while (await FailuresAsync(leader) < failures + FailuresUntilPausesAreLong)
+            while (await FailuresAsync(leader) < failures + FailuresUntilLongBackoff)
                 await Task.Delay(50, Token);
-            among = Least(among, await StartAsync(follower));
+            inCluster = Min(inCluster, await StartAsync(follower));
         }
-        TestContext.Current.TestOutputHelper?.WriteLine($"alone {alone}, among others {among}");
-        Assert.InRange(among, TimeSpan.Zero, MostOf(alone));
+        TestContext.Current.TestOutputHelper?.WriteLine($"standalone: {standalone}, in a cluster: {inCluster}");
+        Assert.InRange(inCluster, TimeSpan.Zero, LimitFor(standalone));
     }
 
-    /// <summary>On a busy machine everything takes longer, the difference as well.</summary>
-    static TimeSpan MostOf(TimeSpan alone) =>
-        alone == TimeSpan.MaxValue ? alone : alone * 1.5 + TimeSpan.FromMilliseconds(250);
+    /// <summary>
+    /// Returns the maximum acceptable startup time of a follower. The limit scales with the startup time of a
+    /// standalone member, because the gap between the two grows on a busy machine.
+    /// </summary>
+    static TimeSpan LimitFor(TimeSpan standalone) =>
+        standalone == TimeSpan.MaxValue ? standalone : standalone * 1.5 + TimeSpan.FromMilliseconds(250);
 
-    static TimeSpan Least(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>
-    /// Until the member answers linearizable reads. A gRPC client would pause for a second between two attempts.
+    /// Starts the member and returns the time until it serves linearizable reads. The member is polled over HTTP,
+    /// because a gRPC client would back off for a second between attempts.
     /// </summary>
     static async Task<TimeSpan> StartAsync(MemberProcess member)
     {
@@ -60,13 +66,13 @@ public sealed partial class RestartTests
         {
             try
             {
-                using var answer = await http.GetAsync(member.ClientUrl + "/readyz", Token);
-                if (answer.IsSuccessStatusCode)
+                using var response = await http.GetAsync(member.ClientUrl + "/readyz", Token);
+                if (response.IsSuccessStatusCode)
                     return Stopwatch.GetElapsedTime(started);
             }
             catch (HttpRequestException)
             {
-                // Nobody listens yet.
+                // The member is not listening yet.
             }
             await Task.Delay(10, Token);
         }

@@ -6,13 +6,15 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Three real members; every certificate and every authority, of clients and of peers, is replaced again and again
-/// while clients write, read and watch. TLS_ROTATIONS sets how often (8).
+/// Repeatedly rotates all client and peer certificates and CAs of three real members while clients write, read and
+/// watch. TLS_ROTATIONS sets the number of rotations (default 8).
 /// </summary>
 public sealed class CertificateRotationTests(ITestOutputHelper output)
 {
-    /// <summary>A member starts anew after each so many: then it, and whoever dials it, shakes hands with the newest
-    /// files.</summary>
+    /// <summary>
+    /// The number of rotations between restarts of one member. A restart forces that member and its peers to perform
+    /// new handshakes with the latest certificates.
+    /// </summary>
     const int RestartEvery = 6;
 
     static readonly int Rotations = int.TryParse(
@@ -27,40 +29,40 @@ public sealed class CertificateRotationTests(ITestOutputHelper output)
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Leaves_and_authorities_are_replaced_under_load_and_no_request_fails()
+    public async Task Certificates_and_CAs_are_rotated_under_load_without_any_failed_request()
     {
         using var certificates = new ClusterCertificates();
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, certificates, Cancellation);
         var leader = await cluster.LeaderAsync(Cancellation);
-        // Killed from time to time, so nobody asks it; the others are a quorum.
-        var resting = cluster.Members.First(member => member != leader);
+        // This member is killed periodically, so it receives no client load. The other two form a quorum.
+        var restarted = cluster.Members.First(member => member != leader);
         try
         {
             await using var load = await SteadyLoad.StartAsync(
-                cluster.Members.Where(member => member != resting),
+                cluster.Members.Where(member => member != restarted),
                 Cancellation
             );
             for (var n = 1; n <= Rotations; n++)
             {
-                foreach (var step in new[] { certificates.Announce, certificates.Reissue, certificates.Retire })
+                foreach (var step in new[] { certificates.AddNewCAs, certificates.Reissue, certificates.RemoveOldCAs })
                 {
                     step();
-                    await load.EverybodyAsync();
+                    await load.WaitForAllClientsAsync();
                 }
 
                 foreach (var member in cluster.Members)
-                    await AnswersPeersAsync(certificates, member);
+                    await AssertPeerHandshakeAsync(certificates, member);
                 if (n % RestartEvery != 0)
                     continue;
-                resting.Kill();
-                resting.Start();
-                await resting.WaitUntilReadyAsync(Cancellation);
+                restarted.Kill();
+                restarted.Start();
+                await restarted.WaitUntilReadyAsync(Cancellation);
             }
 
             var (writes, reads, seen) = await load.StopAsync();
             output.WriteLine(
-                $"{Rotations} rotations, {writes} writes and {reads} reads without a failure, {seen} events on"
-                    + " each watch that was open all the while"
+                $"{Rotations} rotations, {writes} writes and {reads} reads without a failure, {seen} events on each"
+                    + $" long-lived watch"
             );
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
@@ -72,11 +74,11 @@ public sealed class CertificateRotationTests(ITestOutputHelper output)
             Assert.DoesNotContain("rejected connection", member.Log(), StringComparison.Ordinal)
         );
         foreach (var member in cluster.Members)
-            await PeerCertificateTests.SaysAsync(member, $"CN=peer {certificates.Generation}\"");
+            await PeerCertificateTests.WaitForLogAsync(member, $"CN=peer {certificates.Generation}\"");
     }
 
-    /// <summary>A handshake on the peer port, with what peers show and trust now.</summary>
-    static async Task AnswersPeersAsync(ClusterCertificates certificates, MemberProcess member)
+    /// <summary>Performs a handshake on the peer port with the current peer certificate and CAs.</summary>
+    static async Task AssertPeerHandshakeAsync(ClusterCertificates certificates, MemberProcess member)
     {
         using var http = new HttpClient(new SocketsHttpHandler { SslOptions = certificates.ForPeers() })
         {

@@ -3,17 +3,17 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Who may be a member is a matter of certificates where peers speak TLS.</summary>
+/// <summary>Verifies that with peer TLS, certificates determine which members can join the cluster.</summary>
 public sealed class PeerCertificateTests
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_member_with_a_certificate_of_another_authority_stays_outside_until_it_gets_one_of_ours()
+    public async Task A_member_with_a_certificate_from_another_CA_is_rejected_until_it_gets_a_trusted_one()
     {
         using var certificates = new ClusterCertificates();
-        using var stranger = new TestAuthority("stranger");
-        certificates.Files.Write("third", stranger.Sign("third"));
+        using var untrustedCA = new TestCA("stranger");
+        certificates.Files.Write("third", untrustedCA.Sign("third"));
         await using var cluster = LoopbackCluster.Create(Product.Store, 3, certificates);
         var third = cluster[2];
         cluster[0].Start();
@@ -22,9 +22,9 @@ public sealed class PeerCertificateTests
         await cluster[0].WaitUntilReadyAsync(Cancellation);
         await cluster[1].WaitUntilReadyAsync(Cancellation);
 
-        // Both sides say it: who refuses, and who is refused.
-        await SaysAsync(cluster[0], "rejected connection", "certificate of \\\"CN=third\\\"");
-        await SaysAsync(third, "peer refused the connection", "remote error: tls: bad certificate");
+        // Both the rejecting member and the rejected member log the failure.
+        await WaitForLogAsync(cluster[0], "rejected connection", "certificate of \\\"CN=third\\\"");
+        await WaitForLogAsync(third, "peer rejected", "remote error: tls: bad certificate");
 
         certificates.IssuePeer("third");
         await third.WaitUntilReadyAsync(Cancellation);
@@ -35,10 +35,11 @@ public sealed class PeerCertificateTests
     }
 
     /// <summary>
-    /// It checks whom it dials and who dials it. Nor does it serve clients: it would have nothing to tell them.
+    /// The member checks the allowed hostnames on both outgoing and incoming peer connections. Because it cannot join,
+    /// it has no cluster data and does not serve clients.
     /// </summary>
     [Fact]
-    public async Task A_member_that_allows_none_of_the_others_names_stays_outside()
+    public async Task A_member_whose_allowed_hostnames_match_none_of_its_peers_cannot_join()
     {
         using var certificates = new ClusterCertificates();
         await using var cluster = LoopbackCluster.Create(Product.Store, 3, certificates);
@@ -51,9 +52,14 @@ public sealed class PeerCertificateTests
         );
         await cluster[0].WaitUntilReadyAsync(Cancellation);
         await cluster[1].WaitUntilReadyAsync(Cancellation);
-        const string Reason = "it is for none of the hosts in --peer-cert-allowed-hostname";
-        await SaysAsync(third, "rejected connection", $"\"remote-addr\":\"127.0.0.1:{cluster[0].PeerPort}\"", Reason);
-        await SaysAsync(cluster[0], "peer refused the connection", $"127.0.0.1:{third.PeerPort}");
+        const string Reason = "any host in --peer-cert-allowed-hostname";
+        await WaitForLogAsync(
+            third,
+            "rejected connection",
+            $"\"remote-addr\":\"127.0.0.1:{cluster[0].PeerPort}\"",
+            Reason
+        );
+        await WaitForLogAsync(cluster[0], "peer rejected", $"127.0.0.1:{third.PeerPort}");
         Assert.DoesNotContain("ready to serve client requests", third.Log(), StringComparison.Ordinal);
         third.Kill();
         third.Start();
@@ -61,17 +67,17 @@ public sealed class PeerCertificateTests
     }
 
     [Fact]
-    public async Task Members_that_make_their_own_certificates_find_together()
+    public async Task Members_with_automatically_generated_certificates_bootstrap_a_cluster()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3, flags: "--peer-auto-tls");
-        static string Secured(string urls) => urls.Replace("http://", "https://", StringComparison.Ordinal);
+        static string ToHttps(string urls) => urls.Replace("http://", "https://", StringComparison.Ordinal);
         foreach (var member in cluster.Members)
         {
-            var url = Secured(member.PeerUrl);
+            var url = ToHttps(member.PeerUrl);
             member.Start(
                 $"--listen-peer-urls={url}",
                 $"--initial-advertise-peer-urls={url}",
-                $"--initial-cluster={Secured(cluster.InitialCluster)}"
+                $"--initial-cluster={ToHttps(cluster.InitialCluster)}"
             );
         }
 
@@ -85,15 +91,23 @@ public sealed class PeerCertificateTests
         );
     }
 
-    /// <summary>A member's log arrives a little after what it tells of.</summary>
-    internal static async Task SaysAsync(MemberProcess member, params string[] words)
+    /// <summary>
+    /// Waits for a log line that contains all of the given strings. Log lines appear shortly after the events that they
+    /// describe.
+    /// </summary>
+    internal static async Task WaitForLogAsync(MemberProcess member, params string[] fragments)
     {
         var deadline = DateTime.UtcNow.AddSeconds(60);
-        while (!member.Log().Split('\n').Any(line => words.All(word => line.Contains(word, StringComparison.Ordinal))))
+        while (
+            !member
+                .Log()
+                .Split('\n')
+                .Any(line => fragments.All(fragment => line.Contains(fragment, StringComparison.Ordinal)))
+        )
         {
             Assert.True(
                 DateTime.UtcNow < deadline,
-                $"{member.Name} never said: {string.Join(" … ", words)}\n{member.LogTail()}"
+                $"{member.Name} never logged: {string.Join(" … ", fragments)}\n{member.LogTail()}"
             );
             await Task.Delay(50, Cancellation);
         }

@@ -8,14 +8,13 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Clients of some members that never stop: each member has a client that keeps its connection, one that opens a new
-/// one for every two requests, and a watch that lives as long as the load. Any failure of any of them is a failure of
-/// the test.
+/// Runs continuous client load against a set of members. For each member, one client keeps its connection open, a
+/// second client reconnects after every two requests, and a third runs a long-lived watch. Any error fails the test.
 /// </summary>
 sealed class SteadyLoad : IAsyncDisposable
 {
     const string Prefix = "load/";
-    static readonly TimeSpan StepTimeMax = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(20);
 
     readonly CancellationTokenSource stopping;
     readonly List<Task> workers = [];
@@ -33,17 +32,17 @@ sealed class SteadyLoad : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        var asked = members.ToList();
-        var load = new SteadyLoad(2 * asked.Count, cancellationToken);
-        foreach (var member in asked)
+        var targets = members.ToList();
+        var load = new SteadyLoad(2 * targets.Count, cancellationToken);
+        foreach (var member in targets)
             load.watchers.Add(await Watcher.OpenAsync(member, cancellationToken));
-        foreach (var (n, member) in asked.SelectMany(member => new[] { member, member }).Index())
-            load.workers.Add(Task.Run(() => load.AskAsync(n, member, keep: n % 2 == 0), cancellationToken));
+        foreach (var (n, member) in targets.SelectMany(member => new[] { member, member }).Index())
+            load.workers.Add(Task.Run(() => load.RunClientAsync(n, member, keep: n % 2 == 0), cancellationToken));
         return load;
     }
 
-    /// <summary>Until everybody has begun and ended a round since.</summary>
-    public async Task EverybodyAsync()
+    /// <summary>Waits until every client has started and completed a new round of requests.</summary>
+    public async Task WaitForAllClientsAsync()
     {
         var before = rounds.Select((_, n) => Interlocked.Read(ref rounds[n])).ToArray();
         var started = Stopwatch.GetTimestamp();
@@ -51,23 +50,26 @@ sealed class SteadyLoad : IAsyncDisposable
         {
             foreach (var worker in workers.Where(worker => worker.IsFaulted))
                 await worker;
-            Assert.True(Stopwatch.GetElapsedTime(started) < StepTimeMax, "a client has stopped asking");
+            Assert.True(Stopwatch.GetElapsedTime(started) < StepTimeout, "a client has stopped making progress");
             await Task.Delay(5, stopping.Token);
         }
     }
 
-    /// <returns>Requests answered, and events seen by each watch: as many as there were writes.</returns>
+    /// <returns>
+    /// The number of completed writes, the number of completed reads, and the number of events that each watch
+    /// received. The number of events equals the number of writes.
+    /// </returns>
     public async Task<(long Writes, long Reads, long Seen)> StopAsync()
     {
         await stopping.CancelAsync();
         await Task.WhenAll(workers);
         var total = rounds.Sum();
         foreach (var watcher in watchers)
-            await watcher.HasSeenAsync(total);
+            await watcher.AssertEventCountAsync(total);
         return (total, total, total);
     }
 
-    async Task AskAsync(int n, MemberProcess member, bool keep)
+    async Task RunClientAsync(int n, MemberProcess member, bool keep)
     {
         using var kept = member.NewChannel();
         var key = ByteString.CopyFromUtf8($"{Prefix}{n}");
@@ -99,7 +101,7 @@ sealed class SteadyLoad : IAsyncDisposable
         stopping.Dispose();
     }
 
-    /// <summary>One watch over all keys of the load, on a connection of its own.</summary>
+    /// <summary>Uses a dedicated connection to watch all keys that the clients write.</summary>
     sealed class Watcher : IAsyncDisposable
     {
         readonly Grpc.Net.Client.GrpcChannel channel;
@@ -127,13 +129,13 @@ sealed class SteadyLoad : IAsyncDisposable
             return new(channel, call);
         }
 
-        public async Task HasSeenAsync(long count)
+        public async Task AssertEventCountAsync(long count)
         {
             var started = Stopwatch.GetTimestamp();
             while (
                 Interlocked.Read(ref seen) < count
                 && !reading.IsCompleted
-                && Stopwatch.GetElapsedTime(started) < StepTimeMax
+                && Stopwatch.GetElapsedTime(started) < StepTimeout
             )
                 await Task.Delay(20);
             Assert.Equal(count, Interlocked.Read(ref seen));

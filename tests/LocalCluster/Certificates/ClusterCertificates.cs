@@ -4,66 +4,70 @@ using System.Security.Cryptography.X509Certificates;
 namespace LocalCluster;
 
 /// <summary>
-/// What a cluster with TLS everywhere is started with, as files: an authority for clients and another for peers, each
-/// asking for certificates of its own. A rotation replaces all of it in three steps, so that whoever shakes hands in
-/// between finds what it trusts: <see cref="Announce"/>, <see cref="Reissue"/>, <see cref="Retire"/>.
+/// The certificate files for a cluster that uses mTLS on all ports, with separate CAs for clients and peers. A CA
+/// rotation has three steps: <see cref="AddNewCAs"/>, <see cref="Reissue"/> and <see cref="RemoveOldCAs"/>. This order
+/// ensures that handshakes succeed throughout the rotation.
 /// </summary>
 public sealed class ClusterCertificates : IDisposable
 {
-    readonly CertificateFolder files = new();
-    readonly Realm clients;
-    readonly Realm peers;
+    readonly CertificateDirectory files = new();
+    readonly TrustDomain clients;
+    readonly TrustDomain peers;
 
     public ClusterCertificates() =>
         (clients, peers) = (new(files, "clients", "server", "client"), new(files, "peers", "peer"));
 
-    /// <summary>How often all of it was replaced; part of each authority's name.</summary>
+    /// <summary>The number of CA rotations so far. It is part of each CA's name.</summary>
     public int Generation => clients.Generation;
 
-    public CertificateFolder Files => files;
+    public CertificateDirectory Files => files;
 
-    /// <summary>Of each member, etcd or the store.</summary>
+    /// <summary>The TLS flags for a member, which are the same for etcd and the store.</summary>
     public string[] MemberFlags =>
         [
             .. files.Flags("server"),
             "--client-cert-auth",
-            $"--trusted-ca-file={clients.AuthorityFile}",
+            $"--trusted-ca-file={clients.CAFile}",
             .. files.Flags("peer", "peer-"),
             "--peer-client-cert-auth",
-            $"--peer-trusted-ca-file={peers.AuthorityFile}",
+            $"--peer-trusted-ca-file={peers.CAFile}",
         ];
 
     public string[] EtcdctlFlags =>
-        [$"--cacert={clients.AuthorityFile}", $"--cert={files["client.crt"]}", $"--key={files["client.key"]}"];
+        [$"--cacert={clients.CAFile}", $"--cert={files["client.crt"]}", $"--key={files["client.key"]}"];
 
-    /// <summary>The next authorities beside those in use.</summary>
-    public void Announce()
+    /// <summary>Creates new CAs and adds them to the trust bundles. The current CAs remain trusted.</summary>
+    public void AddNewCAs()
     {
-        clients.Announce();
-        peers.Announce();
+        clients.AddNewCAs();
+        peers.AddNewCAs();
     }
 
-    /// <summary>Every certificate anew, signed by the next authorities.</summary>
+    /// <summary>Reissues every certificate from the new CAs.</summary>
     public void Reissue()
     {
         clients.Reissue();
         peers.Reissue();
     }
 
-    /// <summary>The old authorities away.</summary>
-    public void Retire()
+    /// <summary>Removes the old CAs from the trust bundles.</summary>
+    public void RemoveOldCAs()
     {
-        clients.Retire();
-        peers.Retire();
+        clients.RemoveOldCAs();
+        peers.RemoveOldCAs();
     }
 
-    /// <summary>One more certificate of the peers' authority, as NAME.crt and NAME.key.</summary>
+    /// <summary>Issues an additional certificate from the peer CA, as NAME.crt and NAME.key.</summary>
     public void IssuePeer(string name) => peers.Issue(name);
 
-    /// <summary>A client that shows and trusts what is right at the time of each handshake.</summary>
+    /// <summary>
+    /// Returns TLS options for client ports. Each handshake uses the current certificate and trust bundle.
+    /// </summary>
     public SslClientAuthenticationOptions ForClients() => clients.Options("client");
 
-    /// <summary>The same on peer ports.</summary>
+    /// <summary>
+    /// Returns TLS options for peer ports. Each handshake uses the current certificate and trust bundle.
+    /// </summary>
     public SslClientAuthenticationOptions ForPeers() => peers.Options("peer");
 
     public void Dispose()
@@ -73,76 +77,76 @@ public sealed class ClusterCertificates : IDisposable
         files.Dispose();
     }
 
-    /// <summary>One authority, its successor, and the certificates that it has signed.</summary>
-    sealed class Realm : IDisposable
+    /// <summary>A CA, its successors, and the certificates that they have issued.</summary>
+    sealed class TrustDomain : IDisposable
     {
-        readonly CertificateFolder files;
+        readonly CertificateDirectory files;
         readonly string name;
         readonly string[] leaves;
-        readonly List<TestAuthority> authorities = [];
-        volatile Trust now;
+        readonly List<TestCA> trustedCAs = [];
+        volatile Trust current;
 
-        public Realm(CertificateFolder files, string name, params string[] leaves)
+        public TrustDomain(CertificateDirectory files, string name, params string[] leaves)
         {
             (this.files, this.name, this.leaves) = (files, name, leaves);
-            now = new([], new(StringComparer.Ordinal));
-            Announce();
+            current = new([], new(StringComparer.Ordinal));
+            AddNewCAs();
             Reissue();
         }
 
-        public int Generation => authorities.Count - 1;
+        public int Generation => trustedCAs.Count - 1;
 
-        public string AuthorityFile => files[name + "-ca.crt"];
+        public string CAFile => files[name + "-ca.crt"];
 
-        public void Announce()
+        public void AddNewCAs()
         {
-            authorities.Add(new($"{name} {authorities.Count}"));
-            Trusting(authorities.TakeLast(2));
+            trustedCAs.Add(new($"{name} {trustedCAs.Count}"));
+            SetTrusted(trustedCAs.TakeLast(2));
         }
 
         public void Reissue()
         {
             var signed = leaves.ToDictionary(
                 leaf => leaf,
-                leaf => authorities[^1].Sign($"{leaf} {Generation}"),
+                leaf => trustedCAs[^1].Sign($"{leaf} {Generation}"),
                 StringComparer.Ordinal
             );
             foreach (var (leaf, certificate) in signed)
                 files.Write(leaf, certificate);
-            now = now with { Leaves = signed };
+            current = current with { Leaves = signed };
         }
 
         public void Issue(string leaf)
         {
-            using var certificate = authorities[^1].Sign(leaf);
+            using var certificate = trustedCAs[^1].Sign(leaf);
             files.Write(leaf, certificate);
         }
 
-        public void Retire() => Trusting(authorities.TakeLast(1));
+        public void RemoveOldCAs() => SetTrusted(trustedCAs.TakeLast(1));
 
-        void Trusting(IEnumerable<TestAuthority> trusted)
+        void SetTrusted(IEnumerable<TestCA> trusted)
         {
-            files.Write(name + "-ca.crt", string.Concat(trusted.Select(authority => authority.Pem)));
-            now = now with { Authorities = [.. trusted.Select(authority => authority.Certificate)] };
+            files.Write(name + "-ca.crt", string.Concat(trusted.Select(ca => ca.Pem)));
+            current = current with { CAs = [.. trusted.Select(ca => ca.Certificate)] };
         }
 
         public SslClientAuthenticationOptions Options(string leaf) =>
             new()
             {
                 AllowTlsResume = false,
-                LocalCertificateSelectionCallback = (_, _, _, _, _) => now.Leaves[leaf],
+                LocalCertificateSelectionCallback = (_, _, _, _, _) => current.Leaves[leaf],
                 RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
-                    certificate is X509Certificate2 shown
+                    certificate is X509Certificate2 presented
                     && !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-                    && now.Holds(shown),
+                    && current.IsTrusted(presented),
             };
 
-        public void Dispose() => authorities.ForEach(authority => authority.Dispose());
+        public void Dispose() => trustedCAs.ForEach(ca => ca.Dispose());
     }
 
-    sealed record Trust(X509Certificate2Collection Authorities, Dictionary<string, X509Certificate2> Leaves)
+    sealed record Trust(X509Certificate2Collection CAs, Dictionary<string, X509Certificate2> Leaves)
     {
-        public bool Holds(X509Certificate2 certificate)
+        public bool IsTrusted(X509Certificate2 certificate)
         {
             using var chain = new X509Chain
             {
@@ -153,7 +157,7 @@ public sealed class ClusterCertificates : IDisposable
                     DisableCertificateDownloads = true,
                 },
             };
-            chain.ChainPolicy.CustomTrustStore.AddRange(Authorities);
+            chain.ChainPolicy.CustomTrustStore.AddRange(CAs);
             return chain.Build(certificate);
         }
     }

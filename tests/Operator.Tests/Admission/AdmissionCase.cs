@@ -4,11 +4,12 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>An entry of a file in Admission/Cases: a create or an update, and the API server's expected
-/// response.</summary>
+/// <summary>
+/// Represents an entry in an Admission/Cases file: a create or update request and the expected API server response.
+/// </summary>
 sealed record AdmissionCase(JsonObject Entry)
 {
-    /// <summary>Every case as JSON text, which is also its name in the test report.</summary>
+    /// <summary>All cases as JSON text, which also identifies each case in the test report.</summary>
     public static TheoryData<string> All =>
         [
             .. Directory
@@ -25,10 +26,10 @@ sealed record AdmissionCase(JsonObject Entry)
 
     public JsonObject Spec => Entry["spec"]!.AsObject();
 
-    /// <summary>The spec before an update; null for a create.</summary>
+    /// <summary>The spec before an update, or <c>null</c> for a create request.</summary>
     public JsonObject? Old => Entry["old"]?.AsObject();
 
-    /// <summary>A part of the error message; null if the request is accepted.</summary>
+    /// <summary>A substring of the expected error message, or <c>null</c> if the request must be accepted.</summary>
     public string? Rejected => (string?)Entry["rejected"];
 
     public static AdmissionCase Parse(string json) => new(JsonNode.Parse(json)!.AsObject());

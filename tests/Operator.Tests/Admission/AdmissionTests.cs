@@ -4,7 +4,9 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The inputs of the walks. Admission itself is tested in <see cref="KubernetesAdmissionTests"/>.</summary>
+/// <summary>
+/// Tests the inputs of the random walk tests. Admission itself is covered by <see cref="KubernetesAdmissionTests"/>.
+/// </summary>
 public sealed class AdmissionTests
 {
     public static TheoryData<string> Fields => [.. SpecField.All.Select(one => one.Name)];
@@ -14,7 +16,7 @@ public sealed class AdmissionTests
             .. AdmissionCase
                 .All.Select(row => row.Data)
                 .Where(json => AdmissionCase.Parse(json) is { Kind: nameof(StoreCluster), Name: null })
-                // The walks generate no unknown fields.
+                // Skip the case with a misspelled field, because random walks never generate unknown fields.
                 .Where(json => !json.Contains("volumMounts", StringComparison.Ordinal)),
         ];
 
@@ -26,16 +28,17 @@ public sealed class AdmissionTests
         var values = FieldValues.Valid(field.Path[^1], field.Schema);
         Assert.True(
             values.Count > 0,
-            $"{name}: the schema describes no values; add an example or a matching word to {nameof(FieldValues)}"
+            $"{name}: no valid values can be derived from the schema; add an example, or a matching keyword to"
+                + $" {nameof(FieldValues)}"
         );
         foreach (var value in values)
             Assert.Empty(StructuralSchema.Errors(field.Schema, value, name));
     }
 
     [Fact]
-    public void The_example_in_the_message_of_every_pattern_matches_that_pattern()
+    public void The_example_in_every_pattern_validation_message_matches_the_pattern()
     {
-        const string Prefix = "write it like ";
+        const string Prefix = "must have a valid format, such as ";
         var schemas = SpecField
             .Leaves.Select(field => field.Schema["items"] as JsonObject ?? field.Schema)
             .Where(schema => schema["pattern"] is not null && schema["x-kubernetes-int-or-string"] is null);
@@ -49,10 +52,10 @@ public sealed class AdmissionTests
 
     [Theory]
     [MemberData(nameof(ClusterCases))]
-    public void The_filter_of_the_simulated_walks_decides_like_the_API_server(string json)
+    public void The_simulated_admission_check_agrees_with_the_API_server(string json)
     {
         var expected = AdmissionCase.Parse(json);
-        var refusal = CrdAdmission.Refusal(expected.Spec, expected.Old);
-        Assert.True(expected.Rejected is null == refusal is null, refusal ?? "accepted");
+        var rejection = CrdAdmission.Rejection(expected.Spec, expected.Old);
+        Assert.True(expected.Rejected is null == rejection is null, rejection ?? "accepted");
     }
 }

@@ -6,20 +6,24 @@ using k8s.Models;
 
 namespace Operator.Tests;
 
-/// <summary>Evaluates x-kubernetes-validations, with the part of Kubernetes' quantity library that the CRDs
-/// use.</summary>
+/// <summary>
+/// Evaluates x-kubernetes-validations rules, including the subset of the Kubernetes quantity library that the CRDs use.
+/// </summary>
 static class CelRules
 {
     sealed record Amount(decimal Value);
 
-    static readonly CelEnvironment TheEnvironment = Environment();
+    static readonly CelEnvironment SharedEnvironment = CreateEnvironment();
     static readonly Dictionary<string, CelProgramDelegate> Programs = new(StringComparer.Ordinal);
 
-    /// <param name="old">What was there before; null when it is made. Rules that ask for it hold for a change
-    /// alone.</param>
+    /// <summary>Returns the path and message of every rule that <paramref name="value"/> violates.</summary>
+    /// <param name="old">
+    /// The previous value, or <c>null</c> on creation. Rules that refer to oldSelf apply only to updates.
+    /// </param>
     public static IEnumerable<string> Errors(JsonObject schema, JsonNode? value, JsonNode? old, string path)
     {
-        // Plain gives an empty object a placeholder key, which the rules for the keys of a map would reject.
+        // Skip empty maps. The conversion to CEL values adds a placeholder key to an empty object, and the rules that
+        // validate map keys would reject that key.
         if (value is JsonObject { Count: 0 } && schema.ContainsKey("additionalProperties"))
             yield break;
         foreach (var rule in schema["x-kubernetes-validations"] as JsonArray ?? [])
@@ -27,7 +31,7 @@ static class CelRules
             var text = (string)rule!["rule"]!;
             if (text.Contains("oldSelf", StringComparison.Ordinal) && old is null)
                 continue;
-            if (!Holds(text, value, old))
+            if (!Evaluate(text, value, old))
                 yield return $"{path}: {(string)rule["message"]!}";
         }
 
@@ -45,27 +49,28 @@ static class CelRules
             yield return error;
     }
 
-    static bool Holds(string rule, JsonNode? value, JsonNode? old) => Holds(rule, ("self", value), ("oldSelf", old));
+    static bool Evaluate(string rule, JsonNode? value, JsonNode? old) =>
+        Evaluate(rule, ("self", value), ("oldSelf", old));
 
-    public static bool Holds(string rule, params (string Name, JsonNode? Value)[] variables)
+    public static bool Evaluate(string rule, params (string Name, JsonNode? Value)[] variables)
     {
         lock (Programs)
         {
             if (!Programs.TryGetValue(rule, out var program))
-                Programs[rule] = program = TheEnvironment.Compile(rule);
+                Programs[rule] = program = SharedEnvironment.Compile(rule);
             try
             {
-                return (bool)program(variables.ToDictionary(one => one.Name, one => Plain(one.Value)))!;
+                return (bool)program(variables.ToDictionary(one => one.Name, one => ToCelValue(one.Value)))!;
             }
             catch (Exception failure) when (failure is FormatException or OverflowException or CelException)
             {
-                // A rule that cannot be worked out, as of a quantity that is none, does not hold.
+                // A rule that cannot be evaluated, for example because of an invalid quantity, counts as violated.
                 return false;
             }
         }
     }
 
-    static CelEnvironment Environment()
+    static CelEnvironment CreateEnvironment()
     {
         var environment = new CelEnvironment(null, null);
         environment.RegisterFunction("quantity", [typeof(string)], arguments => new Amount(
@@ -86,20 +91,21 @@ static class CelRules
         return environment;
     }
 
-    static object? Plain(JsonNode? value) =>
+    static object? ToCelValue(JsonNode? value) =>
         value switch
         {
             null => null,
-            // This library's has() denies an object in which nothing is; Kubernetes' has() does not.
+            // Add a placeholder key. In this CEL library, unlike in Kubernetes, has() returns false for an empty
+            // object.
             JsonObject { Count: 0 } => new Dictionary<string, object?> { [""] = null },
-            JsonObject item => item.ToDictionary(pair => pair.Key, pair => Plain(pair.Value)),
-            JsonArray list => list.Select(Plain).ToList(),
+            JsonObject item => item.ToDictionary(pair => pair.Key, pair => ToCelValue(pair.Value)),
+            JsonArray list => list.Select(ToCelValue).ToList(),
             _ => value.GetValueKind() switch
             {
                 JsonValueKind.String => (string)value!,
                 JsonValueKind.True => true,
                 JsonValueKind.False => false,
-                _ when long.TryParse(value.ToJsonString(), CultureInfo.InvariantCulture, out var whole) => whole,
+                _ when long.TryParse(value.ToJsonString(), CultureInfo.InvariantCulture, out var integer) => integer,
                 _ => (object)double.Parse(value.ToJsonString(), CultureInfo.InvariantCulture),
             },
         };

@@ -5,9 +5,11 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Keeps specs that admission rejects out of the simulated walks. It is not the reference:
-/// <see cref="KubernetesAdmissionTests"/> and <see cref="KubernetesApplyWalkTests"/> compare it with a real API
-/// server.</summary>
+/// <summary>
+/// Predicts whether the API server would reject a spec, so that the simulated random walks can skip invalid specs. The
+/// prediction is an approximation. <see cref="KubernetesAdmissionTests"/> and <see cref="KubernetesApplyWalkTests"/>
+/// compare it with a real API server.
+/// </summary>
 static class CrdAdmission
 {
     static readonly Dictionary<string, JsonObject> Roots = new[]
@@ -24,18 +26,23 @@ static class CrdAdmission
     /// <summary>The schema of a StoreCluster's spec.</summary>
     public static JsonObject Spec { get; } = (JsonObject)Roots[nameof(StoreCluster)]["properties"]!["spec"]!;
 
-    public static JsonObject Filled(JsonObject spec) => StructuralSchema.Filled(Spec, spec);
+    public static JsonObject WithDefaults(JsonObject spec) => StructuralSchema.WithDefaults(Spec, spec);
 
-    /// <summary>Null if a StoreCluster with this spec is accepted; otherwise the first error.</summary>
-    /// <param name="old">The current spec; null for a create.</param>
-    public static string? Refusal(JsonObject spec, JsonObject? old)
+    /// <summary>
+    /// Returns the first validation error, or <c>null</c> if a StoreCluster with this spec would be accepted.
+    /// </summary>
+    /// <param name="old">The current spec, or <c>null</c> for a create request.</param>
+    public static string? Rejection(JsonObject spec, JsonObject? old)
     {
-        var filled = Filled(spec);
-        return StructuralSchema.Errors(Spec, filled, "spec").FirstOrDefault()
-            ?? CelRules.Errors(Spec, filled, old is null ? null : Filled(old), "spec").FirstOrDefault();
+        var defaulted = WithDefaults(spec);
+        return StructuralSchema.Errors(Spec, defaulted, "spec").FirstOrDefault()
+            ?? CelRules.Errors(Spec, defaulted, old is null ? null : WithDefaults(old), "spec").FirstOrDefault();
     }
 
-    /// <summary>A real API server rejects a status that violates the schema, which would stop the reconcile.</summary>
-    public static void AssertStatusFits(string kind, JsonNode status) =>
+    /// <summary>
+    /// Asserts that a status matches the schema. A real API server would reject an invalid status, and the reconcile
+    /// would fail.
+    /// </summary>
+    public static void AssertStatusIsValid(string kind, JsonNode status) =>
         Assert.Empty(StructuralSchema.Errors((JsonObject)Roots[kind]["properties"]!["status"]!, status, "status"));
 }

@@ -6,14 +6,18 @@ using System.Text.RegularExpressions;
 
 namespace Operator.Tests;
 
-/// <summary>What every API server does with a structural schema: fills in defaults, and refuses values of the wrong
-/// type, outside of a range, a pattern or a list.</summary>
+/// <summary>
+/// Applies a structural schema as the API server does: fills in defaults and validates types, ranges, patterns and
+/// enums.
+/// </summary>
 static class StructuralSchema
 {
     static readonly ConcurrentDictionary<string, Regex> Patterns = new(StringComparer.Ordinal);
 
-    /// <summary>The value with all defaults, those of filled-in objects too.</summary>
-    public static JsonObject Filled(JsonObject schema, JsonObject value)
+    /// <summary>
+    /// Returns a copy of the value with all defaults applied, including those nested in defaulted objects.
+    /// </summary>
+    public static JsonObject WithDefaults(JsonObject schema, JsonObject value)
     {
         var filled = (JsonObject)value.DeepClone();
         foreach (var (name, property) in Properties(schema))
@@ -21,10 +25,10 @@ static class StructuralSchema
             if (filled[name] is null && property["default"] is { } fallback)
                 filled[name] = fallback.DeepClone();
             if (filled[name] is JsonObject nested)
-                filled[name] = Filled(property, nested);
+                filled[name] = WithDefaults(property, nested);
             else if (filled[name] is JsonArray items && property["items"] is JsonObject item)
                 filled[name] = new JsonArray([
-                    .. items.Select(one => one is JsonObject each ? Filled(item, each) : one?.DeepClone()),
+                    .. items.Select(one => one is JsonObject each ? WithDefaults(item, each) : one?.DeepClone()),
                 ]);
         }
 
@@ -34,20 +38,20 @@ static class StructuralSchema
     public static IEnumerable<(string Name, JsonObject Schema)> Properties(JsonObject schema) =>
         (schema["properties"] as JsonObject ?? []).Select(property => (property.Key, (JsonObject)property.Value!));
 
-    /// <summary>Each with the path of the field and what is wrong with it.</summary>
+    /// <summary>Returns the validation errors, each prefixed with the path of the field.</summary>
     public static IEnumerable<string> Errors(JsonObject schema, JsonNode? value, string path)
     {
-        if (Type(schema, value) is { } mistaken)
-            return [$"{path}: {mistaken}"];
+        if (TypeError(schema, value) is { } typeError)
+            return [$"{path}: {typeError}"];
         return value switch
         {
-            JsonObject item => OfObject(schema, item, path),
-            JsonArray list => OfList(schema, list, path),
-            _ => OfScalar(schema, value!).Select(error => $"{path}: {error}"),
+            JsonObject item => ObjectErrors(schema, item, path),
+            JsonArray list => ListErrors(schema, list, path),
+            _ => ScalarErrors(schema, value!).Select(error => $"{path}: {error}"),
         };
     }
 
-    static string? Type(JsonObject schema, JsonNode? value)
+    static string? TypeError(JsonObject schema, JsonNode? value)
     {
         if (schema["x-kubernetes-int-or-string"] is not null)
             return IsInteger(value) || value?.GetValueKind() == JsonValueKind.String
@@ -62,12 +66,14 @@ static class StructuralSchema
             "boolean" => value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False,
             "integer" => IsInteger(value),
             null => true,
-            _ => throw new NotSupportedException($"a schema of type {type}"),
+            _ => throw new NotSupportedException($"unsupported schema type {type}"),
         };
         return fits ? null : $"must be of type {type}";
     }
 
-    /// <summary>In .NET, unlike in Go, $ also matches before a final line break.</summary>
+    /// <summary>
+    /// Compiles a pattern with Go semantics. In .NET, unlike in Go, $ also matches before a trailing line break.
+    /// </summary>
     static Regex Compile(string pattern) =>
         new(
             pattern.EndsWith('$') ? pattern[..^1] + "\\z" : pattern,
@@ -79,7 +85,7 @@ static class StructuralSchema
         value?.GetValueKind() == JsonValueKind.Number
         && long.TryParse(value.ToJsonString(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _);
 
-    static IEnumerable<string> OfObject(JsonObject schema, JsonObject item, string path)
+    static IEnumerable<string> ObjectErrors(JsonObject schema, JsonObject item, string path)
     {
         foreach (var name in (schema["required"] as JsonArray ?? []).Select(name => (string)name!))
         {
@@ -99,7 +105,7 @@ static class StructuralSchema
         }
     }
 
-    static IEnumerable<string> OfList(JsonObject schema, JsonArray list, string path)
+    static IEnumerable<string> ListErrors(JsonObject schema, JsonArray list, string path)
     {
         if ((int?)schema["maxItems"] < list.Count)
             yield return $"{path}: has more than {schema["maxItems"]} items";
@@ -117,10 +123,10 @@ static class StructuralSchema
             yield return $"{path}: two items have the same {string.Join(", ", keys.Select(key => (string)key!))}";
     }
 
-    static IEnumerable<string> OfScalar(JsonObject schema, JsonNode value)
+    static IEnumerable<string> ScalarErrors(JsonObject schema, JsonNode value)
     {
         if (schema["enum"] is JsonArray choices && !choices.Any(choice => JsonNode.DeepEquals(choice, value)))
-            yield return $"is {value.ToJsonString()}, which is none of {choices.ToJsonString()}";
+            yield return $"is {value.ToJsonString()}, but must be one of {choices.ToJsonString()}";
         if (value.GetValueKind() == JsonValueKind.Number)
         {
             var number = decimal.Parse(value.ToJsonString(), CultureInfo.InvariantCulture);
@@ -133,7 +139,7 @@ static class StructuralSchema
                 schema["maximum"] is { } maximum
                 && number > decimal.Parse(maximum.ToJsonString(), CultureInfo.InvariantCulture)
             )
-                yield return $"is more than {maximum}";
+                yield return $"is greater than {maximum}";
         }
         else if (value.GetValueKind() == JsonValueKind.String)
         {

@@ -15,24 +15,24 @@ public sealed class CrdTests
     [Theory]
     [InlineData("crds")]
     [InlineData("charts/store-operator/crd-bases")]
-    public void The_committed_definitions_are_the_generated_ones(string folder)
+    public void The_committed_CRDs_match_the_generated_CRDs(string directory)
     {
         Assert.Equal(
             Controller.Crds.CrdFiles.All.Select(file => file.Name).Order(),
-            Directory.GetFiles(Repository.At(folder), "*.yaml").Select(path => Path.GetFileName(path)!).Order()
+            Directory.GetFiles(Repository.At(directory), "*.yaml").Select(path => Path.GetFileName(path)!).Order()
         );
         foreach (var (name, yaml) in Controller.Crds.CrdFiles.All)
         {
             Assert.True(
-                File.ReadAllText(Repository.At(folder, name)) == yaml,
-                $"{folder}/{name} differs from the classes: run `dotnet run --project"
-                    + " operator/Operator.Controller -- crds crds charts/store-operator/crd-bases`"
+                File.ReadAllText(Repository.At(directory, name)) == yaml,
+                $"{directory}/{name} is out of date: run `dotnet run --project operator/Operator.Controller -- crds"
+                    + $" crds charts/store-operator/crd-bases`"
             );
         }
     }
 
     [Fact]
-    public void Kubernetes_models_read_every_field_of_it()
+    public void The_Kubernetes_client_models_deserialize_every_field_of_the_CRD()
     {
         var crd = Load();
         var version = crd.Spec.Versions[0];
@@ -70,44 +70,49 @@ public sealed class CrdTests
             }
 
             if (schema.Items is JsonElement)
-                Assert.Fail("unread items");
+                Assert.Fail("items was not deserialized");
         }
     }
 
-    /// <summary>kubectl apply stores the object as JSON in an annotation, which holds at most 256 KiB.</summary>
+    /// <summary>kubectl apply stores the object as JSON in an annotation, which is limited to 256 KiB.</summary>
     [Fact]
-    public void The_definition_fits_into_the_annotation_of_a_client_side_apply() =>
+    public void The_CRD_fits_in_the_annotation_that_client_side_apply_writes() =>
         Assert.InRange(CrdBuilder.Build(typeof(StoreCluster)).ToJsonString().Length, 1, 240 << 10);
 
-    /// <summary>Who writes a manifest by <c>kubectl explain</c> alone sees what a value looks like.</summary>
+    /// <summary>
+    /// Users who rely on <c>kubectl explain</c> to write a manifest need to see the format of each value.
+    /// </summary>
     [Fact]
-    public void Every_field_has_an_example_a_default_or_its_choices() =>
+    public void Every_field_documents_an_example_a_default_or_its_allowed_values() =>
         Assert.Empty(
             SpecField
                 .Leaves.Where(field =>
                     (string?)field.Schema["type"] != "boolean"
                     && field.Schema["enum"] is null
-                    && !ExampleWords.Any(word =>
+                    && !ExampleMarkers.Any(word =>
                         ((string)field.Schema["description"]!).Contains(word, StringComparison.Ordinal)
                     )
                 )
                 .Select(field => field.Name)
         );
 
-    static readonly string[] ExampleWords = ["such as", "Example:", "Default:", "when absent"];
+    static readonly string[] ExampleMarkers = ["such as", "Example:", "Default:", "If omitted"];
 
     [Fact]
-    public void Choices_and_defaults_are_told_to_who_reads_descriptions_alone()
+    public void Field_descriptions_list_allowed_values_and_defaults()
     {
-        var told = SpecField.All.ToDictionary(field => field.Name, field => (string)field.Schema["description"]!);
-        Assert.EndsWith("One of: 1, 3, 5, 7. Default: 3.", told["spec.replicas"], StringComparison.Ordinal);
+        var descriptions = SpecField.All.ToDictionary(
+            field => field.Name,
+            field => (string)field.Schema["description"]!
+        );
+        Assert.EndsWith("One of: 1, 3, 5, 7. Default: 3.", descriptions["spec.replicas"], StringComparison.Ordinal);
         Assert.EndsWith(
             "One of: ClusterIP, NodePort, LoadBalancer. Default: ClusterIP.",
-            told["spec.services.client.type"],
+            descriptions["spec.services.client.type"],
             StringComparison.Ordinal
         );
         Assert.All(SpecField.Leaves.Where(field => field.Schema["enum"] is not null), field =>
-            Assert.Contains(" One of: ", told[field.Name], StringComparison.Ordinal)
+            Assert.Contains(" One of: ", descriptions[field.Name], StringComparison.Ordinal)
         );
     }
 
@@ -115,19 +120,19 @@ public sealed class CrdTests
         [
             .. Directory
                 .GetFiles(Repository.At("crds", "examples"), "*.yaml")
-                .Where(path => File.ReadAllText(path).Contains(ACluster, StringComparison.Ordinal))
+                .Where(path => File.ReadAllText(path).Contains(ClusterKindLine, StringComparison.Ordinal))
                 .Select(path => Path.GetFileName(path)),
         ];
 
-    const string ACluster = "kind: StoreCluster\n";
+    const string ClusterKindLine = "kind: StoreCluster\n";
 
     [Theory]
     [MemberData(nameof(Samples))]
-    public void The_samples_are_valid_and_read_back(string file)
+    public void The_example_manifests_deserialize_and_pass_validation(string file)
     {
         var text = File.ReadAllText(Repository.At("crds", "examples", file))
             .Split("---\n")
-            .Single(document => document.Contains(ACluster, StringComparison.Ordinal));
+            .Single(document => document.Contains(ClusterKindLine, StringComparison.Ordinal));
         var sample = Yaml.Read<StoreCluster>(text);
         Assert.Null(SpecValidation.Check(Planner.Features, sample));
         Assert.Equal(3, sample.Spec.Replicas);
@@ -137,7 +142,7 @@ public sealed class CrdTests
     public void Status_survives_a_round_trip_unchanged()
     {
         var status = StatusReport.Build(
-            Planner.Diagnose(new World().Formed(3).View()),
+            Planner.Diagnose(new World().Bootstrapped(3).View()),
             new Plan(null, RuleId.Steady, []),
             error: null
         );

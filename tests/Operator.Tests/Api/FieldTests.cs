@@ -13,150 +13,167 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// Every field does something: it is seen on an object that is made, or a test that is named here sees what it does. A
-/// field that is added fails here until one of both is so.
+/// Verifies that every spec field has an effect. Each field must either change a generated object or be listed here
+/// with the test that covers it. These tests fail if a new field meets neither requirement.
 /// </summary>
 public sealed class FieldTests
 {
-    const string MemberServices = "Each_member_has_a_Service_and_advertises_its_address_which_its_certificate_names";
+    const string MemberServices = "Each_member_has_a_Service_and_advertises_its_external_address";
 
-    /// <summary>What shows in no object by itself, and the test that sees its effect.</summary>
-    static readonly Dictionary<string, string> Elsewhere = new(StringComparer.Ordinal)
+    /// <summary>
+    /// The fields that do not change a generated object on their own, each mapped to the test that covers its effect.
+    /// </summary>
+    static readonly Dictionary<string, string> CoveredByOtherTests = new(StringComparer.Ordinal)
     {
-        ["spec.paused"] = "A_paused_cluster_is_left_alone_whatever_fails",
-        ["spec.suspend"] = nameof(SuspendTests.Members_stop_the_leader_last_and_start_again),
-        ["spec.bootstrap.restore.backupRef.name"] = "A_StoreBackup_by_name_brings_its_location_id_and_revision",
-        ["spec.bootstrap.etcd.switchOver"] = "Nobody_is_served_while_it_follows_and_one_field_has_it_take_etcds_place",
-        ["spec.bootstrap.ignoreVolumesOf"] = "Somebody_wants_to_start_empty_beside_the_volumes_and_says_so",
-        ["spec.storage.retentionPolicy.whenDeleted"] = "Volumes_are_given_to_the_cluster_when_they_are_to_go_with_it",
-        ["spec.storage.retentionPolicy.whenScaled"] = "Its_volume_stays_when_that_is_wanted",
-        ["spec.auth.rootSecretRef.name"] = "It_is_turned_on_when_both_passwords_are_at_hand",
-        ["spec.auth.rootSecretRef.key"] = "A_Secret_that_is_of_no_use_is_said_and_the_rest_goes_on",
-        ["spec.tls.client.issuer.selfSigned.validityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.client.issuer.selfSigned.caValidityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.peer.issuer.selfSigned.validityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.peer.issuer.selfSigned.caValidityHours"] = nameof(Lives_are_those_of_the_spec),
-        ["spec.tls.client.issuer.provided.operatorSecretRef.name"] = nameof(The_operator_shows_its_own_Secret),
-        ["spec.tls.peer.issuer.provided.operatorSecretRef.name"] = nameof(The_operator_shows_its_own_Secret),
-        ["spec.tls.extraSANs"] = "A_new_name_is_signed_for",
-        ["spec.tls.rotateCABefore"] = "It_begins_by_age_and_where_it_is_from_before_a_moment",
+        ["spec.paused"] = "A_paused_cluster_is_not_modified_even_if_a_member_fails",
+        ["spec.suspend"] = nameof(SuspendTests.Suspending_a_cluster_stops_a_follower_before_the_leader),
+        ["spec.bootstrap.restore.backupRef.name"] =
+            "A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision",
+        ["spec.bootstrap.etcd.switchOver"] =
+            "The_cluster_serves_no_clients_while_following_etcd_and_switches_over_when_requested",
+        ["spec.bootstrap.ignoreVolumesOf"] = "IgnoreVolumesOf_starts_an_empty_cluster_and_retains_the_old_volumes",
+        ["spec.storage.retentionPolicy.whenDeleted"] =
+            "The_StoreCluster_owns_its_PVCs_if_the_retention_policy_is_Delete",
+        ["spec.storage.retentionPolicy.whenScaled"] =
+            "The_PVC_of_a_removed_member_is_kept_if_the_retention_policy_is_Retain",
+        ["spec.auth.rootSecretRef.name"] = "Authentication_is_enabled_once_both_passwords_are_available",
+        ["spec.auth.rootSecretRef.key"] = "An_unusable_root_Secret_is_reported_and_does_not_block_other_operations",
+        ["spec.tls.client.issuer.selfSigned.validityHours"] = nameof(Certificate_lifetimes_follow_the_spec),
+        ["spec.tls.client.issuer.selfSigned.caValidityHours"] = nameof(Certificate_lifetimes_follow_the_spec),
+        ["spec.tls.peer.issuer.selfSigned.validityHours"] = nameof(Certificate_lifetimes_follow_the_spec),
+        ["spec.tls.peer.issuer.selfSigned.caValidityHours"] = nameof(Certificate_lifetimes_follow_the_spec),
+        ["spec.tls.client.issuer.provided.operatorSecretRef.name"] = nameof(
+            The_operator_presents_the_certificate_from_its_own_Secret
+        ),
+        ["spec.tls.peer.issuer.provided.operatorSecretRef.name"] = nameof(
+            The_operator_presents_the_certificate_from_its_own_Secret
+        ),
+        ["spec.tls.extraSANs"] = "Adding_a_SAN_reissues_the_certificate",
+        ["spec.tls.rotateCABefore"] = "CA_rotation_starts_because_of_the_age_of_the_CA_or_because_of_rotateCABefore",
         ["spec.tls.caOverlapSeconds"] = "Without_confirmation_the_rotation_continues_when_the_overlap_ends",
         ["spec.backup.unencrypted"] = "A_manifest_is_accepted_or_rejected_with_the_field_and_the_remedy",
         ["spec.backup.recoveryPointSeconds"] =
-            "The_condition_turns_when_the_last_moment_has_become_too_old_without_anybody_saying_so",
+            "The_condition_becomes_False_when_the_recovery_point_is_older_than_the_objective",
         ["spec.services.allowUnauthenticated"] = nameof(
             ExposureTests.An_unauthenticated_cluster_is_exposed_when_the_spec_allows_it
         ),
-        ["spec.disruption.budget"] = "A_budget_that_is_no_longer_wanted_goes",
-        ["spec.update.order"] = "By_number_the_oldest_comes_first_and_hands_over_when_it_leads",
-        ["spec.update.windows"] = "A_member_is_restarted_while_a_window_is_open",
-        ["spec.update.soakSeconds"] = "The_next_member_waits_until_the_last_has_soaked",
-        ["spec.update.memberTimeoutSeconds"] = "A_member_that_does_not_come_back_stops_the_update",
-        ["spec.update.onFailure"] = "An_update_that_does_not_serve_in_time_is_rolled_back",
-        ["spec.healing.mode"] = "Healing_can_be_left_to_a_person",
+        ["spec.disruption.budget"] = "A_PodDisruptionBudget_is_deleted_when_the_spec_disables_it",
+        ["spec.update.order"] = "ByNumber_restarts_the_oldest_member_first_and_transfers_leadership_if_needed",
+        ["spec.update.windows"] = "A_member_is_restarted_only_while_an_update_window_is_open",
+        ["spec.update.minReadySeconds"] =
+            "The_next_member_waits_until_the_previous_one_has_been_ready_for_minReadySeconds",
+        ["spec.update.memberTimeoutSeconds"] = "A_member_that_does_not_become_ready_stops_the_update",
+        ["spec.update.onFailure"] = "An_update_that_does_not_become_ready_in_time_is_rolled_back",
+        ["spec.healing.mode"] = "Manual_healing_mode_does_not_replace_a_lost_member",
         ["spec.healing.diskLostAfterSeconds"] = nameof(
-            HealingTests.A_lost_disk_is_waited_for_where_somebody_wants_to_look_at_it_first
+            HealingTests.A_member_with_a_lost_disk_is_not_replaced_until_the_configured_delay_has_passed
         ),
-        ["spec.healing.nodeLostAfterSeconds"] = "A_silent_node_is_waited_for",
+        ["spec.healing.nodeLostAfterSeconds"] =
+            "A_member_on_an_unreachable_node_is_not_replaced_during_the_failover_delay",
         ["spec.services.members.type"] = MemberServices,
         ["spec.services.members.annotations"] = MemberServices,
         ["spec.services.members.labels"] = MemberServices,
         ["spec.network.clientNamespaces"] = "Clients_of_listed_namespaces_reach_a_plaintext_cluster",
-        ["spec.network.policy"] = "A_neighbour_reaches_no_port_of_a_cluster_and_everybody_who_has_to_reaches_his",
-        ["spec.network.clients"] = "Clients_come_from_everywhere_where_they_prove_who_they_are_or_somebody_says_so",
+        ["spec.network.policy"] = "The_NetworkPolicy_opens_each_port_only_to_the_peers_that_need_it",
+        ["spec.network.clients"] =
+            "The_client_port_is_open_to_all_sources_only_with_authentication_or_an_explicit_opt_in",
     };
 
-    /// <summary>Of the other kinds.</summary>
-    static readonly Dictionary<string, string> OfOthers = new(StringComparer.Ordinal)
+    /// <summary>The fields of the other resource kinds, each mapped to the test that covers it.</summary>
+    static readonly Dictionary<string, string> OtherKindFields = new(StringComparer.Ordinal)
     {
-        ["StoreBackup.clusterRef.name"] = "What_it_waits_for_is_said",
-        ["StoreBackup.timeoutSeconds"] = "After_its_time_it_has_failed_and_says_why",
-        ["StoreBackupSchedule.clusterRef.name"] = "A_StoreBackupSchedule_makes_StoreBackups_that_go_with_it",
-        ["StoreBackupSchedule.schedule"] = "A_time_that_has_come_makes_one_under_a_name_that_the_time_gives",
-        ["StoreBackupSchedule.timeZone"] = "A_night_that_daylight_saving_lengthens_or_shortens_has_one_backup",
-        ["StoreBackupSchedule.suspend"] = "Nothing_is_made_while_it_is_suspended_nor_for_the_times_in_between",
-        ["StoreBackupSchedule.immediate"] = "The_first_is_made_at_once_where_that_is_wanted_and_once",
-        ["StoreBackupSchedule.concurrencyPolicy"] =
-            "People_are_told_of_each_backup_that_is_made_and_how_it_ended_and_of_each_time_once",
+        ["StoreBackup.clusterRef.name"] = "A_pending_backup_reports_what_it_is_waiting_for",
+        ["StoreBackup.timeoutSeconds"] = "A_backup_fails_after_its_timeout_and_reports_the_cause",
+        ["StoreBackupSchedule.clusterRef.name"] = "A_StoreBackupSchedule_creates_StoreBackups_that_are_deleted_with_it",
+        ["StoreBackupSchedule.schedule"] = "A_due_run_creates_a_StoreBackup_named_after_the_scheduled_time",
+        ["StoreBackupSchedule.timeZone"] = "A_night_with_a_daylight_saving_time_change_has_exactly_one_backup",
+        ["StoreBackupSchedule.suspend"] = "A_suspended_schedule_creates_no_backups_and_does_not_catch_up_when_resumed",
+        ["StoreBackupSchedule.immediate"] = "An_immediate_schedule_creates_its_first_backup_right_away_and_only_once",
+        ["StoreBackupSchedule.concurrencyPolicy"] = "Each_created_finished_or_skipped_backup_emits_exactly_one_event",
         ["StoreBackupSchedule.startingDeadlineSeconds"] =
-            "Of_times_that_were_missed_the_last_is_made_up_for_within_the_deadline",
+            "Only_the_latest_missed_run_is_started_and_only_within_the_deadline",
         ["StoreBackupSchedule.historyLimit.succeeded"] =
-            "Those_that_ended_are_deleted_beyond_the_limit_of_their_kind_the_oldest_first",
+            "Finished_backups_beyond_the_history_limit_of_their_phase_are_deleted_oldest_first",
         ["StoreBackupSchedule.historyLimit.failed"] =
-            "Those_that_ended_are_deleted_beyond_the_limit_of_their_kind_the_oldest_first",
-        ["StoreBackupSchedule.timeoutSeconds"] = "A_time_that_has_come_makes_one_under_a_name_that_the_time_gives",
-        ["StoreRestore.clusterRef.name"] = "What_comes_is_in_status_before_anything_is_touched",
-        ["StoreRestore.backupRef.name"] = "Another_state_of_the_same_cluster_can_be_asked_for",
-        ["StoreRestore.from"] = "A_restore_from_a_shared_location_without_an_id_is_of_the_clusters_own_backups",
+            "Finished_backups_beyond_the_history_limit_of_their_phase_are_deleted_oldest_first",
+        ["StoreBackupSchedule.timeoutSeconds"] = "A_due_run_creates_a_StoreBackup_named_after_the_scheduled_time",
+        ["StoreRestore.clusterRef.name"] = "The_restore_is_recorded_in_status_before_anything_is_changed",
+        ["StoreRestore.backupRef.name"] = "A_time_or_revision_overrides_the_revision_of_the_StoreBackup",
+        ["StoreRestore.from"] =
+            "A_restore_from_a_shared_target_without_a_backup_set_ID_uses_the_backups_of_the_cluster",
         ["StoreRestore.encryptionKeySecretRef"] =
-            "Backups_for_a_public_key_are_restored_with_the_Secret_that_has_the_private_one",
-        ["StoreRestore.backupSetID"] = "A_restore_from_a_shared_location_without_an_id_is_of_the_clusters_own_backups",
-        ["StoreRestore.time"] = "What_comes_is_in_status_before_anything_is_touched",
-        ["StoreRestore.revision"] = "Another_state_of_the_same_cluster_can_be_asked_for",
-        ["StoreRestore.member"] = "One_object_forms_the_cluster_anew_from_what_is_left",
-        ["StoreRestore.safetyBackup"] = "Confirmed_it_takes_the_safety_backup_and_then_only_is_the_cluster_asked",
-        ["StoreRestore.confirm"] = "It_says_what_would_be_lost_and_which_words_confirm_it_and_takes_no_others",
+            "Backups_encrypted_with_a_public_key_are_restored_with_the_private_key_Secret",
+        ["StoreRestore.backupSetID"] =
+            "A_restore_from_a_shared_target_without_a_backup_set_ID_uses_the_backups_of_the_cluster",
+        ["StoreRestore.time"] = "The_restore_is_recorded_in_status_before_anything_is_changed",
+        ["StoreRestore.revision"] = "A_time_or_revision_overrides_the_revision_of_the_StoreBackup",
+        ["StoreRestore.member"] = "A_single_StoreRestore_rebuilds_the_cluster_from_the_surviving_member",
+        ["StoreRestore.safetyBackup"] = "A_confirmed_restore_takes_the_safety_backup_before_it_changes_the_cluster",
+        ["StoreRestore.confirm"] = "A_restore_describes_the_data_loss_and_accepts_only_the_exact_confirmation",
     };
 
-    public static TheoryData<string> Seen =>
-        [.. SpecField.Leaves.Select(one => one.Name).Where(name => !Elsewhere.ContainsKey(name))];
+    public static TheoryData<string> RenderedFields =>
+        [.. SpecField.Leaves.Select(one => one.Name).Where(name => !CoveredByOtherTests.ContainsKey(name))];
 
     [Theory]
-    [MemberData(nameof(Seen))]
-    public void A_field_changes_an_object_that_is_made(string name)
+    [MemberData(nameof(RenderedFields))]
+    public void A_field_changes_a_generated_object(string name)
     {
         var field = SpecField.All.Single(one => one.Name == name);
         var specs = FieldValues
             .Valid(field.Path[^1], field.Schema)
-            .Select(value => field.Set(Around(field), value))
+            .Select(value => field.Set(BaseSpecFor(field), value))
             .ToList();
         if (!IsRequired(field))
             specs.Add(field.Set(specs[0], null));
-        var rendered = specs.Select(spec => Render(CrdAdmission.Filled(spec))).Distinct();
+        var rendered = specs.Select(spec => Render(CrdAdmission.WithDefaults(spec))).Distinct();
         Assert.True(
             rendered.Count() > 1,
-            $"{name} changes no object; if it does something else, name the test that sees it in {nameof(Elsewhere)}"
+            $"{name} does not change any generated object; if it has another effect, add the test that covers it to"
+                + $" {nameof(CoveredByOtherTests)}"
         );
     }
 
     [Fact]
-    public void What_is_seen_elsewhere_is_a_field_and_has_its_test()
+    public void Every_entry_in_the_coverage_maps_refers_to_an_existing_field_and_test()
     {
-        Assert.Empty(Elsewhere.Keys.Except(SpecField.Leaves.Select(field => field.Name)));
+        Assert.Empty(CoveredByOtherTests.Keys.Except(SpecField.Leaves.Select(field => field.Name)));
         var tests = typeof(FieldTests)
             .Assembly.GetTypes()
             .SelectMany(type => type.GetMethods())
             .Where(method => method.GetCustomAttributes<FactAttribute>().Any())
             .Select(method => method.Name)
             .ToHashSet(StringComparer.Ordinal);
-        Assert.Empty(Elsewhere.Values.Concat(OfOthers.Values).Except(tests));
+        Assert.Empty(CoveredByOtherTests.Values.Concat(OtherKindFields.Values).Except(tests));
     }
 
     [Theory]
     [InlineData(typeof(StoreBackup))]
     [InlineData(typeof(StoreBackupSchedule))]
     [InlineData(typeof(StoreRestore))]
-    public void Every_field_of_another_kind_has_its_test(Type kind)
+    public void Every_field_of_the_other_resource_kinds_has_a_test(Type kind)
     {
         var spec = (JsonObject)
             CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!;
-        Assert.Empty(Below(spec, kind.Name).Where(name => !OfOthers.Keys.Any(known => IsWithin(name, known))));
+        Assert.Empty(
+            LeafPaths(spec, kind.Name).Where(name => !OtherKindFields.Keys.Any(known => IsWithin(name, known)))
+        );
 
         static bool IsWithin(string name, string known) =>
             name == known || name.StartsWith(known + ".", StringComparison.Ordinal);
 
-        static IEnumerable<string> Below(JsonObject schema, string path) =>
+        static IEnumerable<string> LeafPaths(JsonObject schema, string path) =>
             StructuralSchema
                 .Properties(schema)
                 .SelectMany(property =>
                     property.Schema["properties"] is null
                         ? [$"{path}.{property.Name}"]
-                        : Below(property.Schema, $"{path}.{property.Name}")
+                        : LeafPaths(property.Schema, $"{path}.{property.Name}")
                 );
     }
 
     [Fact]
-    public void Lives_are_those_of_the_spec()
+    public void Certificate_lifetimes_follow_the_spec()
     {
         var spec = KubernetesJson.Deserialize<StoreClusterSpec>(
             """
@@ -169,16 +186,16 @@ public sealed class FieldTests
         Assert.Equal(
             [2, 9, 3, 10],
             TlsSides
-                .All.SelectMany(side => new[] { Lifetime.OfLeaf(spec, side), Lifetime.OfAuthority(spec, side) })
-                .Select(life => life.TotalHours)
+                .All.SelectMany(side => new[] { Lifetime.ForLeaf(spec, side), Lifetime.ForCA(spec, side) })
+                .Select(lifetime => lifetime.TotalHours)
         );
     }
 
     [Fact]
-    public void The_operator_shows_its_own_Secret() =>
+    public void The_operator_presents_the_certificate_from_its_own_Secret() =>
         Assert.Equal(
             "b",
-            ProvidedCertificates.OfOperator(
+            ProvidedCertificates.OperatorSecretName(
                 new ProvidedCertificatesSpec
                 {
                     Member = new LocalReference { Name = "a" },
@@ -193,16 +210,17 @@ public sealed class FieldTests
             field.Path.Count == 1
                 ? CrdAdmission.Spec
                 : SpecField.All.Single(one => one.Path.SequenceEqual(field.Path.SkipLast(1))).Schema;
-        // Rules, and no schema, say that one of these has to be there.
+        // These fields are required by CEL rules, not by the schema.
         return field.Name is "spec.bootstrap.restore.snapshot.url" or "spec.bootstrap.restore.snapshot.path"
             || (parent["required"] as JsonArray)?.Any(name => (string)name! == field.Path[^1]) == true;
     }
 
-    /// <summary>What has to be there for a field to count.</summary>
-    static JsonObject Around(SpecField field)
+    /// <summary>Returns the minimal spec in which the field takes effect.</summary>
+    static JsonObject BaseSpecFor(SpecField field)
     {
         var spec = new JsonObject();
-        // A target is one of its kinds, and azure is not where s3 is.
+        // Add a default backup target, unless the field under test belongs to a target. The kinds of backup target are
+        // mutually exclusive.
         if (field.Path[0] == "backup" && field.Path[1] != "target")
             spec["backup"] = JsonNode.Parse("""{"target":{"volume":{"claimName":"backups"}}}""");
         if (field.Name.StartsWith("spec.bootstrap.restore.snapshot.", StringComparison.Ordinal))
@@ -235,7 +253,7 @@ public sealed class FieldTests
             GoldenTests
                 .Objects(cluster)
                 .Append(
-                    MemberNetwork.Build(
+                    MemberNetworkPolicy.Build(
                         new ClusterView
                         {
                             Cluster = cluster,

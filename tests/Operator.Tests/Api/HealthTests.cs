@@ -15,39 +15,46 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Helm and Flux judge an object by the rules of kstatus, and Argo CD by our Lua script.</summary>
+/// <summary>
+/// Tests health assessment by GitOps tools. Helm and Flux use the kstatus rules, and Argo CD uses the bundled Lua
+/// script.
+/// </summary>
 public sealed class HealthTests
 {
     static readonly (string Argo, string Kstatus) Done = ("Healthy", "Current");
     static readonly (string Argo, string Kstatus) Waiting = ("Progressing", "InProgress");
     static readonly (string Argo, string Kstatus) Failed = ("Degraded", "Failed");
 
-    /// <summary>Each state, with how it reads at first and after it has lasted for ten minutes.</summary>
+    /// <summary>The cluster states, each with its expected health initially and after ten minutes.</summary>
     static readonly Dictionary<
         string,
         (Func<ClusterView> View, (string, string) First, (string, string) Later)
     > States = new()
     {
-        ["bootstrapping"] = (() => Seed(new World().Named()).View(), Waiting, Waiting),
-        ["serving"] = (() => Three().View(), Done, Done),
-        ["scaling"] = (() => Three(spec => spec with { Replicas = 5 }).View(), Waiting, Waiting),
-        ["a member starts"] = (() => Three().Member(2, member => member.Starting()).View(), Waiting, Waiting),
+        ["bootstrapping"] = (() => Seed(new World().TokenAssigned()).View(), Waiting, Waiting),
+        ["serving"] = (() => ThreeMembers().View(), Done, Done),
+        ["scaling"] = (() => ThreeMembers(spec => spec with { Replicas = 5 }).View(), Waiting, Waiting),
+        ["a member is starting"] = (
+            () => ThreeMembers().Member(2, member => member.Starting()).View(),
+            Waiting,
+            Waiting
+        ),
         ["an image cannot be pulled"] = (
-            () => Three().Member(2, member => member.WaitsWith("ErrImagePull", "not found")).View(),
+            () => ThreeMembers().Member(2, member => member.WaitingWithReason("ErrImagePull", "not found")).View(),
             Waiting,
             Failed
         ),
-        ["a pod is unschedulable"] = (() => Three().Member(2, Unschedulable).View(), Waiting, Failed),
-        ["no quorum"] = (() => Three().NoQuorum().View(), Waiting, Failed),
-        ["the quorum is lost"] = (() => Stopped(Three(), hasClaims: false).View(), Waiting, Failed),
-        ["an invalid spec"] = (() => Three(InvalidSpecs.Of).View(), Failed, Failed),
-        ["suspending"] = (() => Three(spec => spec with { Suspend = true }).View(), Waiting, Failed),
-        ["suspended, with its budget"] = (() => Suspended(), Waiting, Failed),
+        ["a pod is unschedulable"] = (() => ThreeMembers().Member(2, Unschedulable).View(), Waiting, Failed),
+        ["no quorum"] = (() => ThreeMembers().NoQuorum().View(), Waiting, Failed),
+        ["quorum loss"] = (() => Stopped(ThreeMembers(), hasClaims: false).View(), Waiting, Failed),
+        ["an invalid spec"] = (() => ThreeMembers(InvalidSpecs.Of).View(), Failed, Failed),
+        ["suspending"] = (() => ThreeMembers(spec => spec with { Suspend = true }).View(), Waiting, Failed),
+        ["suspended, PodDisruptionBudget not deleted yet"] = (() => Suspended(), Waiting, Failed),
         ["suspended"] = (() => Suspended() with { Budgets = [] }, Done, Done),
-        ["paused"] = (() => Three(spec => spec with { Paused = true, Replicas = 5 }).View(), Done, Done),
+        ["paused"] = (() => ThreeMembers(spec => spec with { Paused = true, Replicas = 5 }).View(), Done, Done),
         ["created paused"] = (() => new World().Spec(spec => spec with { Paused = true }).View(), Done, Done),
-        ["updating"] = (() => Outdated(Three()).View(), Waiting, Waiting),
-        ["outside the update window"] = (() => Outdated(Three(Windowed)).View(), Done, Done),
+        ["updating"] = (() => Outdated(ThreeMembers()).View(), Waiting, Waiting),
+        ["outside the update window"] = (() => Outdated(ThreeMembers(WithUpdateWindow)).View(), Done, Done),
         ["throttled"] = (() => Throttled(), Done, Done),
     };
 
@@ -55,32 +62,32 @@ public sealed class HealthTests
 
     [Theory]
     [MemberData(nameof(StateNames))]
-    public void Each_state_of_a_StoreCluster_reads_correctly(string state)
+    public void Each_StoreCluster_state_maps_to_the_expected_health(string state)
     {
         var view = States[state].View();
-        var first = Reported(view);
-        Assert.Equal(States[state].First, Read(first));
-        var later = Reported(view with { Cluster = first, ObservedAt = view.ObservedAt.AddMinutes(10) });
-        Assert.Equal(States[state].Later, Read(later));
+        var first = WithReportedStatus(view);
+        Assert.Equal(States[state].First, HealthOf(first));
+        var later = WithReportedStatus(view with { Cluster = first, ObservedAt = view.ObservedAt.AddMinutes(10) });
+        Assert.Equal(States[state].Later, HealthOf(later));
         later.Metadata.Generation++;
-        Assert.Equal(Waiting, Read(later));
+        Assert.Equal(Waiting, HealthOf(later));
     }
 
     [Fact]
-    public void Following_an_etcd_is_done_until_the_switch_over_is_requested()
+    public void A_cluster_that_follows_etcd_is_healthy_before_and_after_the_switchover()
     {
         using var simulation = new Simulation();
         const string Etcd = "http://etcd:2379";
         simulation.Store.Etcd.Running.Add(Etcd);
         foreach (var (switchOver, reason) in new[] { (false, Reason.FollowingEtcd), (true, Reason.MembersReady) })
         {
-            simulation.Apply("orders", Scenario.Following(Scenario.Spec(3), Etcd, switchOver));
+            simulation.Apply("orders", Scenario.MigratingFrom(Scenario.Spec(3), Etcd, switchOver));
             simulation.RunUntil(
                 () => simulation.IsReconciled("orders"),
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe("orders")
             );
-            Assert.Equal((Done, reason), (Read(simulation.Cluster("orders")), simulation.ReasonOf("orders")));
+            Assert.Equal((Done, reason), (HealthOf(simulation.Cluster("orders")), simulation.ReasonOf("orders")));
         }
     }
 
@@ -89,7 +96,7 @@ public sealed class HealthTests
     [InlineData(typeof(StoreBackup))]
     [InlineData(typeof(StoreBackupSchedule))]
     [InlineData(typeof(StoreRestore))]
-    public void An_object_that_the_operator_has_not_seen_is_in_progress(Type kind)
+    public void An_object_that_has_not_been_reconciled_is_reported_as_in_progress(Type kind)
     {
         var schema = CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;
         var created = new JsonObject
@@ -97,7 +104,7 @@ public sealed class HealthTests
             ["metadata"] = new JsonObject { ["generation"] = 1L },
             ["status"] = schema["properties"]!["status"]!["default"]?.DeepClone(),
         };
-        Assert.Equal(Waiting, Read(created));
+        Assert.Equal(Waiting, HealthOf(created));
     }
 
     [Theory]
@@ -105,7 +112,7 @@ public sealed class HealthTests
     [InlineData(StoreBackupStatus.Running, "Progressing", "InProgress")]
     [InlineData(StoreBackupStatus.Succeeded, "Healthy", "Current")]
     [InlineData(StoreBackupStatus.Failed, "Degraded", "Failed")]
-    public void Each_phase_of_a_StoreBackup_reads_correctly(string phase, string argo, string kstatus)
+    public void Each_StoreBackup_phase_maps_to_the_expected_health(string phase, string argo, string kstatus)
     {
         var backup = new StoreBackup
         {
@@ -113,7 +120,7 @@ public sealed class HealthTests
             Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } },
         };
         var status = JobConditions.Report(backup, new StoreBackupStatus { Phase = phase }, World.Now);
-        Assert.Equal((argo, kstatus), Read(backup with { Status = status }));
+        Assert.Equal((argo, kstatus), HealthOf(backup with { Status = status }));
     }
 
     [Theory]
@@ -126,7 +133,7 @@ public sealed class HealthTests
     [InlineData(StoreRestoreStatus.Joining, null, "Progressing", "InProgress")]
     [InlineData(StoreRestoreStatus.Succeeded, null, "Healthy", "Current")]
     [InlineData(StoreRestoreStatus.Failed, null, "Degraded", "Failed")]
-    public void Each_phase_of_a_StoreRestore_reads_correctly_once_it_has_lasted(
+    public void Each_StoreRestore_phase_maps_to_the_expected_health_after_the_grace_period(
         string phase,
         int? minutesUntilClusterStalled,
         string argo,
@@ -139,7 +146,7 @@ public sealed class HealthTests
             Spec = new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } },
             Status = new StoreRestoreStatus { Phase = phase, StartedAt = World.Now },
         };
-        var cluster = Three().Cluster();
+        var cluster = ThreeMembers().Cluster();
         if (minutesUntilClusterStalled is { } minutes)
         {
             var cause = new ConditionValue("True", Reason.RestoreFailed, "the key is wrong");
@@ -149,7 +156,7 @@ public sealed class HealthTests
 
         foreach (var now in new[] { World.Now.AddMinutes(2), World.Now.AddMinutes(10) })
             restore = restore with { Status = JobConditions.Report(restore, restore.Status!, cluster, now) };
-        Assert.Equal((argo, kstatus), Read(restore));
+        Assert.Equal((argo, kstatus), HealthOf(restore));
     }
 
     [Theory]
@@ -157,7 +164,7 @@ public sealed class HealthTests
     [InlineData("0 2 * * *", true, true, "Current", "Current")]
     [InlineData("61 2 * * *", false, true, "Failed", "Failed")]
     [InlineData("0 2 * * *", false, false, "InProgress", "Failed")]
-    public void Each_state_of_a_schedule_reads_correctly(
+    public void Each_StoreBackupSchedule_state_maps_to_the_expected_health(
         string cron,
         bool suspend,
         bool hasCluster,
@@ -165,30 +172,33 @@ public sealed class HealthTests
         string later
     )
     {
-        var schedule = ScheduleStory.Nightly(cron);
+        var schedule = ScheduleHarness.Nightly(cron);
         schedule.Metadata.Generation = 1;
         schedule = schedule with { Spec = schedule.Spec with { Suspend = suspend } };
-        var cluster = hasCluster ? ScheduleStory.BackedUp : null;
+        var cluster = hasCluster ? ScheduleHarness.BackedUp : null;
         foreach (var (now, expected) in new[] { (World.Now, first), (World.Now.AddMinutes(1), later) })
         {
             schedule = schedule with
             {
                 Status = ScheduleRun.Decide(schedule, cluster, TimeZoneInfo.Utc, [], now).Status,
             };
-            Assert.Equal(new[] { Done, Waiting, Failed }.Single(health => health.Kstatus == expected), Read(schedule));
+            Assert.Equal(
+                new[] { Done, Waiting, Failed }.Single(health => health.Kstatus == expected),
+                HealthOf(schedule)
+            );
         }
     }
 
-    static World Three(Func<StoreClusterSpec, StoreClusterSpec>? change = null) =>
-        new World().Formed(3).Spec(change ?? (spec => spec));
+    static World ThreeMembers(Func<StoreClusterSpec, StoreClusterSpec>? change = null) =>
+        new World().Bootstrapped(3).Spec(change ?? (spec => spec));
 
     static World Seed(World world) =>
         world
-            .Operation(Operations.Form, 1)
+            .Operation(Operations.Bootstrap, 1)
             .Member(1, member =>
             {
                 member.Starting();
-                (member.IsListed, member.BootstrapMode) = (false, BootstrapKind.Form);
+                (member.IsListed, member.BootstrapMode) = (false, BootstrapKind.Seed);
             });
 
     static World Outdated(World world) => world.Member(2, member => member.PodImage = "localhost/store:old");
@@ -197,21 +207,21 @@ public sealed class HealthTests
     {
         for (var number = 1; number <= 3; number++)
             world.Member(number, member =>
-                (member.HasPod, member.Answers, member.HasClaim) = (false, false, hasClaims)
+                (member.HasPod, member.IsResponsive, member.HasClaim) = (false, false, hasClaims)
             );
         return world.NoQuorum();
     }
 
     static ClusterView Suspended()
     {
-        var view = Stopped(Three(spec => spec with { Suspend = true }), hasClaims: true).View();
+        var view = Stopped(ThreeMembers(spec => spec with { Suspend = true }), hasClaims: true).View();
         foreach (var set in view.StatefulSets)
             set.Spec.Replicas = 0;
         return view;
     }
 
     static ClusterView Throttled() =>
-        Three()
+        ThreeMembers()
             .Status(status => status with { DefaultImage = World.Image })
             .View()
             .With(new RolloutObservation { IsAdmitted = false }) with
@@ -225,7 +235,7 @@ public sealed class HealthTests
         member.Scheduled = new V1PodCondition { Type = "PodScheduled", Status = "False" };
     }
 
-    static StoreClusterSpec Windowed(StoreClusterSpec spec) =>
+    static StoreClusterSpec WithUpdateWindow(StoreClusterSpec spec) =>
         spec with
         {
             Update = new UpdateSpec
@@ -234,7 +244,7 @@ public sealed class HealthTests
             },
         };
 
-    static StoreCluster Reported(ClusterView view)
+    static StoreCluster WithReportedStatus(ClusterView view)
     {
         var diagnosis = Planner.Diagnose(view);
         return view.Cluster with { Status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null) };
@@ -243,12 +253,15 @@ public sealed class HealthTests
     static JsonObject Json(object item) =>
         (JsonObject)JsonNode.Parse(item is JsonNode node ? node.ToJsonString() : KubernetesJson.Serialize(item))!;
 
-    static (string Argo, string Kstatus) Read(object item) => (Lua(Json(item)), Kstatus(Json(item)));
+    static (string Argo, string Kstatus) HealthOf(object item) => (Lua(Json(item)), Kstatus(Json(item)));
 
-    /// <summary>The rules of sigs.k8s.io/cli-utils/pkg/kstatus for a custom resource.</summary>
+    /// <summary>Implements the rules of sigs.k8s.io/cli-utils/pkg/kstatus for a custom resource.</summary>
     static string Kstatus(JsonObject item)
     {
-        if (item["status"]?["observedGeneration"] is { } seen && (long)seen != (long)item["metadata"]!["generation"]!)
+        if (
+            item["status"]?["observedGeneration"] is { } observed
+            && (long)observed != (long)item["metadata"]!["generation"]!
+        )
             return "InProgress";
         var conditions = (item["status"]?["conditions"] as JsonArray ?? []).ToDictionary(
             condition => (string)condition!["type"]!,
@@ -264,9 +277,9 @@ public sealed class HealthTests
     {
         var program = (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "lua5.4"))
+            .Select(directory => Path.Combine(directory, "lua5.4"))
             .FirstOrDefault(File.Exists);
-        Assert.SkipUnless(program is not null, "lua5.4 is missing: install it");
+        Assert.SkipUnless(program is not null, "lua5.4 is not installed");
         var script = File.ReadAllText(Repository.At("operator", "integrations", "argo-cd-health.lua"));
         using var process = Process.Start(
             new ProcessStartInfo(program!, "-") { RedirectStandardInput = true, RedirectStandardOutput = true }
@@ -276,9 +289,9 @@ public sealed class HealthTests
                 + " health()\nassert(h.message)\nprint(h.status)"
         );
         process.StandardInput.Close();
-        var said = process.StandardOutput.ReadToEnd();
+        var output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
-        return said.Trim();
+        return output.Trim();
     }
 
     static string Literal(JsonNode? node) =>

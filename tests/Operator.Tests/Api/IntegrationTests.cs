@@ -5,10 +5,13 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The files in operator/integrations keep up with the schema.</summary>
+/// <summary>Verifies that the files in operator/integrations stay in sync with the schema.</summary>
 public sealed class IntegrationTests
 {
-    /// <summary>What a pod refers to other objects by, and the field that has their name.</summary>
+    /// <summary>
+    /// The Kubernetes types that a pod uses to reference other objects. Each type is mapped to the field that contains
+    /// the name of the referenced object.
+    /// </summary>
     static readonly Dictionary<Type, string> PodReferences = new()
     {
         [typeof(V1ConfigMapEnvSource)] = "name",
@@ -23,7 +26,7 @@ public sealed class IntegrationTests
     };
 
     [Fact]
-    public void Kustomize_knows_every_field_that_names_another_object()
+    public void The_Kustomize_configuration_lists_every_field_that_references_another_object()
     {
         var text = File.ReadAllText(Repository.At("operator", "integrations", "kustomize.yaml"));
         var references = SpecField
@@ -36,19 +39,22 @@ public sealed class IntegrationTests
         Assert.Empty(references.Where(reference => !text.Contains(reference, StringComparison.Ordinal)));
     }
 
-    /// <summary>Containers and volumes are Kubernetes' own, and our schema says nothing of what is in them.</summary>
+    /// <summary>
+    /// The pod template needs a separate check, because the CRD schema does not describe the fields of containers and
+    /// volumes.
+    /// </summary>
     [Fact]
-    public void Kustomize_knows_what_the_pods_refer_to()
+    public void The_Kustomize_configuration_lists_every_reference_in_the_pod_template()
     {
         var text = File.ReadAllText(Repository.At("operator", "integrations", "kustomize.yaml"));
-        var references = Below(typeof(V1Container), "containers")
-            .Concat(Below(typeof(V1Container), "initContainers"))
-            .Concat(Below(typeof(V1Volume), "volumes"))
+        var references = ReferencePaths(typeof(V1Container), "containers")
+            .Concat(ReferencePaths(typeof(V1Container), "initContainers"))
+            .Concat(ReferencePaths(typeof(V1Volume), "volumes"))
             .Append("serviceAccountName")
             .Select(reference => $"kind: StoreCluster, path: spec/podTemplate/spec/{reference} ");
         Assert.Empty(references.Where(reference => !text.Contains(reference, StringComparison.Ordinal)));
 
-        static IEnumerable<string> Below(Type type, string path) =>
+        static IEnumerable<string> ReferencePaths(Type type, string path) =>
             type.GetProperties()
                 .Select(property =>
                     (
@@ -62,14 +68,14 @@ public sealed class IntegrationTests
                 .SelectMany(field =>
                     PodReferences.TryGetValue(field.Type, out var name)
                         ? [$"{path}/{field.Name}/{name}"]
-                        : Below(field.Type, $"{path}/{field.Name}")
+                        : ReferencePaths(field.Type, $"{path}/{field.Name}")
                 );
     }
 
     [Theory]
     [InlineData("argo-cd-health.lua", "observedGeneration", "Stalled", "Reconciling", "AwaitingConfirmation")]
     [InlineData("kube-state-metrics.yaml", "readyReplicas", "conditions", "replicas", "phase", "clusterRef")]
-    public void What_they_read_is_in_a_status(string file, params string[] names)
+    public void The_names_that_the_integrations_read_exist_in_the_CRDs(string file, params string[] names)
     {
         var (text, crds) = (
             File.ReadAllText(Repository.At("operator", "integrations", file)),

@@ -10,19 +10,21 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>operator/docs/reference.md has every flag and metric of the operator, and every field of its
-/// resources.</summary>
+/// <summary>
+/// Generates operator/docs/reference.md, which lists every resource field, flag and metric of the operator.
+/// </summary>
 public sealed class ReferenceTests
 {
     const string Command = "UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests -- -class '*ReferenceTests'";
 
     [Fact]
-    public void The_reference_of_the_operator_is_what_the_code_says()
+    public void The_operator_reference_is_up_to_date()
     {
-        var page = new ReferencePage("Reference of the operator", Command);
+        var page = new ReferencePage("Operator reference", Command);
         page.Paragraph(
-            "[Resources](#storecluster), [flags](#flags-of-the-operator), [metrics](#metrics-of-the-operator). "
-                + "`kubectl explain storecluster.spec --recursive` tells the same of the installed version."
+            "This page lists the fields of the [custom resources](#storecluster) and the operator's [flags](#flags) and"
+                + " [metrics](#metrics). To see the field descriptions for the installed version, run `kubectl explain"
+                + " storecluster.spec --recursive`."
         );
         Type[] kinds = [typeof(StoreCluster), typeof(StoreBackup), typeof(StoreBackupSchedule), typeof(StoreRestore)];
         foreach (var kind in kinds)
@@ -36,7 +38,7 @@ public sealed class ReferenceTests
             }
         }
 
-        page.Heading("## Flags of the operator");
+        page.Heading("## Flags");
         page.Paragraph(OperatorCommand.Root.Description!);
         foreach (var flag in OperatorOptions.Flags)
         {
@@ -45,17 +47,19 @@ public sealed class ReferenceTests
         }
         foreach (var command in OperatorCommand.Root.Subcommands)
             page.Entry($"store-operator {command.Name}", "", command.Description!);
-        page.Heading("## Metrics of the operator");
-        page.Paragraph("It has them at `/metrics`, port 8080.");
+        page.Heading("## Metrics");
+        page.Paragraph("The operator serves Prometheus metrics at `/metrics` on port 8080.");
         foreach (var metric in Metrics())
             page.Entry(metric.Name, "", metric.Description ?? "");
         Assert.True(
-            page.IsWrittenTo(Repository.At("operator", "docs", "reference.md")),
+            page.MatchesFile(Repository.At("operator", "docs", "reference.md")),
             $"operator/docs/reference.md is out of date: run {Command}"
         );
     }
 
-    /// <summary>What stands below a pod's fields is Kubernetes' own.</summary>
+    /// <summary>
+    /// Adds an entry for every field of the schema, except for the PodSpec fields, which Kubernetes documents.
+    /// </summary>
     static void Describe(ReferencePage page, string path, JsonObject schema)
     {
         if (path == "spec.podTemplate.spec")
@@ -68,12 +72,12 @@ public sealed class ReferenceTests
         foreach (var (name, node) in schema["properties"] as JsonObject ?? [])
         {
             var field = (JsonObject)node!;
-            page.Entry($"{path}.{name}", Kind(field), (string?)field["description"] ?? "");
+            page.Entry($"{path}.{name}", TypeSuffix(field), (string?)field["description"] ?? "");
             Describe(page, $"{path}.{name}", field);
         }
     }
 
-    static string Kind(JsonObject field) =>
+    static string TypeSuffix(JsonObject field) =>
         field["anyOf"] is not null ? " (quantity)"
         : field["type"] is { } type && (string?)type is not "object" ? $" ({type})"
         : "";

@@ -16,7 +16,7 @@ public sealed class SpecValidationTests
         "{ resources: { limits: { memory: 1Gi } },"
             + " podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 255Mi } } }] } } }"
     )]
-    public void What_CEL_cannot_check_is_reported_with_its_field(string field, string spec) =>
+    public void Errors_that_CEL_cannot_detect_are_reported_with_the_field_path(string field, string spec) =>
         Assert.StartsWith(field, SpecValidation.Check(Planner.Features, Read(spec)), StringComparison.Ordinal);
 
     [Theory]
@@ -33,11 +33,11 @@ public sealed class SpecValidationTests
     [InlineData("podTemplate: { metadata: { labels: { team: payments } }, spec: { volumes: [{ name: scratch }] } }")]
     [InlineData("podTemplate: { spec: { containers: [{ name: store, resources: { limits: { memory: 256Mi } } }] } }")]
     [InlineData("podTemplate: { spec: { containers: [{ name: log, resources: { limits: { memory: 64Mi } } }] } }")]
-    public void A_spec_that_is_fine_is_accepted(string spec) =>
+    public void A_valid_spec_is_accepted(string spec) =>
         Assert.Null(SpecValidation.Check(Planner.Features, Read(spec)));
 
     [Fact]
-    public void The_order_of_added_labels_restarts_nobody()
+    public void Reordering_pod_labels_does_not_restart_members()
     {
         Assert.Equal(
             Render("podTemplate: { metadata: { labels: { a: x, b: y } } }"),
@@ -60,17 +60,17 @@ public sealed class SpecValidationTests
         );
 
     [Fact]
-    public void An_option_of_the_store_restarts_members() =>
+    public void Changing_a_store_option_restarts_members() =>
         Assert.NotEqual(Render("{}"), Render("server: { maxTxnOps: 256 }"));
 
     [Fact]
-    public void An_option_of_the_agent_restarts_members_and_what_the_operator_judges_backups_by_does_not()
+    public void Changing_an_agent_option_restarts_members_but_changing_the_recovery_point_objective_does_not()
     {
         const string plain = "backup: { target: { volume: { claimName: backups } } }";
         Assert.NotEqual(Render("{}"), Render(plain));
         Assert.NotEqual(
             Render(plain),
-            Render("backup: { target: { volume: { claimName: backups } }, deltaIntervalSeconds: 5 }")
+            Render("backup: { target: { volume: { claimName: backups } }, incrementalIntervalSeconds: 5 }")
         );
         Assert.Equal(
             Render(plain),
@@ -79,15 +79,15 @@ public sealed class SpecValidationTests
     }
 
     [Fact]
-    public void Going_without_scrape_annotations_restarts_members() =>
+    public void Disabling_scrape_annotations_restarts_members() =>
         Assert.NotEqual(Render("{}"), Render("monitoring: { mode: None }"));
 
     [Fact]
-    public void What_only_the_operator_reads_restarts_nobody() =>
+    public void Changing_a_field_that_only_the_operator_reads_does_not_restart_members() =>
         Assert.Equal(
             Render("{}"),
             Render(
-                "paused: true\n  update: { soakSeconds: 60 }\n  healing: { mode: Manual }\n  services: {"
+                "paused: true\n  update: { minReadySeconds: 60 }\n  healing: { mode: Manual }\n  services: {"
                     + " client: { type: NodePort } }"
             )
         );
@@ -98,7 +98,7 @@ public sealed class SpecValidationTests
         var cluster = Read(spec);
         return MemberStatefulSet
             .Build(Planner.Features, cluster, member, BootstrapMode.Existing(member, "shop"), "token", "store:1")
-            .Spec.Template.Metadata.Annotations[Annotations.Render];
+            .Spec.Template.Metadata.Annotations[Annotations.TemplateHash];
     }
 
     static StoreCluster Read(string spec)

@@ -13,21 +13,21 @@ public sealed class AuthTests
     static readonly RootSecret Secret = new("root/password@7");
 
     [Fact]
-    public void Without_a_wish_for_it_authentication_is_nobodys_concern() =>
-        Assert.Equal(RuleId.Steady, new World().Formed(3).Plan().Rule);
+    public void Authentication_is_not_managed_unless_the_spec_enables_it() =>
+        Assert.Equal(RuleId.Steady, new World().Bootstrapped(3).Plan().Rule);
 
     [Fact]
-    public void The_first_thing_is_a_note_in_status() =>
-        Acts<TakeAuth>(Asking(), new AuthObservation { Enabled = false, Root = Secret });
+    public void The_operator_first_records_in_status_that_it_manages_authentication() =>
+        AssertStep<ManageAuth>(WithAuth(), new AuthObservation { Enabled = false, Root = Secret });
 
     [Fact]
-    public void The_operator_has_a_password_before_anybody_is_asked_for_one() =>
-        Acts<CreateLogin>(Asking(taken: true), new AuthObservation { Enabled = false, Root = Secret });
+    public void The_operator_creates_its_credentials_before_it_enables_authentication() =>
+        AssertStep<CreateLogin>(WithAuth(isManaged: true), new AuthObservation { Enabled = false, Root = Secret });
 
     [Fact]
-    public void It_is_turned_on_when_both_passwords_are_at_hand() =>
-        Acts<EnableAuth>(
-            Asking(taken: true),
+    public void Authentication_is_enabled_once_both_passwords_are_available() =>
+        AssertStep<EnableAuth>(
+            WithAuth(isManaged: true),
             new AuthObservation
             {
                 Enabled = false,
@@ -37,56 +37,64 @@ public sealed class AuthTests
         );
 
     [Fact]
-    public void A_user_that_the_operator_has_lost_is_restored_by_root() =>
-        Acts<RestoreLogin>(Asking(taken: true), On() with { LoggedInAs = LoginUser.Root });
+    public void The_operator_authenticates_as_root_to_restore_its_deleted_user() =>
+        AssertStep<RestoreLogin>(WithAuth(isManaged: true), AuthEnabled() with { AuthenticatedAs = LoginUser.Root });
 
-    /// <summary>kubectl delete secrets --all.</summary>
+    /// <summary>Simulates <c>kubectl delete secrets --all</c>.</summary>
     [Fact]
-    public void Its_own_lost_Secret_comes_before_roots_while_it_is_logged_in()
+    public void An_authenticated_operator_recreates_its_own_Secret_before_it_handles_the_root_Secret()
     {
         foreach (var root in new[] { Secret, new RootSecret(null, AuthReasons.RootSecretMissing) })
         {
-            var lost = On() with { Root = root, RootHasPassword = false, LoginSecretUid = null };
-            Assert.Equal(SystemUser.Operator, Acts<CreateLogin>(Asking(taken: true), lost).Login);
-            var made = lost with { LoginSecretUid = "2", IsLoginSecretNew = true };
-            Acts<RenewLogin>(Asking(taken: true), made);
+            var lost = AuthEnabled() with { Root = root, RootHasPassword = false, LoginSecretUid = null };
+            Assert.Equal(SystemUser.Operator, AssertStep<CreateLogin>(WithAuth(isManaged: true), lost).Login);
+            var recreated = lost with { LoginSecretUid = "2", IsLoginSecretNew = true };
+            AssertStep<RenewLogin>(WithAuth(isManaged: true), recreated);
         }
     }
 
     [Fact]
-    public void A_password_that_root_is_refused_with_is_set() =>
-        Acts<SetRootPassword>(Asking(taken: true), On() with { RootHasPassword = false });
+    public void The_root_password_is_set_if_the_store_rejects_the_one_in_the_Secret() =>
+        AssertStep<SetRootPassword>(WithAuth(isManaged: true), AuthEnabled() with { RootHasPassword = false });
 
     [Fact]
-    public void A_password_that_root_has_is_noted() =>
+    public void The_Secret_version_is_recorded_once_the_store_accepts_the_root_password() =>
         Assert.Equal(
             "root/password@7",
-            Acts<LatchRootPassword>(Asking(taken: true), On() with { RootHasPassword = true }).Version
+            AssertStep<RecordRootPassword>(
+                WithAuth(isManaged: true),
+                AuthEnabled() with
+                {
+                    RootHasPassword = true,
+                }
+            ).Version
         );
 
     [Fact]
-    public void A_password_that_was_noted_is_left_alone() =>
-        Assert.Equal(RuleId.Steady, PlanOf(Asking(taken: true, "root/password@7"), On()).Rule);
+    public void A_recorded_root_password_is_not_set_again() =>
+        Assert.Equal(RuleId.Steady, PlanOf(WithAuth(isManaged: true, "root/password@7"), AuthEnabled()).Rule);
 
     [Fact]
-    public void While_nobody_can_be_asked_nothing_is_changed() =>
-        Assert.Null(PlanOf(Asking(taken: true), new AuthObservation { Root = Secret, LoginSecretUid = "1" }).Step);
+    public void Nothing_changes_while_the_authentication_state_is_unknown() =>
+        Assert.Null(
+            PlanOf(WithAuth(isManaged: true), new AuthObservation { Root = Secret, LoginSecretUid = "1" }).Step
+        );
 
     [Fact]
-    public void It_is_turned_off_by_whoever_turned_it_on() =>
-        Acts<DisableAuth>(Indifferent(), On() with { Root = null });
+    public void The_operator_disables_the_authentication_that_it_enabled() =>
+        AssertStep<DisableAuth>(WithAuthRemoved(), AuthEnabled() with { Root = null });
 
     [Fact]
-    public void The_operators_user_goes_before_the_note_does()
+    public void The_operator_deletes_its_credentials_before_it_stops_managing_authentication()
     {
-        Acts<DeleteLogin>(Indifferent(), new AuthObservation { Enabled = false, LoginSecretUid = "1" });
-        Acts<ReleaseAuth>(Indifferent(), new AuthObservation { Enabled = false });
+        AssertStep<DeleteLogin>(WithAuthRemoved(), new AuthObservation { Enabled = false, LoginSecretUid = "1" });
+        AssertStep<ReleaseAuth>(WithAuthRemoved(), new AuthObservation { Enabled = false });
     }
 
     [Fact]
-    public void An_own_Secret_that_cannot_be_read_is_not_taken_for_one_that_is_gone()
+    public void An_unreadable_operator_Secret_is_not_treated_as_deleted()
     {
-        foreach (var world in new[] { Asking(taken: true), Indifferent() })
+        foreach (var world in new[] { WithAuth(isManaged: true), WithAuthRemoved() })
         {
             var plan = PlanOf(
                 world,
@@ -94,31 +102,42 @@ public sealed class AuthTests
                 {
                     Enabled = false,
                     Root = Secret,
-                    LoginSecretUnread = "500",
+                    LoginSecretError = "500",
                 }
             );
             Assert.Null(plan.Step);
-            Assert.Equal(AuthReasons.LoginSecretUnreadable, Assert.Single(plan.Blocked).Reason);
+            Assert.Equal(AuthReasons.OperatorSecretUnreadable, Assert.Single(plan.Blocked).Reason);
         }
     }
 
     [Fact]
-    public void Locked_out_it_says_how_to_let_it_in_again()
+    public void A_locked_out_operator_reports_how_to_restore_its_access()
     {
         var blocked = Assert.Single(
-            PlanOf(Asking(taken: true), On() with { LoggedInAs = LoginUser.None, Refused = true }).Blocked
+            PlanOf(
+                WithAuth(isManaged: true),
+                AuthEnabled() with
+                {
+                    AuthenticatedAs = LoginUser.None,
+                    Rejected = true,
+                }
+            ).Blocked
         );
         Assert.Equal(AuthReasons.LockedOut, blocked.Reason);
-        Assert.Contains(
-            "put root's present password under the key password of Secret root",
-            blocked.Message,
-            StringComparison.Ordinal
-        );
-        // Somebody wants no passwords any more, and the field is the one that a file has.
+        Assert.Contains("key password of Secret root", blocked.Message, StringComparison.Ordinal);
+        // spec.auth has been removed, so the message must show how to add the field again, spelled as in a manifest.
         blocked = Assert.Single(
-            PlanOf(Indifferent(), On() with { LoggedInAs = LoginUser.None, Refused = true, Root = null }).Blocked
+            PlanOf(
+                WithAuthRemoved(),
+                AuthEnabled() with
+                {
+                    AuthenticatedAs = LoginUser.None,
+                    Rejected = true,
+                    Root = null,
+                }
+            ).Blocked
         );
-        Assert.Contains("in spec.auth.rootSecretRef", blocked.Message, StringComparison.Ordinal);
+        Assert.Contains("spec.auth.rootSecretRef", blocked.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -126,9 +145,9 @@ public sealed class AuthTests
     [InlineData("RootSecretKeyMissing", "has no key password", "other", "x")]
     [InlineData("RootPasswordUnusable", "is empty", "password", "")]
     [InlineData("RootPasswordUnusable", "line break", "password", "x\n")]
-    public void A_Secret_that_is_of_no_use_is_said_and_the_rest_goes_on(
+    public void An_unusable_root_Secret_is_reported_and_does_not_block_other_operations(
         string reason,
-        string words,
+        string expected,
         string? key,
         string? text
     )
@@ -142,38 +161,38 @@ public sealed class AuthTests
             };
         var (verdict, password) = RootSecret.Read(new SecretKeyReference { Name = "root" }, "shop", secret);
         Assert.Null(password);
-        Unusable(verdict, reason, words);
+        AssertUnusable(verdict, reason, expected);
     }
 
     [Fact]
-    public void A_Secret_that_may_not_be_read_is_said_with_what_to_do() =>
-        Unusable(
+    public void A_forbidden_root_Secret_is_reported_with_the_chart_value_that_grants_access() =>
+        AssertUnusable(
             RootSecret.Unreadable(new SecretKeyReference { Name = "root" }, "shop", "403 Forbidden"),
             "RootSecretUnreadable",
             "rbac.secretNamespaces"
         );
 
     [Fact]
-    public void A_member_that_refuses_the_operator_is_neither_lost_nor_spared()
+    public void A_member_that_denies_the_operator_access_is_neither_considered_lost_nor_removed()
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Member(2, member =>
             {
-                member.Answers = false;
-                member.LosesItsNode(9999);
+                member.IsResponsive = false;
+                member.LoseNode(9999);
             });
         var view = world.View() with
         {
-            Refusals = new Dictionary<MemberName, string> { [new MemberName("orders", 2)] = "invalid auth token" },
+            Rejections = new Dictionary<MemberName, string> { [new MemberName("orders", 2)] = "invalid auth token" },
         };
         Assert.Null(Planner.Diagnose(view).Find("orders-2")!.Loss);
         Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
-    static void Unusable(RootSecret verdict, string reason, string words)
+    static void AssertUnusable(RootSecret verdict, string reason, string expected)
     {
-        var world = Asking(taken: true).Spec(spec => spec with { Replicas = 5 });
+        var world = WithAuth(isManaged: true).Spec(spec => spec with { Replicas = 5 });
         var view = world
             .View()
             .With(
@@ -192,29 +211,38 @@ public sealed class AuthTests
             .Build(diagnosis, plan, error: null)
             .Conditions!.Single(condition => condition.Type == ConditionTypes.AuthReady);
         Assert.Equal(("False", reason), (condition.Status, condition.Reason));
-        Assert.Contains(words, condition.Message, StringComparison.Ordinal);
-        var rested = Planner.Diagnose(Asking(taken: true).View().With(view.Auth));
+        Assert.Contains(expected, condition.Message, StringComparison.Ordinal);
+        var idle = Planner.Diagnose(WithAuth(isManaged: true).View().With(view.Auth));
         var ready = StatusReport
-            .Build(rested, Planner.Decide(rested), error: null)
+            .Build(idle, Planner.Decide(idle), error: null)
             .Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);
         Assert.Equal(("False", reason), (ready.Status, ready.Reason));
     }
 
-    /// <summary>O16.</summary>
+    /// <summary>A dedicated user limits the damage that a compromised backup agent can cause.</summary>
     [Fact]
-    public void Backup_agents_get_a_login_of_their_own_that_can_back_up_and_nothing_else()
+    public void Backup_agents_get_a_dedicated_user_that_has_only_the_backup_role()
     {
         var (world, uid) = (BackedUp(), "2");
-        Assert.Equal(SystemUser.Agents, Acts<CreateLogin>(world, On()).Login);
+        Assert.Equal(SystemUser.Agents, AssertStep<CreateLogin>(world, AuthEnabled()).Login);
         var secret = new AgentAccess { SecretUid = uid };
-        // Nobody said yet what members know.
-        Assert.Null(PlanOf(world, On() with { Agents = secret }).Step);
-        Acts<GiveAgentsRole>(world, On() with { Agents = secret with { Given = false } });
-        var latched = Acts<LatchAgents>(world, On() with { Agents = secret with { Given = true } });
-        Assert.Equal($"{SystemUser.BackupRole}@{uid}", latched.Access);
+        // The members have not yet reported whether the role is granted.
+        Assert.Null(PlanOf(world, AuthEnabled() with { Agents = secret }).Step);
+        AssertStep<GrantAgentRole>(world, AuthEnabled() with { Agents = secret with { IsGranted = false } });
+        var recorded = AssertStep<RecordAgentAccess>(
+            world,
+            AuthEnabled() with
+            {
+                Agents = secret with { IsGranted = true },
+            }
+        );
+        Assert.Equal($"{SystemUser.BackupRole}@{uid}", recorded.Access);
     }
 
-    /// <summary>Of three members.</summary>
+    /// <summary>
+    /// Each case lists the authentication state that each of the three members reports. A dash means that the member
+    /// did not respond.
+    /// </summary>
     [Theory]
     [InlineData(false, null, "off off off")]
     [InlineData(false, null, "off off -")]
@@ -225,62 +253,80 @@ public sealed class AuthTests
     [InlineData(true, "root/password@7", "on - -")]
     [InlineData(true, "root/password@7", "off on on")]
     [InlineData(false, "root/password@7", "off off on")]
-    public void Whether_authentication_is_on_is_for_most_members_to_say(bool? wanted, string? latched, string said)
+    public void A_majority_of_members_determines_whether_authentication_is_enabled(
+        bool? wanted,
+        string? recorded,
+        string reported
+    )
     {
-        var words = said.Split(' ')
+        var reports = reported
+            .Split(' ')
             .Select((word, index) => (Member: new MemberName("orders", index + 1), Word: word))
-            .Where(answer => answer.Word != "-")
-            .ToDictionary(answer => answer.Member, answer => answer.Word == "on");
-        Assert.Equal(wanted, AuthObservation.Of(Asking(taken: true, latched).View(), words).Enabled);
+            .Where(response => response.Word != "-")
+            .ToDictionary(response => response.Member, response => response.Word == "on");
+        Assert.Equal(wanted, AuthObservation.FromReports(WithAuth(isManaged: true, recorded).View(), reports).Enabled);
     }
 
     [Fact]
-    public void The_login_of_backup_agents_goes_with_them()
+    public void The_credentials_of_the_backup_agents_are_deleted_when_no_longer_needed()
     {
         var agents = new AgentAccess { SecretUid = "2" };
         Assert.Equal(
             SystemUser.Agents,
-            Acts<DeleteLogin>(Asking(taken: true, "root/password@7"), On() with { Agents = agents }).Login
+            AssertStep<DeleteLogin>(
+                WithAuth(isManaged: true, "root/password@7"),
+                AuthEnabled() with
+                {
+                    Agents = agents,
+                }
+            ).Login
         );
         Assert.Equal(
             SystemUser.Agents,
-            Acts<DeleteLogin>(Indifferent(), On() with { Enabled = false, Agents = agents }).Login
+            AssertStep<DeleteLogin>(WithAuthRemoved(), AuthEnabled() with { Enabled = false, Agents = agents }).Login
         );
     }
 
     [Fact]
-    public void A_Secret_of_the_agents_login_that_somebody_else_made_is_said_and_not_used()
+    public void An_agent_Secret_that_the_operator_does_not_own_is_reported_and_not_used()
     {
-        var plan = PlanOf(BackedUp(), On() with { Agents = new AgentAccess { SecretUnread = "it exists" } });
+        var plan = PlanOf(BackedUp(), AuthEnabled() with { Agents = new AgentAccess { SecretError = "it exists" } });
         Assert.Null(plan.Step);
-        Assert.Equal(AuthReasons.AgentLoginUnreadable, Assert.Single(plan.Blocked).Reason);
-        var withoutAgents = Asking(taken: true, "root/password@7");
+        Assert.Equal(AuthReasons.AgentSecretUnreadable, Assert.Single(plan.Blocked).Reason);
+        var withoutAgents = WithAuth(isManaged: true, "root/password@7");
         Assert.Empty(
-            PlanOf(withoutAgents, On() with { Agents = new AgentAccess { SecretUnread = "it exists" } }).Blocked
+            PlanOf(withoutAgents, AuthEnabled() with { Agents = new AgentAccess { SecretError = "it exists" } }).Blocked
         );
     }
 
-    static World BackedUp() => Asking(taken: true, "root/password@7").Spec(spec => Scenario.BackedUp(spec, "backups"));
+    static World BackedUp() =>
+        WithAuth(isManaged: true, "root/password@7").Spec(spec => Scenario.BackedUp(spec, "backups"));
 
-    static AuthObservation On() =>
+    static AuthObservation AuthEnabled() =>
         new()
         {
             Enabled = true,
-            LoggedInAs = LoginUser.Operator,
+            AuthenticatedAs = LoginUser.Operator,
             LoginSecretUid = "1",
             Root = Secret,
         };
 
-    static World Asking(bool taken = false, string? latched = null) =>
+    static World WithAuth(bool isManaged = false, string? recorded = null) =>
         new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec => spec with { Auth = new AuthSpec { RootSecret = new SecretKeyReference { Name = "root" } } })
-            .Status(status => status with { Auth = taken ? new AuthStatus { RootSecretVersion = latched } : null });
+            .Status(status =>
+                status with
+                {
+                    Auth = isManaged ? new AuthStatus { RootSecretVersion = recorded } : null,
+                }
+            );
 
-    static World Indifferent() => new World().Formed(3).Status(status => status with { Auth = new AuthStatus() });
+    static World WithAuthRemoved() =>
+        new World().Bootstrapped(3).Status(status => status with { Auth = new AuthStatus() });
 
     static Plan PlanOf(World world, AuthObservation auth) => Planner.Decide(Planner.Diagnose(world.View().With(auth)));
 
-    static TStep Acts<TStep>(World world, AuthObservation auth)
+    static TStep AssertStep<TStep>(World world, AuthObservation auth)
         where TStep : Step => Assert.IsType<TStep>(PlanOf(world, auth).Step);
 }

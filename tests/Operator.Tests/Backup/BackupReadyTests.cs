@@ -10,80 +10,85 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What is said of backups: what the agents found, and whether it is recent enough.</summary>
+/// <summary>
+/// Tests the backup status and the BackupReady condition, which are derived from agent reports and the recovery point
+/// objective.
+/// </summary>
 public sealed class BackupReadyTests
 {
     static readonly DateTimeOffset Now = new(World.Now);
 
-    public static TheoryData<string, string> Situations =>
+    public static TheoryData<string, string> Scenarios =>
         new()
         {
-            { "no agent answers", "Unknown BackupAgentUnreachable" },
-            { "nobody answers any more, and the last word is old", "False BackupAgentUnreachable" },
-            { "nobody answers any more, and the last word is fresh", "Unknown BackupAgentUnreachable" },
-            { "nothing is there yet", "Unknown FirstBackup" },
-            { "nothing is there, and the credentials are refused", "False BackupTargetDenied" },
+            { "no agent responds", "Unknown BackupAgentUnreachable" },
+            { "agents stopped responding, and the last report is old", "False BackupAgentUnreachable" },
+            { "agents stopped responding, and the last report is recent", "Unknown BackupAgentUnreachable" },
+            { "no backup exists yet", "Unknown FirstBackup" },
+            { "no backup exists, and the credentials are rejected", "False BackupTargetDenied" },
             { "recent", "True Recoverable" },
             { "one agent is behind and others are not", "True Recoverable" },
-            { "who has the turn knows that parts are gone, and another does not", "False BackupBehind" },
-            { "who has the turn sees nothing any more, and others do", "True Recoverable" },
-            { "nobody sees anything any more but one, which says that it has the turn", "False BackupTargetDenied" },
-            { "a drill failed, and another agent's passed since", "False VerificationFailed" },
-            { "until a time that is still to come", "False ClockAhead" },
-            { "behind", "False BackupBehind" },
+            { "only the active agent knows that backups are missing", "False BackupLagging" },
+            { "only the active agent lost access", "True Recoverable" },
+            { "all agents lost access except one that claims to be active", "False BackupTargetDenied" },
+            { "verification failed, then passed on another agent", "False VerificationFailed" },
+            { "the recovery point is in the future", "False ClockAhead" },
+            { "behind", "False BackupLagging" },
             { "behind, and the bucket is full", "False BackupTargetFull" },
-            { "behind, after a failure that was overcome", "False BackupBehind" },
-            { "all agents refuse their new key", "False BackupMisconfigured" },
-            { "one agent has not seen the right key yet", "True Recoverable" },
-            { "the drill failed", "False VerificationFailed" },
-            { "the drill failed before the newest full backup", "True Recoverable" },
-            { "not formed", "Unknown Bootstrapping" },
+            { "behind, after a resolved failure", "False BackupLagging" },
+            { "all agents reject the new key", "False BackupMisconfigured" },
+            { "one agent has not loaded the correct key yet", "True Recoverable" },
+            { "verification failed", "False VerificationFailed" },
+            { "verification failed before the latest full backup", "True Recoverable" },
+            { "not bootstrapped", "Unknown Bootstrapping" },
             { "invalid", "Unknown InvalidSpec" },
         };
 
     [Theory]
-    [MemberData(nameof(Situations))]
-    public void A_situation_is_told(string situation, string wanted)
+    [MemberData(nameof(Scenarios))]
+    public void Each_situation_yields_the_expected_condition_status_and_reason(string scenario, string expected)
     {
-        var condition = Condition(Build(Of(situation)));
-        Assert.Equal(wanted, $"{condition.Status} {condition.Reason}");
+        var condition = Condition(Build(CreateWorld(scenario)));
+        Assert.Equal(expected, $"{condition.Status} {condition.Reason}");
         Assert.NotEmpty(condition.Message);
     }
 
     [Fact]
-    public void Without_backups_nothing_is_said() =>
-        Assert.DoesNotContain(Build(new World().Formed(1)).Conditions!, condition =>
+    public void The_condition_is_absent_when_backups_are_not_configured() =>
+        Assert.DoesNotContain(Build(new World().Bootstrapped(1)).Conditions!, condition =>
             condition.Type == ConditionTypes.BackupReady
         );
 
     [Fact]
-    public void The_condition_turns_when_the_last_moment_has_become_too_old_without_anybody_saying_so()
+    public void The_condition_becomes_False_when_the_recovery_point_is_older_than_the_objective()
     {
-        var at = Backed().Agent(1, Recent() with { RecoverableTo = Now.AddMinutes(-5) });
+        var at = BackedUpWorld().Agent(1, RecentReport() with { RecoverableTo = Now.AddMinutes(-5) });
         Assert.Equal("True", Condition(Build(at)).Status);
         Assert.Equal(
             "False",
             Condition(
-                Build(Backed().Agent(1, Recent() with { RecoverableTo = Now.AddMinutes(-5).AddSeconds(-1) }))
+                Build(
+                    BackedUpWorld().Agent(1, RecentReport() with { RecoverableTo = Now.AddMinutes(-5).AddSeconds(-1) })
+                )
             ).Status
         );
     }
 
     [Fact]
-    public void What_failed_is_in_the_message()
+    public void The_condition_message_includes_the_agent_failure()
     {
-        var condition = Condition(Build(Of("nothing is there, and the credentials are refused")));
+        var condition = Condition(Build(CreateWorld("no backup exists, and the credentials are rejected")));
         Assert.Contains("access denied", condition.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The agent knows the path of a file; people know a Secret.</summary>
+    /// <summary>The agent reports a file path, but users need the name of the Secret.</summary>
     [Theory]
-    [InlineData(false, "nothing is backed up: ")]
-    [InlineData(true, "nothing is backed up any more: ")]
-    public void A_wrong_or_half_Secret_is_named_with_what_it_lacks(bool backedUpBefore, string before)
+    [InlineData(false, "no backup exists: ")]
+    [InlineData(true, "backups have stopped: ")]
+    public void An_invalid_key_Secret_is_reported_by_name_with_the_cause(bool backedUpBefore, string prefix)
     {
-        var agent = backedUpBefore ? Unfit() : Unfit() with { RecoverableTo = null };
-        var world = Backed()
+        var agent = backedUpBefore ? Misconfigured() : Misconfigured() with { RecoverableTo = null };
+        var world = BackedUpWorld()
             .Spec(spec =>
                 spec with
                 {
@@ -94,25 +99,22 @@ public sealed class BackupReadyTests
                 }
             )
             .Agent(1, agent);
-        Assert.Equal(
-            before + "Secret orders-backup, key key: beside the RSA key it must have one line",
-            Condition(Build(world)).Message
-        );
+        Assert.Equal(prefix + "Secret orders-backup, key key: invalid key file", Condition(Build(world)).Message);
     }
 
     [Theory]
     [InlineData("key/key", "Secret orders-key, key key")]
     [InlineData("credentials/access-key-id", "Secret orders-bucket, key access-key-id")]
-    [InlineData("authority/ca.crt", "Secret orders-authority, key ca.crt")]
-    public void Each_file_of_an_agent_is_told_as_its_Secret(string file, string said)
+    [InlineData("ca/ca.crt", "Secret orders-ca, key ca.crt")]
+    public void Each_agent_file_path_is_reported_as_its_Secret_and_key(string file, string expected)
     {
         var bucket = new S3TargetSpec
         {
             Bucket = "backups",
             CredentialsSecret = new LocalReference { Name = "orders-bucket" },
-            Authority = new AuthorityReference { Name = "orders-authority" },
+            CASecret = new CASecretReference { Name = "orders-ca" },
         };
-        var world = Backed()
+        var world = BackedUpWorld()
             .Spec(spec =>
                 spec with
                 {
@@ -125,165 +127,182 @@ public sealed class BackupReadyTests
             )
             .Agent(
                 1,
-                Unfit() with
+                Misconfigured() with
                 {
                     LastFailure = new AgentFailure(Now, "Misconfigured", $"/etc/store/backup/{file} is empty"),
                 }
             );
-        Assert.EndsWith($": {said} is empty", Condition(Build(world)).Message, StringComparison.Ordinal);
+        Assert.EndsWith($": {expected} is empty", Condition(Build(world)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Whose_private_key_reads_backups_is_told_and_no_other_text_of_an_agents()
+    public void Status_accepts_only_a_valid_public_key_fingerprint_from_an_agent()
     {
-        string? Told(string key) =>
-            Build(Backed().Agent(1, (Recent() with { PublicKey = key }).Bounded())).Backup!.PublicKey;
-        Assert.Equal("0123456789abcdef", Told("0123456789abcdef"));
-        Assert.Null(Told("see evil.example"));
+        string? ReportedKey(string key) =>
+            Build(BackedUpWorld().Agent(1, (RecentReport() with { PublicKey = key }).Bounded())).Backup!.PublicKey;
+        Assert.Equal("0123456789abcdef", ReportedKey("0123456789abcdef"));
+        Assert.Null(ReportedKey("see evil.example"));
     }
 
     [Fact]
-    public void A_drill_without_the_private_key_says_so()
+    public void Restore_verification_without_the_private_key_is_noted_in_status()
     {
-        var drill = new AgentDrill(
+        var verification = new AgentVerification(
             Now.AddHours(-1),
             TimeSpan.FromSeconds(1),
             80,
             Problem: null,
             WithoutPrivateKey: true
         );
-        var status = Build(Backed().Agent(1, Recent() with { LastDrill = drill }));
-        Assert.True(status.Backup!.LastDrill!.Passed);
-        Assert.Contains("without the private key", status.Backup.LastDrill.Message, StringComparison.Ordinal);
+        var status = Build(BackedUpWorld().Agent(1, RecentReport() with { LastVerification = verification }));
+        Assert.True(status.Backup!.LastVerification!.Passed);
+        Assert.Contains("without the private key", status.Backup.LastVerification.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_recoverable_moment_alone_is_written_when_it_has_moved_by_half_the_rpo()
+    public void The_recovery_point_alone_updates_status_only_after_advancing_by_half_the_RPO()
     {
-        var first = Build(Backed().Agent(1, Recent())).Backup!;
+        var first = Build(BackedUpWorld().Agent(1, RecentReport())).Backup!;
         Assert.Equal(World.Now, first.RecoverableUntil);
-        StoreClusterStatus After(TimeSpan moved) =>
+        StoreClusterStatus StatusAfter(TimeSpan moved) =>
             Build(
-                Backed()
+                BackedUpWorld()
                     .Status(status => status with { Backup = first })
-                    .Agent(1, Recent() with { RecoverableTo = Now + moved })
+                    .Agent(1, RecentReport() with { RecoverableTo = Now + moved })
             );
-        Assert.Equal(first, After(TimeSpan.FromSeconds(149)).Backup);
-        Assert.Equal(World.Now.AddSeconds(150), After(TimeSpan.FromSeconds(150)).Backup!.RecoverableUntil);
-        Assert.Equal(World.Now.AddSeconds(-1), After(TimeSpan.FromSeconds(-1)).Backup!.RecoverableUntil);
+        Assert.Equal(first, StatusAfter(TimeSpan.FromSeconds(149)).Backup);
+        Assert.Equal(World.Now.AddSeconds(150), StatusAfter(TimeSpan.FromSeconds(150)).Backup!.RecoverableUntil);
+        Assert.Equal(World.Now.AddSeconds(-1), StatusAfter(TimeSpan.FromSeconds(-1)).Backup!.RecoverableUntil);
     }
 
     [Fact]
-    public void A_new_full_backup_is_written_at_once()
+    public void A_new_full_backup_updates_status_immediately()
     {
-        var first = Build(Backed().Agent(1, Recent())).Backup!;
+        var first = Build(BackedUpWorld().Agent(1, RecentReport())).Backup!;
         var next = Build(
-            Backed()
+            BackedUpWorld()
                 .Status(status => status with { Backup = first })
-                .Agent(1, Recent() with { LastFull = new AgentBackup("b", 90, Now, 7, 3), Fulls = 2 })
+                .Agent(1, RecentReport() with { LastFull = new AgentBackup("b", 90, Now, 7, 3), FullBackups = 2 })
         ).Backup!;
-        Assert.Equal(("b", 2), (next.LastFull!.Id, next.Fulls));
+        Assert.Equal(("b", 2), (next.LastFull!.Id, next.FullBackupCount));
     }
 
     [Fact]
-    public void Single_older_moments_are_listed_and_written_when_they_change()
+    public void Older_recovery_points_are_listed_and_updated_only_when_they_change()
     {
-        AgentReport With(params RecoveryWindow[] older) => Recent() with { Older = older };
+        AgentReport With(params RecoveryWindow[] older) => RecentReport() with { Older = older };
         var (day, night) = (Now.AddDays(-3), Now.AddDays(-2));
-        var first = Build(Backed().Agent(1, With(new(day, day), new(night, night.AddHours(1))))).Backup!;
+        var first = Build(BackedUpWorld().Agent(1, With(new(day, day), new(night, night.AddHours(1))))).Backup!;
         Assert.Equal(
             [(day.UtcDateTime, null), (night.UtcDateTime, night.AddHours(1).UtcDateTime)],
-            first.Older!.Select(moments => (moments.From, moments.Until))
+            first.OlderRecoveryPoints!.Select(times => (times.From, times.Until))
         );
-        BackupStatus After(AgentReport report) =>
-            Build(Backed().Status(status => status with { Backup = first }).Agent(1, report)).Backup!;
-        Assert.Same(first, After(With(new(day, day), new(night, night.AddHours(1)))));
-        Assert.Single(After(With(new RecoveryWindow(night, night.AddHours(1)))).Older!);
-        Assert.Null(After(With()).Older);
+        BackupStatus StatusAfter(AgentReport report) =>
+            Build(BackedUpWorld().Status(status => status with { Backup = first }).Agent(1, report)).Backup!;
+        Assert.Same(first, StatusAfter(With(new(day, day), new(night, night.AddHours(1)))));
+        Assert.Single(StatusAfter(With(new RecoveryWindow(night, night.AddHours(1)))).OlderRecoveryPoints!);
+        Assert.Null(StatusAfter(With()).OlderRecoveryPoints);
     }
 
     [Fact]
-    public void The_last_drill_is_remembered_when_its_agent_has_restarted()
+    public void The_last_verification_result_survives_an_agent_restart()
     {
-        var held = Build(
-            Backed()
+        var previous = Build(
+            BackedUpWorld()
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
-                        LastDrill = new AgentDrill(Now.AddHours(-1), TimeSpan.FromSeconds(21), 80, Problem: null),
+                        LastVerification = new AgentVerification(
+                            Now.AddHours(-1),
+                            TimeSpan.FromSeconds(21),
+                            80,
+                            Problem: null
+                        ),
                     }
                 )
         ).Backup!;
         var later = Build(
-            Backed().Status(status => status with { Backup = held }).Agent(1, Recent()).Agent(2, Recent())
+            BackedUpWorld()
+                .Status(status => status with { Backup = previous })
+                .Agent(1, RecentReport())
+                .Agent(2, RecentReport())
         ).Backup!;
-        Assert.Equal((true, 21, 80), (later.LastDrill!.Passed, later.LastDrill.Seconds, later.LastDrill.Revision));
+        Assert.Equal(
+            (true, 21, 80),
+            (later.LastVerification!.Passed, later.LastVerification.DurationSeconds, later.LastVerification.Revision)
+        );
         var failed = Build(
-            Backed()
+            BackedUpWorld()
                 .Status(status => status with { Backup = later })
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
-                        LastDrill = new AgentDrill(Now, TimeSpan.FromSeconds(2), 80, "the hash differs"),
+                        LastVerification = new AgentVerification(Now, TimeSpan.FromSeconds(2), 80, "the hash differs"),
                     }
                 )
         ).Backup!;
-        Assert.Equal((false, World.Now.AddHours(-1)), (failed.LastDrill!.Passed, failed.LastPassedDrill));
+        Assert.Equal(
+            (false, World.Now.AddHours(-1)),
+            (failed.LastVerification!.Passed, failed.LastSuccessfulVerificationTime)
+        );
     }
 
-    /// <summary>Status would keep it, and hide all drills that come after it.</summary>
+    /// <summary>A timestamp in the future would remain in the status and hide all later verification results.</summary>
     [Fact]
-    public void A_drill_that_is_still_to_come_is_not_believed_and_goes_from_a_status_that_has_it()
+    public void A_verification_result_from_the_future_is_ignored_and_removed_from_status()
     {
-        DateTimeOffset never = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
-        Assert.Null(Build(Backed().Agent(1, Drilled(never, problem: null))).Backup!.LastDrill);
-        var believed = new BackupStatus
+        DateTimeOffset farFuture = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
+        Assert.Null(Build(BackedUpWorld().Agent(1, Verified(farFuture, problem: null))).Backup!.LastVerification);
+        var recorded = new BackupStatus
         {
-            LastDrill = new DrillStatus { Time = never.UtcDateTime, Passed = true },
-            LastPassedDrill = never.UtcDateTime,
+            LastVerification = new VerificationStatus { Time = farFuture.UtcDateTime, Passed = true },
+            LastSuccessfulVerificationTime = farFuture.UtcDateTime,
         };
-        var told = Build(
-            Backed()
-                .Status(status => status with { Backup = believed })
-                .Agent(1, Drilled(Now.AddMinutes(-1), "the hash differs"))
+        var reported = Build(
+            BackedUpWorld()
+                .Status(status => status with { Backup = recorded })
+                .Agent(1, Verified(Now.AddMinutes(-1), "the hash differs"))
         ).Backup!;
-        Assert.Equal((World.Now.AddMinutes(-1), null), (told.LastDrill!.Time, told.LastPassedDrill));
+        Assert.Equal(
+            (World.Now.AddMinutes(-1), null),
+            (reported.LastVerification!.Time, reported.LastSuccessfulVerificationTime)
+        );
     }
 
-    /// <summary>Somebody has taken over the agent that has the turn.</summary>
+    /// <summary>Simulates an active backup agent that has been compromised.</summary>
     [Fact]
-    public void One_agent_tells_of_other_backups_than_the_others_and_status_has_what_most_see()
+    public void Status_follows_the_majority_when_one_agent_reports_different_backups()
     {
-        var liar = Recent() with
+        var forged = RecentReport() with
         {
-            Turn = true,
+            Active = true,
             PublicKey = "0123456789abcdef",
-            Fulls = 0,
+            FullBackups = 0,
             LastFull = new AgentBackup("claimed", 1, Now, 1, 1),
         };
-        var status = Build(Backed().Agent(1, liar).Agent(2, Recent()).Agent(3, Recent())).Backup!;
-        Assert.Equal((1, "a", null), (status.Fulls, status.LastFull!.Id, status.PublicKey));
+        var status = Build(BackedUpWorld().Agent(1, forged).Agent(2, RecentReport()).Agent(3, RecentReport())).Backup!;
+        Assert.Equal((1, "a", null), (status.FullBackupCount, status.LastFull!.Id, status.PublicKey));
     }
 
     [Fact]
-    public void What_an_agent_writes_is_read()
+    public void An_agent_report_is_deserialized()
     {
         var report = JsonSerializer.Deserialize(
             """
             {
-              "location": "s3://backups/shop", "clusterId": "00000000cafe0000", "turn": true,
+              "location": "s3://backups/shop", "clusterId": "00000000cafe0000", "active": true,
               "recoverableFrom": "2026-11-23T04:00:00.5+00:00", "recoverableTo": "2026-11-23T11:00:00.25+01:00",
               "older": [ { "from": "2026-11-22T04:00:00+00:00", "until": "2026-11-22T04:00:00+00:00" } ],
-              "recoverableRevision": 88, "fulls": 3, "deltas": 40,
+              "recoverableRevision": 88, "fullBackups": 3, "incrementalBackups": 40,
               "lastFull": {
                 "id": "a", "revision": 80, "time": "2026-11-23T09:00:00+00:00", "bytes": 1000, "storedBytes": 300
               },
               "unusable": [],
               "lastFailure": { "at": "2026-11-23T05:00:00+00:00", "failure": "Unreachable", "message": "no route" },
-              "lastDrill": {
-                "at": "2026-11-23T05:00:00+00:00", "took": "00:00:18.5", "revision": 70, "hashCompared": true,
+              "lastVerification": {
+                "at": "2026-11-23T05:00:00+00:00", "duration": "00:00:18.5", "revision": 70, "hashCompared": true,
                 "problem": "the hash differs"
               }
             }
@@ -292,103 +311,115 @@ public sealed class BackupReadyTests
         )!;
         Assert.Equal(
             ("s3://backups/shop", Now.AddMilliseconds(250), 88, 3),
-            (report.Location, report.RecoverableTo, report.RecoverableRevision, report.Fulls)
+            (report.Location, report.RecoverableTo, report.RecoverableRevision, report.FullBackups)
         );
         Assert.Equal([new RecoveryWindow(Now.AddHours(-30), Now.AddHours(-30))], report.Older!);
         Assert.Equal(new AgentBackup("a", 80, Now.AddHours(-1), 1000, 300), report.LastFull);
         Assert.Equal(("Unreachable", "no route"), (report.LastFailure!.Failure, report.LastFailure.Message));
         Assert.Equal(
             (TimeSpan.FromSeconds(18.5), "the hash differs"),
-            (report.LastDrill!.Took, report.LastDrill.Problem)
+            (report.LastVerification!.Duration, report.LastVerification.Problem)
         );
     }
 
-    static World Of(string situation) =>
-        situation switch
+    static World CreateWorld(string scenario) =>
+        scenario switch
         {
-            "no agent answers" => Backed(),
-            "nobody answers any more, and the last word is old" => Backed()
+            "no agent responds" => BackedUpWorld(),
+            "agents stopped responding, and the last report is old" => BackedUpWorld()
                 .Status(status =>
                     status with
                     {
                         Backup = new BackupStatus { RecoverableUntil = World.Now.AddMinutes(-6) },
                     }
                 ),
-            "nobody answers any more, and the last word is fresh" => Backed()
+            "agents stopped responding, and the last report is recent" => BackedUpWorld()
                 .Status(status =>
                     status with
                     {
                         Backup = new BackupStatus { RecoverableUntil = World.Now.AddMinutes(-4) },
                     }
                 ),
-            "nothing is there yet" => Backed().Agent(1, new AgentReport()),
-            "nothing is there, and the credentials are refused" => Backed()
+            "no backup exists yet" => BackedUpWorld().Agent(1, new AgentReport()),
+            "no backup exists, and the credentials are rejected" => BackedUpWorld()
                 .Agent(1, new AgentReport())
                 .Agent(2, new AgentReport { LastFailure = new AgentFailure(Now, "Denied", "access denied") }),
-            "recent" => Backed().Agent(1, Recent()),
-            "one agent is behind and others are not" => Backed()
-                .Agent(1, Recent() with { RecoverableTo = Now.AddHours(-1) })
-                .Agent(2, Recent())
-                .Agent(3, Recent()),
-            "who has the turn knows that parts are gone, and another does not" => Backed()
-                .Agent(1, Recent() with { RecoverableTo = Now.AddHours(-1), Turn = true })
-                .Agent(2, Recent()),
-            "who has the turn sees nothing any more, and others do" => Backed()
-                .Agent(1, Blind() with { Turn = true })
-                .Agent(2, Recent())
-                .Agent(3, Recent()),
-            "nobody sees anything any more but one, which says that it has the turn" => Backed()
-                .Agent(1, Blind() with { Turn = true })
-                .Agent(2, Blind())
-                .Agent(3, Recent() with { Turn = true }),
-            "a drill failed, and another agent's passed since" => Backed()
-                .Agent(1, Drilled(Now.AddMinutes(-2), "the hash differs"))
-                .Agent(2, Drilled(Now.AddMinutes(-1), problem: null)),
-            "until a time that is still to come" => Backed()
-                .Agent(1, Recent() with { RecoverableTo = Now.AddHours(3) }),
-            "behind" => Backed().Agent(1, Recent() with { RecoverableTo = Now.AddHours(-1) }),
-            "behind, and the bucket is full" => Backed()
+            "recent" => BackedUpWorld().Agent(1, RecentReport()),
+            "one agent is behind and others are not" => BackedUpWorld()
+                .Agent(1, RecentReport() with { RecoverableTo = Now.AddHours(-1) })
+                .Agent(2, RecentReport())
+                .Agent(3, RecentReport()),
+            "only the active agent knows that backups are missing" => BackedUpWorld()
+                .Agent(1, RecentReport() with { RecoverableTo = Now.AddHours(-1), Active = true })
+                .Agent(2, RecentReport()),
+            "only the active agent lost access" => BackedUpWorld()
+                .Agent(1, AccessDenied() with { Active = true })
+                .Agent(2, RecentReport())
+                .Agent(3, RecentReport()),
+            "all agents lost access except one that claims to be active" => BackedUpWorld()
+                .Agent(1, AccessDenied() with { Active = true })
+                .Agent(2, AccessDenied())
+                .Agent(3, RecentReport() with { Active = true }),
+            "verification failed, then passed on another agent" => BackedUpWorld()
+                .Agent(1, Verified(Now.AddMinutes(-2), "the hash differs"))
+                .Agent(2, Verified(Now.AddMinutes(-1), problem: null)),
+            "the recovery point is in the future" => BackedUpWorld()
+                .Agent(1, RecentReport() with { RecoverableTo = Now.AddHours(3) }),
+            "behind" => BackedUpWorld().Agent(1, RecentReport() with { RecoverableTo = Now.AddHours(-1) }),
+            "behind, and the bucket is full" => BackedUpWorld()
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
                         RecoverableTo = Now.AddHours(-1),
                         LastFailure = new AgentFailure(Now.AddMinutes(-1), "Full", "the bucket is full"),
                     }
                 ),
-            "behind, after a failure that was overcome" => Backed()
+            "behind, after a resolved failure" => BackedUpWorld()
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
                         RecoverableTo = Now.AddHours(-1),
                         LastFailure = new AgentFailure(Now.AddHours(-2), "Full", "the bucket is full"),
                     }
                 ),
-            "all agents refuse their new key" => Backed().Agent(1, Unfit()).Agent(2, Unfit()),
-            "one agent has not seen the right key yet" => Backed().Agent(1, Unfit()).Agent(2, Recent()),
-            "the drill failed" => Backed()
+            "all agents reject the new key" => BackedUpWorld().Agent(1, Misconfigured()).Agent(2, Misconfigured()),
+            "one agent has not loaded the correct key yet" => BackedUpWorld()
+                .Agent(1, Misconfigured())
+                .Agent(2, RecentReport()),
+            "verification failed" => BackedUpWorld()
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
-                        LastDrill = new AgentDrill(Now.AddMinutes(-1), TimeSpan.FromSeconds(1), 80, "the hash differs"),
+                        LastVerification = new AgentVerification(
+                            Now.AddMinutes(-1),
+                            TimeSpan.FromSeconds(1),
+                            80,
+                            "the hash differs"
+                        ),
                     }
                 ),
-            "the drill failed before the newest full backup" => Backed()
+            "verification failed before the latest full backup" => BackedUpWorld()
                 .Agent(
                     1,
-                    Recent() with
+                    RecentReport() with
                     {
-                        LastDrill = new AgentDrill(Now.AddHours(-3), TimeSpan.FromSeconds(1), 80, "the hash differs"),
+                        LastVerification = new AgentVerification(
+                            Now.AddHours(-3),
+                            TimeSpan.FromSeconds(1),
+                            80,
+                            "the hash differs"
+                        ),
                     }
                 ),
-            "not formed" => new World().Named().Spec(WithBackups),
-            "invalid" => Backed().Spec(InvalidSpecs.Of),
-            _ => throw new ArgumentOutOfRangeException(nameof(situation), situation, null),
+            "not bootstrapped" => new World().TokenAssigned().Spec(WithBackups),
+            "invalid" => BackedUpWorld().Spec(InvalidSpecs.Of),
+            _ => throw new ArgumentOutOfRangeException(nameof(scenario), scenario, null),
         };
 
-    static World Backed() => new World().Formed(3).Spec(WithBackups);
+    static World BackedUpWorld() => new World().Bootstrapped(3).Spec(WithBackups);
 
     static StoreClusterSpec WithBackups(StoreClusterSpec spec) =>
         Scenario.BackedUp(spec, "backups") with
@@ -396,40 +427,36 @@ public sealed class BackupReadyTests
             Backup = Scenario.BackedUp(spec, "backups").Backup! with { RecoveryPointSeconds = 300 },
         };
 
-    /// <summary>It is not let in at the location any more.</summary>
-    static AgentReport Blind() =>
-        Recent() with
+    /// <summary>Returns the report of an agent that has lost access to the backup target.</summary>
+    static AgentReport AccessDenied() =>
+        RecentReport() with
         {
             RecoverableTo = Now.AddHours(-1),
             LastFailure = new AgentFailure(Now, "Denied", "access denied"),
         };
 
-    static AgentReport Drilled(DateTimeOffset at, string? problem) =>
-        Recent() with
+    static AgentReport Verified(DateTimeOffset at, string? problem) =>
+        RecentReport() with
         {
-            LastDrill = new AgentDrill(at, TimeSpan.FromSeconds(1), 80, problem),
+            LastVerification = new AgentVerification(at, TimeSpan.FromSeconds(1), 80, problem),
         };
 
-    /// <summary>It cannot use the key in its Secret since a moment ago.</summary>
-    static AgentReport Unfit() =>
-        Recent() with
+    /// <summary>Returns the report of an agent whose encryption key has just become unusable.</summary>
+    static AgentReport Misconfigured() =>
+        RecentReport() with
         {
             RecoverableTo = Now.AddMinutes(-1),
-            LastFailure = new AgentFailure(
-                Now,
-                "Misconfigured",
-                "/etc/store/backup/key/key: beside the RSA key it must have one line"
-            ),
+            LastFailure = new AgentFailure(Now, "Misconfigured", "/etc/store/backup/key/key: invalid key file"),
         };
 
-    static AgentReport Recent() =>
+    static AgentReport RecentReport() =>
         new()
         {
             Location = "s3://backups/",
             RecoverableFrom = Now.AddHours(-8),
             RecoverableTo = Now,
             RecoverableRevision = 88,
-            Fulls = 1,
+            FullBackups = 1,
             LastFull = new AgentBackup("a", 80, Now.AddHours(-2), 1000, 300),
         };
 

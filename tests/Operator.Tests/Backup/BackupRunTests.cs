@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What a StoreBackup says and does next.</summary>
+/// <summary>Tests the status and next action of a StoreBackup.</summary>
 public sealed class BackupRunTests
 {
     static readonly DateTimeOffset Now = new(World.Now);
@@ -17,68 +17,78 @@ public sealed class BackupRunTests
         New = new("20261123T100000Z-00000001", 90, Now, 1100, 310);
 
     [Theory]
-    [InlineData("no cluster", "there is no StoreCluster orders")]
-    [InlineData("no backups", "has no spec.backup")]
-    [InlineData("not formed", "has not formed yet")]
+    [InlineData("no cluster", "StoreCluster orders does not exist")]
+    [InlineData("no backups", "spec.backup")]
+    [InlineData("not bootstrapped", "not bootstrapped")]
     [InlineData("no agents", "no backup agent")]
-    public void What_it_waits_for_is_said(string situation, string words)
+    public void A_pending_backup_reports_what_it_is_waiting_for(string scenario, string expected)
     {
-        var formed = new World().Formed(3);
-        var (cluster, agents) = situation switch
+        var bootstrapped = new World().Bootstrapped(3);
+        var (cluster, agents) = scenario switch
         {
             "no cluster" => (null, Agents(Old)),
-            "no backups" => (formed.Cluster(), Agents(Old)),
-            "not formed" => (
-                new World().Named().Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster(),
+            "no backups" => (bootstrapped.Cluster(), Agents(Old)),
+            "not bootstrapped" => (
+                new World().TokenAssigned().Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster(),
                 Agents(Old)
             ),
             _ => (Cluster(), new Dictionary<MemberName, AgentReport>()),
         };
         var backup = Backup(null) with { Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } } };
         var run = BackupRun.Decide(backup, cluster, agents, World.Now);
-        Assert.Equal((StoreBackupStatus.Pending, null), (run.Status.Phase, run.Ask));
+        Assert.Equal((StoreBackupStatus.Pending, null), (run.Status.Phase, run.RequestFrom));
         Assert.InRange(run.Status.Message!.Length, 1, 200);
-        Assert.Contains(words, run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, run.Status.Message, StringComparison.Ordinal);
         var late = BackupRun
             .Decide(backup with { Status = run.Status }, cluster, agents, World.Now.AddSeconds(3600))
             .Status;
-        // It may follow an etcd for days before it forms.
-        if (situation == "not formed")
+        // During a migration, a cluster can replicate from etcd for days before it bootstraps, so the timeout does not
+        // apply.
+        if (scenario == "not bootstrapped")
         {
             Assert.Equal(run.Status, late);
             return;
         }
 
-        // A schedule takes no other one before this has ended.
+        // The backup must time out, because a schedule creates no new backup until the previous backup has finished.
         Assert.Equal((StoreBackupStatus.Failed, World.Now), (late.Phase, late.StartedAt));
-        Assert.Contains(words, late.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, late.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Nobody_is_asked_before_status_says_what_for()
+    public void The_backup_is_requested_only_after_status_records_the_start()
     {
         var first = BackupRun.Decide(Backup(null), Cluster(), Agents(Old), World.Now);
         Assert.Equal(
             (StoreBackupStatus.Running, Old.Id, "cafe", World.Now, null),
-            (first.Status.Phase, first.Status.After, first.Status.ClusterId, first.Status.StartedAt, first.Ask)
+            (
+                first.Status.Phase,
+                first.Status.PreviousFullBackup,
+                first.Status.ClusterId,
+                first.Status.StartedAt,
+                first.RequestFrom
+            )
         );
         var second = BackupRun.Decide(Backup(first.Status), Cluster(), Agents(Old), World.Now.AddSeconds(1));
-        Assert.Equal(new MemberName("orders", 2), second.Ask);
+        Assert.Equal(new MemberName("orders", 2), second.RequestFrom);
     }
 
-    /// <summary>Whoever goes back to "before the migration" by name would get the state after it.</summary>
+    /// <summary>
+    /// If the backup were taken again, restoring a backup named "before-migration" would return the data from after the
+    /// migration.
+    /// </summary>
     [Fact]
-    public void One_that_Velero_brings_back_without_its_status_is_not_taken_anew_under_its_name()
+    public void A_StoreBackup_that_Velero_restores_without_its_status_is_not_taken_again()
     {
         var backup = Backup(null);
         backup.Metadata.Labels = new Dictionary<string, string> { ["velero.io/restore-name"] = "monday" };
         var run = BackupRun.Decide(backup, Cluster(), Agents(Old), World.Now);
-        Assert.Equal((StoreBackupStatus.Failed, null), (run.Status.Phase, run.Ask));
-        Assert.Contains("restore it by time or revision", run.Status.Message, StringComparison.Ordinal);
+        Assert.Equal((StoreBackupStatus.Failed, null), (run.Status.Phase, run.RequestFrom));
+        Assert.Contains("Velero", run.Status.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void What_Velero_has_brought_back_is_known_when_it_is_read()
+    public void The_Velero_restore_label_is_preserved_when_a_StoreBackup_is_read()
     {
         const string backup = """
             {"apiVersion": "storecluster.io/v1beta1", "kind": "StoreBackup",
@@ -90,11 +100,11 @@ public sealed class BackupRunTests
     }
 
     [Fact]
-    public void A_newer_full_backup_is_it()
+    public void A_newer_full_backup_completes_the_StoreBackup()
     {
         var run = BackupRun.Decide(Backup(Running()), Cluster(), Agents(New), World.Now.AddSeconds(9));
-        Assert.True(run.Status.Ended);
-        Assert.Null(run.Ask);
+        Assert.True(run.Status.IsFinished);
+        Assert.Null(run.RequestFrom);
         Assert.Equal(
             (StoreBackupStatus.Succeeded, New.Id, 90, World.Now, 1100, 310, "s3://backups/", World.Now.AddSeconds(9)),
             (
@@ -114,32 +124,34 @@ public sealed class BackupRunTests
         );
     }
 
-    /// <summary>A pod has restarted, and its agent answers before it has listed the bucket.</summary>
+    /// <summary>After a pod restart, the agent responds before it has listed the bucket.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void An_old_backup_is_not_it_though_no_agent_had_looked_when_it_was_asked_for(int members)
+    public void An_old_backup_does_not_count_even_if_the_agents_had_not_listed_the_target_at_first(int members)
     {
-        var cluster = new World().Formed(members).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
-        Dictionary<MemberName, AgentReport> Of(AgentBackup? full, int looked) =>
+        var cluster = new World().Bootstrapped(members).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
+        Dictionary<MemberName, AgentReport> Reports(AgentBackup? full, int listed) =>
             Agents(full)
                 .Take(members)
                 .ToDictionary(
                     pair => pair.Key,
-                    pair => pair.Key.Number <= looked ? pair.Value : new AgentReport { Location = "s3://backups/" }
+                    pair => pair.Key.Number <= listed ? pair.Value : new AgentReport { Location = "s3://backups/" }
                 );
-        var first = BackupRun.Decide(Backup(null), cluster, Of(Old, looked: members / 2), World.Now);
-        Assert.Equal((StoreBackupStatus.Pending, null), (first.Status.Phase, first.Ask));
-        var begun = BackupRun.Decide(Backup(first.Status), cluster, Of(Old, members), World.Now.AddSeconds(5)).Status;
-        Assert.Equal((StoreBackupStatus.Running, Old.Id), (begun.Phase, begun.After));
+        var first = BackupRun.Decide(Backup(null), cluster, Reports(Old, listed: members / 2), World.Now);
+        Assert.Equal((StoreBackupStatus.Pending, null), (first.Status.Phase, first.RequestFrom));
+        var started = BackupRun
+            .Decide(Backup(first.Status), cluster, Reports(Old, members), World.Now.AddSeconds(5))
+            .Status;
+        Assert.Equal((StoreBackupStatus.Running, Old.Id), (started.Phase, started.PreviousFullBackup));
         Assert.Equal(
             StoreBackupStatus.Running,
-            BackupRun.Decide(Backup(begun), cluster, Of(Old, members), World.Now.AddSeconds(7)).Status.Phase
+            BackupRun.Decide(Backup(started), cluster, Reports(Old, members), World.Now.AddSeconds(7)).Status.Phase
         );
     }
 
     [Fact]
-    public void When_agents_cannot_look_it_fails_after_its_time_and_says_why()
+    public void The_backup_times_out_with_the_cause_when_agents_cannot_list_the_target()
     {
         var failure = new AgentFailure(Now, "Denied", "access denied");
         var agents = Agents(null).ToDictionary(pair => pair.Key, _ => new AgentReport { LastFailure = failure });
@@ -151,7 +163,7 @@ public sealed class BackupRunTests
     }
 
     [Fact]
-    public void When_the_newest_one_is_deleted_the_one_before_it_is_no_new_one()
+    public void Deleting_the_latest_backup_does_not_make_the_previous_one_count_as_new()
     {
         Assert.Equal(
             StoreBackupStatus.Running,
@@ -159,20 +171,23 @@ public sealed class BackupRunTests
         );
     }
 
-    /// <summary>Then agents no longer count the one of the future, and go on from what is before it.</summary>
+    /// <summary>
+    /// Once the clock is corrected, the agents ignore the backup whose timestamp is in the future and continue from the
+    /// preceding backup.
+    /// </summary>
     [Fact]
-    public void After_a_clock_was_ahead_the_next_backup_is_it_and_not_the_last_before()
+    public void After_a_clock_correction_only_a_new_backup_completes_the_StoreBackup()
     {
         var ahead = Old with { Id = "20261123T220000Z-00000003", Time = Now.AddHours(12) };
-        var begun = BackupRun.Decide(Backup(null), Cluster(), Agents(ahead), World.Now).Status;
-        string? Then(AgentBackup full) =>
-            BackupRun.Decide(Backup(begun), Cluster(), Agents(full), World.Now.AddSeconds(9)).Status.Phase;
-        Assert.Equal(StoreBackupStatus.Running, Then(Old));
-        Assert.Equal(StoreBackupStatus.Succeeded, Then(New));
+        var started = BackupRun.Decide(Backup(null), Cluster(), Agents(ahead), World.Now).Status;
+        string? PhaseAfter(AgentBackup full) =>
+            BackupRun.Decide(Backup(started), Cluster(), Agents(full), World.Now.AddSeconds(9)).Status.Phase;
+        Assert.Equal(StoreBackupStatus.Running, PhaseAfter(Old));
+        Assert.Equal(StoreBackupStatus.Succeeded, PhaseAfter(New));
     }
 
     [Fact]
-    public void After_its_time_it_has_failed_and_says_why()
+    public void A_backup_fails_after_its_timeout_and_reports_the_cause()
     {
         var agents = Agents(Old)
             .ToDictionary(
@@ -189,11 +204,11 @@ public sealed class BackupRunTests
     }
 
     [Fact]
-    public void An_agents_file_is_told_as_its_Secret_while_it_is_waited_for()
+    public void A_running_backup_reports_an_agent_file_path_as_its_Secret_and_key()
     {
         var key = new BackupKeyReference { Name = "orders-key" };
         var cluster = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec =>
                 Scenario.BackedUp(spec, "backups") with
                 {
@@ -207,23 +222,23 @@ public sealed class BackupRunTests
                 pair =>
                     pair.Value with
                     {
-                        LastFailure = new AgentFailure(Now, "Misconfigured", "/etc/store/backup/key/key: it is no key"),
+                        LastFailure = new AgentFailure(Now, "Misconfigured", "/etc/store/backup/key/key: invalid key"),
                     }
             );
         var started = BackupRun.Decide(Backup(null), cluster, agents, World.Now).Status;
         Assert.EndsWith(
-            ": Secret orders-key, key key: it is no key",
+            ": Secret orders-key, key key: invalid key",
             BackupRun.Decide(Backup(started), cluster, agents, World.Now).Status.Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void The_first_of_all_backups_can_be_asked_for()
+    public void The_first_backup_of_a_cluster_can_be_requested()
     {
         var started = BackupRun.Decide(Backup(null), Cluster(), Agents(null), World.Now).Status;
-        Assert.Null(started.After);
-        Assert.NotNull(BackupRun.Decide(Backup(started), Cluster(), Agents(null), World.Now).Ask);
+        Assert.Null(started.PreviousFullBackup);
+        Assert.NotNull(BackupRun.Decide(Backup(started), Cluster(), Agents(null), World.Now).RequestFrom);
         Assert.Equal(
             StoreBackupStatus.Succeeded,
             BackupRun.Decide(Backup(started), Cluster(), Agents(Old), World.Now).Status.Phase
@@ -231,7 +246,7 @@ public sealed class BackupRunTests
     }
 
     [Fact]
-    public void An_operator_that_dies_at_any_write_has_one_backup_taken()
+    public void Exactly_one_backup_is_taken_if_the_operator_crashes_at_any_write()
     {
         for (var write = 0; write < 4; write++)
         {
@@ -239,9 +254,9 @@ public sealed class BackupRunTests
             {
                 using var simulation = new Simulation();
                 simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
-                var begun = simulation.Writes.Writes.Count;
+                var started = simulation.Writes.Writes.Count;
                 if (write < 3)
-                    simulation.Writes.CrashAt = (begun + write, before);
+                    simulation.Writes.CrashAt = (started + write, before);
                 simulation.Backup("now", Scenario.Cluster);
                 simulation.RunUntil(
                     () => simulation.Backup("now").Status?.Phase == StoreBackupStatus.Succeeded,
@@ -250,16 +265,17 @@ public sealed class BackupRunTests
                 );
                 Assert.EndsWith("-00000001", simulation.Backup("now").Status!.Id, StringComparison.Ordinal);
                 simulation.Run(TimeSpan.FromMinutes(2));
-                Assert.Equal(2, simulation.Store.Backups.Taken);
+                Assert.Equal(2, simulation.Store.Backups.FullBackupCount);
                 Assert.Equal(write < 3 ? 1 : 0, simulation.Crashes);
             }
         }
     }
 
-    /// <summary>The simulated agent refuses requests in clear, and takes those over TLS of whom its member would take
-    /// as a client.</summary>
+    /// <summary>
+    /// The simulated agent rejects plaintext requests and accepts the same client certificates as its member.
+    /// </summary>
     [Fact]
-    public void Where_members_speak_TLS_the_agent_is_asked_with_the_operators_certificate()
+    public void With_TLS_the_operator_presents_its_certificate_when_it_requests_a_backup()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -269,11 +285,11 @@ public sealed class BackupRunTests
             TimeSpan.FromMinutes(2),
             () => $"{simulation.Backup("now").Status}"
         );
-        Assert.Equal(2, simulation.Store.Backups.Taken);
+        Assert.Equal(2, simulation.Store.Backups.FullBackupCount);
     }
 
     [Fact]
-    public void Where_nobody_can_be_asked_for_it_the_message_says_why_once_and_it_goes_on_when_that_is_mended()
+    public void A_failed_backup_request_is_reported_once_and_succeeds_after_the_cause_is_fixed()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -304,7 +320,8 @@ public sealed class BackupRunTests
 
     static StoreBackupStatus Running() => BackupRun.Decide(Backup(null), Cluster(), Agents(Old), World.Now).Status;
 
-    static StoreCluster Cluster() => new World().Formed(3).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
+    static StoreCluster Cluster() =>
+        new World().Bootstrapped(3).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
 
     static Dictionary<MemberName, AgentReport> Agents(AgentBackup? full) =>
         Enumerable
@@ -315,7 +332,7 @@ public sealed class BackupRunTests
                 {
                     Location = "s3://backups/",
                     ClusterId = "cafe",
-                    Turn = number == 2,
+                    Active = number == 2,
                     LastFull = full,
                 }
             );

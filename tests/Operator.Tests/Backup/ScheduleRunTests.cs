@@ -2,12 +2,14 @@ using k8s.Models;
 using Operator.Api;
 using Operator.Core.Backup;
 using Xunit;
-using static Operator.Tests.ScheduleStory;
+using static Operator.Tests.ScheduleHarness;
 
 namespace Operator.Tests;
 
-/// <summary>Which StoreBackups a schedule makes and deletes, and what it says. The schedule is that of 02:00 each night
-/// unless a test says otherwise.</summary>
+/// <summary>
+/// Tests which StoreBackups a schedule creates and deletes, and the status that it reports. By default, the schedule
+/// runs every night at 02:00.
+/// </summary>
 public sealed class ScheduleRunTests
 {
     static readonly TimeZoneInfo Lisbon = TimeZoneInfo.FindSystemTimeZoneById("Europe/Lisbon");
@@ -15,17 +17,17 @@ public sealed class ScheduleRunTests
     [Theory]
     [InlineData("0 2 * * *", "UTC", "2026-11-23T10:00:00Z", "2026-11-24T02:00:00Z")]
     [InlineData("0 2 * * *", "Europe/Lisbon", "2026-07-23T10:00:00Z", "2026-07-24T01:00:00Z")]
-    // Clocks are put forward from 01:00 to 02:00 on 29 March 2026: what was to be at 01:30 is at 02:00 (01:00 UTC).
+    // On March 29, 2026, clocks move forward from 01:00 to 02:00, so the 01:30 run starts at 02:00 (01:00 UTC).
     [InlineData("30 1 * * *", "Europe/Lisbon", "2026-03-28T12:00:00Z", "2026-03-29T01:00:00Z")]
     [InlineData("30 1 * * *", "Europe/Lisbon", "2026-03-29T01:00:00Z", "2026-03-30T00:30:00Z")]
-    // They are put back from 02:00 to 01:00 on 25 October 2026: 01:30 comes twice, at 00:30 and 01:30 UTC, and counts
-    // once.
+    // On October 25, 2026, clocks move back from 02:00 to 01:00, so 01:30 occurs twice (00:30 and 01:30 UTC). The
+    // schedule runs only once.
     [InlineData("30 1 * * *", "Europe/Lisbon", "2026-10-24T12:00:00Z", "2026-10-25T00:30:00Z")]
     [InlineData("30 1 * * *", "Europe/Lisbon", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z")]
-    // What comes each hour comes in both.
+    // An hourly schedule runs in both occurrences of the repeated hour.
     [InlineData("30 * * * *", "Europe/Lisbon", "2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z")]
     [InlineData("@weekly", "UTC", "2026-11-23T10:00:00Z", "2026-11-29T00:00:00Z")]
-    public void The_next_time_is_told(string cron, string zone, string now, string next)
+    public void Status_reports_the_next_scheduled_time(string cron, string zone, string now, string next)
     {
         var schedule = Nightly(cron) with
         {
@@ -46,7 +48,7 @@ public sealed class ScheduleRunTests
     }
 
     [Fact]
-    public void A_night_that_daylight_saving_lengthens_or_shortens_has_one_backup()
+    public void A_night_with_a_daylight_saving_time_change_has_exactly_one_backup()
     {
         foreach (
             var (from, until) in new[]
@@ -56,21 +58,21 @@ public sealed class ScheduleRunTests
             }
         )
         {
-            var story = new ScheduleStory(Nightly("30 1 * * *", created: from), Lisbon);
+            var harness = new ScheduleHarness(Nightly("30 1 * * *", created: from), Lisbon);
             for (var now = At(from); now < At(until); now = now.AddMinutes(1))
-                story.Pass(now, StoreBackupStatus.Succeeded);
-            Assert.Equal(3, story.Made.Count);
+                harness.Reconcile(now, StoreBackupStatus.Succeeded);
+            Assert.Equal(3, harness.Created.Count);
         }
     }
 
     [Fact]
-    public void A_time_that_has_come_makes_one_under_a_name_that_the_time_gives()
+    public void A_due_run_creates_a_StoreBackup_named_after_the_scheduled_time()
     {
-        var story = new ScheduleStory(Nightly());
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        Assert.Empty(story.Made);
-        var run = story.Pass(At("2026-11-24T02:00:03Z"));
-        Assert.Equal(["nightly-202611240200"], story.Made);
+        var harness = new ScheduleHarness(Nightly());
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        Assert.Empty(harness.Created);
+        var run = harness.Reconcile(At("2026-11-24T02:00:03Z"));
+        Assert.Equal(["nightly-202611240200"], harness.Created);
         Assert.Equal(("orders", 1800), (run.Create!.Spec.Cluster, run.Create.Spec.TimeoutSeconds));
         var owner = Assert.Single(run.Create.Metadata.OwnerReferences);
         Assert.Equal(
@@ -82,188 +84,200 @@ public sealed class ScheduleRunTests
             (run.Status.LastScheduleTime, run.Status.NextScheduleTime)
         );
         Assert.Equal(["nightly-202611240200"], run.Status.Active!);
-        story.Pass(At("2026-11-24T02:00:04Z"));
-        story.Pass(At("2026-11-24T02:00:59Z"));
-        Assert.Single(story.Made);
+        harness.Reconcile(At("2026-11-24T02:00:04Z"));
+        harness.Reconcile(At("2026-11-24T02:00:59Z"));
+        Assert.Single(harness.Created);
     }
 
     [Fact]
-    public void A_crash_before_status_says_so_makes_it_again_under_the_same_name()
+    public void A_crash_before_the_status_update_retries_the_backup_under_the_same_name()
     {
-        var story = new ScheduleStory(Nightly());
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        var first = story.Decide(At("2026-11-24T02:00:03Z")).Create!;
-        Assert.Equal(first.Metadata.Name, story.Decide(At("2026-11-24T02:05:00Z")).Create!.Metadata.Name);
-        story.Backups.Add(first);
-        var after = story.Decide(At("2026-11-24T02:05:00Z"));
+        var harness = new ScheduleHarness(Nightly());
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        var first = harness.Decide(At("2026-11-24T02:00:03Z")).Create!;
+        Assert.Equal(first.Metadata.Name, harness.Decide(At("2026-11-24T02:05:00Z")).Create!.Metadata.Name);
+        harness.Backups.Add(first);
+        var after = harness.Decide(At("2026-11-24T02:05:00Z"));
         Assert.Null(after.Create);
-        Assert.Equal(At("2026-11-24T02:00:00Z"), after.Status.SettledUntil);
+        Assert.Equal(At("2026-11-24T02:00:00Z"), after.Status.ProcessedUntil);
     }
 
     [Theory]
     [InlineData(null, "nightly-202611270200")]
     [InlineData(36000, "nightly-202611270200")]
     [InlineData(3600, null)]
-    public void Of_times_that_were_missed_the_last_is_made_up_for_within_the_deadline(int? deadline, string? made)
+    public void Only_the_latest_missed_run_is_started_and_only_within_the_deadline(int? deadline, string? created)
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(
+        var harness = new ScheduleHarness(
             schedule with
             {
                 Spec = schedule.Spec with { StartingDeadlineSeconds = deadline },
             }
         );
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        var run = story.Pass(At("2026-11-27T09:00:00Z"));
-        story.Pass(At("2026-11-27T09:00:01Z"));
-        Assert.Equal(made is null ? [] : [made], story.Made);
-        Assert.Equal(made is null ? "BackupMissed" : "Scheduled", Assert.Single(run.Status.Conditions!).Reason);
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        var run = harness.Reconcile(At("2026-11-27T09:00:00Z"));
+        harness.Reconcile(At("2026-11-27T09:00:01Z"));
+        Assert.Equal(created is null ? [] : [created], harness.Created);
+        Assert.Equal(created is null ? "BackupMissed" : "Scheduled", Assert.Single(run.Status.Conditions!).Reason);
         Assert.Equal(At("2026-11-28T02:00:00Z"), run.Status.NextScheduleTime);
     }
 
     [Fact]
-    public void While_one_is_under_way_a_time_is_skipped_and_that_is_said_until_the_next_is_taken()
+    public void A_run_is_skipped_while_a_backup_is_in_progress_and_reported_until_the_next_run()
     {
-        var story = new ScheduleStory(Nightly());
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        story.Pass(At("2026-11-24T02:00:00Z"));
-        story.Pass(At("2026-11-25T02:00:00Z"));
-        Assert.Single(story.Made);
-        Assert.Equal("BackupSkipped", story.Condition.Reason);
-        Assert.Contains("nightly-202611240200 is still under way", story.Condition.Message, StringComparison.Ordinal);
-        story.End(StoreBackupStatus.Succeeded, At("2026-11-25T03:00:00Z"));
-        var run = story.Pass(At("2026-11-25T03:00:01Z"));
+        var harness = new ScheduleHarness(Nightly());
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        harness.Reconcile(At("2026-11-24T02:00:00Z"));
+        harness.Reconcile(At("2026-11-25T02:00:00Z"));
+        Assert.Single(harness.Created);
+        Assert.Equal("BackupSkipped", harness.Condition.Reason);
+        Assert.Contains(
+            "nightly-202611240200 is still in progress",
+            harness.Condition.Message,
+            StringComparison.Ordinal
+        );
+        harness.Finish(StoreBackupStatus.Succeeded, At("2026-11-25T03:00:00Z"));
+        var run = harness.Reconcile(At("2026-11-25T03:00:01Z"));
         Assert.Equal(
             ("BackupSkipped", At("2026-11-25T03:00:00Z"), null),
-            (story.Condition.Reason, run.Status.LastSuccessfulTime, run.Status.Active)
+            (harness.Condition.Reason, run.Status.LastSuccessfulTime, run.Status.Active)
         );
-        story.Pass(At("2026-11-26T02:00:00Z"));
-        Assert.Equal(("Scheduled", 2), (story.Condition.Reason, story.Made.Count));
+        harness.Reconcile(At("2026-11-26T02:00:00Z"));
+        Assert.Equal(("Scheduled", 2), (harness.Condition.Reason, harness.Created.Count));
     }
 
     [Fact]
-    public void A_clock_that_goes_back_makes_nothing_twice()
+    public void A_clock_that_moves_backward_does_not_create_duplicate_backups()
     {
-        var story = new ScheduleStory(Nightly("* * * * *"));
+        var harness = new ScheduleHarness(Nightly("* * * * *"));
         for (var second = 0; second < 300; second += 10)
-            story.Pass(At("2026-11-23T10:00:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
-        Assert.Equal(4, story.Made.Count);
+            harness.Reconcile(At("2026-11-23T10:00:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
+        Assert.Equal(4, harness.Created.Count);
         for (var second = 0; second < 290; second += 10)
-            story.Pass(At("2026-11-23T10:00:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
-        Assert.Equal(4, story.Made.Count);
-        story.Pass(At("2026-11-23T10:05:00Z"));
-        Assert.Equal(5, story.Made.Distinct().Count());
+            harness.Reconcile(At("2026-11-23T10:00:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
+        Assert.Equal(4, harness.Created.Count);
+        harness.Reconcile(At("2026-11-23T10:05:00Z"));
+        Assert.Equal(5, harness.Created.Distinct().Count());
     }
 
     [Fact]
-    public void A_clock_that_was_years_ahead_does_not_silence_the_schedule_for_years()
+    public void A_clock_that_was_years_ahead_does_not_block_the_schedule_after_it_is_corrected()
     {
-        var story = new ScheduleStory(Nightly());
-        for (var pass = 0; pass < 2; pass++)
-            story.Pass(At("2031-01-01T10:00:00Z"), StoreBackupStatus.Succeeded);
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        Assert.Equal(["nightly-203101010200"], story.Made);
-        story.Made.Clear();
-        story.Pass(At("2026-11-24T02:00:00Z"));
-        Assert.Equal(["nightly-202611240200"], story.Made);
+        var harness = new ScheduleHarness(Nightly());
+        for (var round = 0; round < 2; round++)
+            harness.Reconcile(At("2031-01-01T10:00:00Z"), StoreBackupStatus.Succeeded);
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        Assert.Equal(["nightly-203101010200"], harness.Created);
+        harness.Created.Clear();
+        harness.Reconcile(At("2026-11-24T02:00:00Z"));
+        Assert.Equal(["nightly-202611240200"], harness.Created);
     }
 
     [Fact]
-    public void The_first_is_made_at_once_where_that_is_wanted_and_once()
-    {
-        var schedule = Nightly();
-        var story = new ScheduleStory(schedule with { Spec = schedule.Spec with { Immediate = true } });
-        story.Pass(At("2026-11-23T10:00:05Z"), StoreBackupStatus.Succeeded);
-        story.Pass(At("2026-11-23T10:00:06Z"));
-        story.Pass(At("2026-11-23T18:00:06Z"));
-        Assert.Equal(["nightly-202611231000"], story.Made);
-    }
-
-    [Fact]
-    public void Nothing_is_made_while_it_is_suspended_nor_for_the_times_in_between()
+    public void An_immediate_schedule_creates_its_first_backup_right_away_and_only_once()
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(schedule);
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        story.Change(schedule.Spec with { Suspend = true });
+        var harness = new ScheduleHarness(schedule with { Spec = schedule.Spec with { Immediate = true } });
+        harness.Reconcile(At("2026-11-23T10:00:05Z"), StoreBackupStatus.Succeeded);
+        harness.Reconcile(At("2026-11-23T10:00:06Z"));
+        harness.Reconcile(At("2026-11-23T18:00:06Z"));
+        Assert.Equal(["nightly-202611231000"], harness.Created);
+    }
+
+    [Fact]
+    public void A_suspended_schedule_creates_no_backups_and_does_not_catch_up_when_resumed()
+    {
+        var schedule = Nightly();
+        var harness = new ScheduleHarness(schedule);
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        harness.Change(schedule.Spec with { Suspend = true });
         Assert.Equal(
             (null, "Suspended"),
-            (story.Pass(At("2026-11-23T11:00:00Z")).Status.NextScheduleTime, story.Condition.Reason)
+            (harness.Reconcile(At("2026-11-23T11:00:00Z")).Status.NextScheduleTime, harness.Condition.Reason)
         );
-        story.Pass(At("2026-11-24T03:00:00Z"));
-        story.Change(schedule.Spec);
-        story.Pass(At("2026-11-24T09:00:00Z"));
-        story.Pass(At("2026-11-24T09:00:01Z"));
-        Assert.Empty(story.Made);
-        story.Pass(At("2026-11-25T02:00:00Z"));
-        Assert.Equal(["nightly-202611250200"], story.Made);
+        harness.Reconcile(At("2026-11-24T03:00:00Z"));
+        harness.Change(schedule.Spec);
+        harness.Reconcile(At("2026-11-24T09:00:00Z"));
+        harness.Reconcile(At("2026-11-24T09:00:01Z"));
+        Assert.Empty(harness.Created);
+        harness.Reconcile(At("2026-11-25T02:00:00Z"));
+        Assert.Equal(["nightly-202611250200"], harness.Created);
     }
 
     [Fact]
-    public void One_wanted_at_once_and_made_before_the_operator_died_is_the_first_though_it_is_suspended_then()
+    public void An_immediate_backup_created_before_a_crash_is_not_repeated_after_a_suspension()
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(schedule with { Spec = schedule.Spec with { Immediate = true } });
-        story.Backups.Add(story.Decide(At("2026-11-23T10:00:05Z")).Create!);
-        story.Change(schedule.Spec with { Immediate = true, Suspend = true });
-        Assert.Equal(At("2026-11-23T10:00:00Z"), story.Pass(At("2026-11-23T10:10:00Z")).Status.LastScheduleTime);
-        story.Backups.Clear();
-        story.Change(schedule.Spec with { Immediate = true });
-        story.Pass(At("2026-11-23T12:00:00Z"));
-        story.Pass(At("2026-11-23T12:00:01Z"));
-        Assert.Empty(story.Made);
-        story.Pass(At("2026-11-24T02:00:00Z"));
-        Assert.Equal(["nightly-202611240200"], story.Made);
+        var harness = new ScheduleHarness(schedule with { Spec = schedule.Spec with { Immediate = true } });
+        harness.Backups.Add(harness.Decide(At("2026-11-23T10:00:05Z")).Create!);
+        harness.Change(schedule.Spec with { Immediate = true, Suspend = true });
+        Assert.Equal(At("2026-11-23T10:00:00Z"), harness.Reconcile(At("2026-11-23T10:10:00Z")).Status.LastScheduleTime);
+        harness.Backups.Clear();
+        harness.Change(schedule.Spec with { Immediate = true });
+        harness.Reconcile(At("2026-11-23T12:00:00Z"));
+        harness.Reconcile(At("2026-11-23T12:00:01Z"));
+        Assert.Empty(harness.Created);
+        harness.Reconcile(At("2026-11-24T02:00:00Z"));
+        Assert.Equal(["nightly-202611240200"], harness.Created);
     }
 
     [Theory]
     [InlineData(true, "0 2 * * *")]
     [InlineData(false, "61 2 * * *")]
-    public void What_was_suspended_or_wrong_from_the_beginning_has_nothing_to_make_up_for(bool suspended, string cron)
+    public void A_schedule_that_was_created_suspended_or_invalid_does_not_catch_up_on_missed_runs(
+        bool suspended,
+        string cron
+    )
     {
         foreach (var immediate in new[] { false, true })
         {
             var schedule = Nightly(cron);
-            var right = schedule.Spec with
+            var valid = schedule.Spec with
             {
                 Schedule = "0 2 * * *",
                 Immediate = immediate,
                 StartingDeadlineSeconds = 600,
             };
-            var story = new ScheduleStory(schedule with { Spec = right with { Schedule = cron, Suspend = suspended } });
-            story.Pass(At("2026-11-23T10:00:05Z"));
-            story.Pass(At("2026-11-25T01:00:00Z"));
-            story.Change(right);
+            var harness = new ScheduleHarness(
+                schedule with
+                {
+                    Spec = valid with { Schedule = cron, Suspend = suspended },
+                }
+            );
+            harness.Reconcile(At("2026-11-23T10:00:05Z"));
+            harness.Reconcile(At("2026-11-25T01:00:00Z"));
+            harness.Change(valid);
             for (var second = 0; second < 3; second++)
-                story.Pass(At("2026-11-25T02:03:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
-            Assert.Equal(immediate ? ["nightly-202611250203"] : [], story.Made);
+                harness.Reconcile(At("2026-11-25T02:03:00Z").AddSeconds(second), StoreBackupStatus.Succeeded);
+            Assert.Equal(immediate ? ["nightly-202611250203"] : [], harness.Created);
         }
     }
 
     [Fact]
-    public void Another_schedule_counts_from_when_it_is_in_force()
+    public void A_changed_schedule_applies_only_from_the_time_of_the_change()
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(schedule);
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        story.Change(schedule.Spec with { Schedule = "0 9 * * *" });
-        story.Pass(At("2026-11-23T12:00:00Z"));
-        story.Pass(At("2026-11-24T08:00:00Z"));
-        Assert.Empty(story.Made);
-        story.Pass(At("2026-11-24T09:00:00Z"));
-        Assert.Equal(["nightly-202611240900"], story.Made);
+        var harness = new ScheduleHarness(schedule);
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        harness.Change(schedule.Spec with { Schedule = "0 9 * * *" });
+        harness.Reconcile(At("2026-11-23T12:00:00Z"));
+        harness.Reconcile(At("2026-11-24T08:00:00Z"));
+        Assert.Empty(harness.Created);
+        harness.Reconcile(At("2026-11-24T09:00:00Z"));
+        Assert.Equal(["nightly-202611240900"], harness.Created);
     }
 
     [Theory]
     [InlineData("61 2 * * *", "UTC", "InvalidSchedule", "between 0 and 59")]
     [InlineData("H 2 * * *", "UTC", "InvalidSchedule", "H")]
-    [InlineData("0 0 31 2 *", "UTC", "InvalidSchedule", "no calendar has")]
+    [InlineData("0 0 31 2 *", "UTC", "InvalidSchedule", "never matches")]
     [InlineData("0 2 * * *", "Europe/Nowhere", "InvalidSchedule", "Europe/Nowhere")]
-    public void What_is_wrong_is_said_in_one_sentence_and_nothing_is_made(
+    public void An_invalid_schedule_reports_the_error_and_creates_no_backup(
         string cron,
         string zone,
         string reason,
-        string words
+        string expected
     )
     {
         var known = TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found) ? found : null;
@@ -284,48 +298,46 @@ public sealed class ScheduleRunTests
             run.Status.Conditions!.Select(condition => (condition.Type, condition.Status, condition.Reason))
         );
         Assert.All(run.Status.Conditions!, condition =>
-            Assert.Contains(words, condition.Message, StringComparison.Ordinal)
+            Assert.Contains(expected, condition.Message, StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public void A_schedule_for_a_StoreCluster_that_does_not_exist_says_so_and_goes_on_when_it_does()
+    public void A_schedule_reports_a_missing_StoreCluster_and_resumes_once_it_exists()
     {
-        var story = new ScheduleStory(Nightly()) { Cluster = null };
-        Assert.NotNull(story.Pass(At("2026-11-23T10:00:00Z")).Again);
-        Assert.Equal(
-            ("False", "there is no StoreCluster orders in this namespace"),
-            (story.Condition.Status, story.Condition.Message)
-        );
-        story.Cluster = new World().Cluster();
-        story.Pass(At("2026-11-24T02:00:01Z"));
-        Assert.Contains("has no spec.backup", story.Condition.Message, StringComparison.Ordinal);
-        Assert.Empty(story.Made);
-        story.Cluster = BackedUp;
-        story.Pass(At("2026-11-24T10:00:00Z"));
-        Assert.Equal(("True", "Scheduled"), (story.Condition.Status, story.Condition.Reason));
-        story.Pass(At("2026-11-25T02:00:01Z"));
-        Assert.Equal(["nightly-202611250200"], story.Made);
+        var harness = new ScheduleHarness(Nightly()) { Cluster = null };
+        Assert.NotNull(harness.Reconcile(At("2026-11-23T10:00:00Z")).RequeueAfter);
+        Assert.Equal(("False", "NothingToBackUp"), (harness.Condition.Status, harness.Condition.Reason));
+        Assert.Matches("StoreCluster orders .*not exist", harness.Condition.Message);
+        harness.Cluster = new World().Cluster();
+        harness.Reconcile(At("2026-11-24T02:00:01Z"));
+        Assert.Contains("spec.backup", harness.Condition.Message, StringComparison.Ordinal);
+        Assert.Empty(harness.Created);
+        harness.Cluster = BackedUp;
+        harness.Reconcile(At("2026-11-24T10:00:00Z"));
+        Assert.Equal(("True", "Scheduled"), (harness.Condition.Status, harness.Condition.Reason));
+        harness.Reconcile(At("2026-11-25T02:00:01Z"));
+        Assert.Equal(["nightly-202611250200"], harness.Created);
     }
 
     [Fact]
-    public void A_wrong_schedule_that_is_set_right_goes_on()
+    public void An_invalid_schedule_resumes_after_it_is_corrected()
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(schedule with { Spec = schedule.Spec with { Schedule = "61 2 * * *" } });
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        story.Change(schedule.Spec);
-        story.Pass(At("2026-11-23T11:00:00Z"));
-        Assert.Equal("Scheduled", story.Condition.Reason);
-        story.Pass(At("2026-11-24T02:00:00Z"));
-        Assert.Single(story.Made);
+        var harness = new ScheduleHarness(schedule with { Spec = schedule.Spec with { Schedule = "61 2 * * *" } });
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        harness.Change(schedule.Spec);
+        harness.Reconcile(At("2026-11-23T11:00:00Z"));
+        Assert.Equal("Scheduled", harness.Condition.Reason);
+        harness.Reconcile(At("2026-11-24T02:00:00Z"));
+        Assert.Single(harness.Created);
     }
 
     [Fact]
-    public void Those_that_ended_are_deleted_beyond_the_limit_of_their_kind_the_oldest_first()
+    public void Finished_backups_beyond_the_history_limit_of_their_phase_are_deleted_oldest_first()
     {
         var schedule = Nightly(created: "2026-11-20T10:00:00Z");
-        var story = new ScheduleStory(
+        var harness = new ScheduleHarness(
             schedule with
             {
                 Spec = schedule.Spec with
@@ -334,68 +346,65 @@ public sealed class ScheduleRunTests
                 },
             }
         );
-        story.Pass(At("2026-11-20T10:00:00Z"));
+        harness.Reconcile(At("2026-11-20T10:00:00Z"));
         for (var day = 21; day <= 26; day++)
-            story.Pass(
+            harness.Reconcile(
                 At($"2026-11-{day}T02:00:00Z"),
                 day % 3 == 0 ? StoreBackupStatus.Failed : StoreBackupStatus.Succeeded
             );
-        for (var pass = 1; pass < 9; pass++)
+        for (var round = 1; round < 9; round++)
         {
-            var run = story.Pass(At("2026-11-26T03:00:00Z").AddSeconds(pass));
-            Assert.Equal(run.Delete is not null, run.Again == TimeSpan.Zero);
+            var run = harness.Reconcile(At("2026-11-26T03:00:00Z").AddSeconds(round));
+            Assert.Equal(run.Delete is not null, run.RequeueAfter == TimeSpan.Zero);
         }
 
         Assert.Equal(
             ["nightly-202611240200", "nightly-202611250200", "nightly-202611260200"],
-            story.Backups.Select(backup => backup.Metadata.Name)
+            harness.Backups.Select(backup => backup.Metadata.Name)
         );
-        Assert.Null(story.Decide(At("2026-11-26T03:00:10Z")).Delete);
+        Assert.Null(harness.Decide(At("2026-11-26T03:00:10Z")).Delete);
     }
 
     [Fact]
-    public void Nothing_is_deleted_for_a_time_that_status_does_not_have_yet()
+    public void A_backup_is_not_deleted_before_status_records_its_scheduled_time()
     {
         var schedule = Nightly();
-        var story = new ScheduleStory(
+        var harness = new ScheduleHarness(
             schedule with
             {
                 Spec = schedule.Spec with { HistoryLimit = new BackupHistorySpec { Succeeded = 0 } },
             }
         );
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        story.Backups.Add(
-            Ended(
-                story.Decide(At("2026-11-24T02:00:00Z")).Create!,
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        harness.Backups.Add(
+            Finished(
+                harness.Decide(At("2026-11-24T02:00:00Z")).Create!,
                 StoreBackupStatus.Succeeded,
                 At("2026-11-24T02:00:00Z")
             )
         );
-        var settles = story.Decide(At("2026-11-24T02:00:10Z"));
-        Assert.Equal(
-            (null, null, At("2026-11-24T02:00:00Z")),
-            (settles.Create, settles.Delete, settles.Status.SettledUntil)
-        );
-        story.Pass(At("2026-11-24T02:00:10Z"));
-        Assert.Equal("nightly-202611240200", story.Decide(At("2026-11-24T02:00:11Z")).Delete?.Metadata.Name);
+        var run = harness.Decide(At("2026-11-24T02:00:10Z"));
+        Assert.Equal((null, null, At("2026-11-24T02:00:00Z")), (run.Create, run.Delete, run.Status.ProcessedUntil));
+        harness.Reconcile(At("2026-11-24T02:00:10Z"));
+        Assert.Equal("nightly-202611240200", harness.Decide(At("2026-11-24T02:00:11Z")).Delete?.Metadata.Name);
     }
 
     [Fact]
-    public void In_between_nothing_is_written()
+    public void Status_does_not_change_between_runs()
     {
-        var story = new ScheduleStory(Nightly());
-        story.Pass(At("2026-11-23T10:00:00Z"));
-        var settled = story.Pass(At("2026-11-23T10:00:01Z"));
+        var harness = new ScheduleHarness(Nightly());
+        harness.Reconcile(At("2026-11-23T10:00:00Z"));
+        var settled = harness.Reconcile(At("2026-11-23T10:00:01Z"));
         for (var minute = 1; minute < 900; minute += 7)
         {
-            var again = story.Decide(At("2026-11-23T10:00:01Z").AddMinutes(minute));
+            var again = harness.Decide(At("2026-11-23T10:00:01Z").AddMinutes(minute));
             Assert.Equal(k8s.KubernetesJson.Serialize(settled.Status), k8s.KubernetesJson.Serialize(again.Status));
-            Assert.InRange(again.Again!.Value, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
+            Assert.InRange(again.RequeueAfter!.Value, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(1));
         }
     }
 
     [Fact]
-    public void What_a_quota_refused_for_long_is_made_within_half_a_minute_once_it_may_be()
+    public void A_backup_that_a_quota_blocked_for_a_long_time_is_created_within_30_seconds_once_allowed()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -407,12 +416,12 @@ public sealed class ScheduleRunTests
         simulation.RunUntil(
             () => simulation.Table.List("storebackups").Count == 1,
             TimeSpan.FromSeconds(31),
-            () => "no StoreBackup was made"
+            () => "no StoreBackup was created"
         );
     }
 
     [Fact]
-    public void Somebody_has_made_a_StoreBackup_of_that_name_long_before_and_it_does_not_count_as_the_schedules()
+    public void An_existing_StoreBackup_with_the_same_name_does_not_count_as_the_scheduled_backup()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -429,25 +438,29 @@ public sealed class ScheduleRunTests
         simulation.RunUntil(
             () => simulation.Table.Get("storebackups", Simulation.Key(name)) is not null,
             TimeSpan.FromSeconds(31),
-            () => "no StoreBackup was made"
+            () => "no StoreBackup was created"
         );
     }
 
     [Fact]
-    public void What_cannot_be_deleted_is_said_and_holds_up_no_backup()
+    public void A_failed_deletion_is_reported_and_does_not_block_new_backups()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.Table.Forbidden.Add("DELETE storebackups");
         simulation.Schedule("often", Scenario.Cluster, "*/5 * * * *", succeeded: 1);
-        string Said() =>
+        string ConditionJson() =>
             simulation.Table.Get("storebackupschedules", Simulation.Key("often"))!["status"]!["conditions"]![
                 0
             ]!.ToJsonString();
-        simulation.RunUntil(() => simulation.Table.List("storebackups").Count == 3, TimeSpan.FromMinutes(16), Said);
+        simulation.RunUntil(
+            () => simulation.Table.List("storebackups").Count == 3,
+            TimeSpan.FromMinutes(16),
+            ConditionJson
+        );
         simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.Contains("\"BackupNotDeleted\"", Said(), StringComparison.Ordinal);
-        Assert.Contains("could not be deleted: 403 Forbidden", Said(), StringComparison.Ordinal);
+        Assert.Contains("\"BackupNotDeleted\"", ConditionJson(), StringComparison.Ordinal);
+        Assert.Contains("403 Forbidden", ConditionJson(), StringComparison.Ordinal);
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.DoesNotContain(simulation.Writes.Writes.Skip(writes), write =>
@@ -458,18 +471,18 @@ public sealed class ScheduleRunTests
         simulation.Table.Forbidden.Clear();
         simulation.Run(TimeSpan.FromSeconds(31));
         Assert.Single(simulation.Table.List("storebackups"));
-        Assert.Contains("\"Scheduled\"", Said(), StringComparison.Ordinal);
+        Assert.Contains("\"Scheduled\"", ConditionJson(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_operator_that_dies_at_any_write_takes_the_same_backups()
+    public void The_same_backups_are_taken_if_the_operator_crashes_at_any_write()
     {
-        var wanted = Play(crash: null, out var writes);
-        Assert.Equal(3, wanted.Count);
+        var expected = RunSchedule(crash: null, out var writes);
+        Assert.Equal(3, expected.Count);
         for (var write = 0; write < writes; write++)
         {
             foreach (var before in new[] { true, false })
-                Assert.Equal(wanted, Play((write, before), out _));
+                Assert.Equal(expected, RunSchedule((write, before), out _));
         }
     }
 
@@ -477,44 +490,46 @@ public sealed class ScheduleRunTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Two_operators_that_see_things_late_make_one_for_each_time(int seed)
+    public void Two_operators_with_lagging_watches_create_one_backup_per_scheduled_time(int seed)
     {
-        using var simulation = new Simulation(seed, Watches.Lagging, operators: 2);
+        using var simulation = new Simulation(seed, WatchMode.Lagging, operators: 2);
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         while (simulation.Now.Second != 10)
             simulation.Run(TimeSpan.FromSeconds(1));
         simulation.Schedule("minutely", Scenario.Cluster, "* * * * *", succeeded: 100);
         simulation.Run(TimeSpan.FromSeconds(265));
-        var made = simulation.Table.List("storebackups");
-        Assert.Equal(4, made.Count);
-        Assert.All(made, backup => Assert.Equal(StoreBackupStatus.Succeeded, (string?)backup["status"]?["phase"]));
-        // The agents' own first one, and no other.
-        Assert.Equal(1 + made.Count, simulation.Store.Backups.Taken);
+        var created = simulation.Table.List("storebackups");
+        Assert.Equal(4, created.Count);
+        Assert.All(created, backup => Assert.Equal(StoreBackupStatus.Succeeded, (string?)backup["status"]?["phase"]));
+        // The only additional backup is the initial full backup that the agents take automatically.
+        Assert.Equal(1 + created.Count, simulation.Store.Backups.FullBackupCount);
     }
 
-    /// <summary>Three minutes of a schedule for each minute, of which the last two are kept.</summary>
-    /// <param name="crash">Which of the writes since the schedule was made.</param>
-    /// <param name="writes">How many there were.</param>
-    /// <returns>StoreBackups that are there in the end, and how many full backups were taken.</returns>
-    static IReadOnlyList<string> Play((int Write, bool Before)? crash, out int writes)
+    /// <summary>
+    /// Runs a schedule for about three minutes. The schedule creates a backup every minute and retains two backups.
+    /// </summary>
+    /// <param name="crash">The write at which the operator crashes, counted from the creation of the schedule.</param>
+    /// <param name="writes">The number of writes since the creation of the schedule.</param>
+    /// <returns>The remaining StoreBackups, followed by the number of full backups taken.</returns>
+    static IReadOnlyList<string> RunSchedule((int Write, bool Before)? crash, out int writes)
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         while (simulation.Now.Second != 10)
             simulation.Run(TimeSpan.FromSeconds(1));
-        var begun = simulation.Writes.Writes.Count;
+        var writesBefore = simulation.Writes.Writes.Count;
         if (crash is { } at)
-            simulation.Writes.CrashAt = (begun + at.Write, at.Before);
+            simulation.Writes.CrashAt = (writesBefore + at.Write, at.Before);
         simulation.Schedule("minutely", Scenario.Cluster, "* * * * *", succeeded: 2);
         simulation.Run(TimeSpan.FromSeconds(200));
-        writes = simulation.Writes.Writes.Count - begun;
+        writes = simulation.Writes.Writes.Count - writesBefore;
         Assert.Equal(crash is null ? 0 : 1, simulation.Crashes);
         return
         [
             .. simulation
                 .Table.List("storebackups")
                 .Select(item => $"{item["metadata"]!["name"]} {item["status"]?["phase"]}"),
-            $"{simulation.Store.Backups.Taken} taken",
+            $"{simulation.Store.Backups.FullBackupCount} taken",
         ];
     }
 }

@@ -10,70 +10,77 @@ namespace Operator.Tests;
 
 public sealed class BootstrapTests
 {
-    /// <summary>A StoreCluster was deleted and another one made of its name. The StatefulSets are gone, and the pods
-    /// have some seconds left, in which they answer.</summary>
+    /// <summary>
+    /// A StoreCluster was deleted and recreated with the same name. The StatefulSets are gone, but the terminating pods
+    /// still respond for a few seconds.
+    /// </summary>
     [Fact]
-    public void The_members_of_an_earlier_StoreCluster_are_not_taken_for_its_own()
+    public void Members_of_a_previous_StoreCluster_with_the_same_name_are_not_adopted()
     {
         var world = new World()
-            .Formed(3)
-            .Status(status => status with { ClusterId = null, FormedAt = null, MemberHighWater = null });
-        Assert.IsType<LatchFormed>(world.Plan().Step);
+            .Bootstrapped(3)
+            .Status(status => status with { ClusterId = null, BootstrappedAt = null, MemberHighWater = null });
+        Assert.IsType<RecordBootstrapped>(world.Plan().Step);
         foreach (var number in new[] { 1, 2, 3 })
             world.Member(number, member => member.HasSet = false);
         var plan = world.Plan();
         Assert.Null(plan.Step);
-        Assert.Equal((RuleId.Form, Reason.PodTerminating), (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason));
+        Assert.Equal(
+            (RuleId.Bootstrap, Reason.PodTerminating),
+            (Assert.Single(plan.Blocked).Rule, plan.Blocked[0].Reason)
+        );
     }
 
-    /// <summary>Status has the token again, and no StatefulSet is left to tell that the cluster has formed.</summary>
+    /// <summary>
+    /// The cluster token has been recovered, but no StatefulSet remains to show that the cluster was bootstrapped.
+    /// </summary>
     [Fact]
-    public void Volumes_alone_tell_that_a_cluster_of_this_token_has_formed()
+    public void PVCs_alone_prove_that_a_cluster_with_this_token_was_bootstrapped()
     {
-        var world = new World().Named();
+        var world = new World().TokenAssigned();
         foreach (var number in new[] { 1, 2, 3 })
             world.Member(number, member =>
-                (member.HasSet, member.HasPod, member.IsListed, member.Answers) = (false, false, false, false)
+                (member.HasSet, member.HasPod, member.IsListed, member.IsResponsive) = (false, false, false, false)
             );
-        Assert.Equal(3, Assert.IsType<TakeUp>(world.Plan().Step).Kept.Members.Count);
+        Assert.Equal(3, Assert.IsType<RecoverStatus>(world.Plan().Step).Retained.Members.Count);
     }
 
     [Fact]
-    public void A_new_cluster_is_named_before_anything_else()
+    public void A_new_cluster_gets_its_token_first()
     {
         var plan = new World().NoServices().Plan();
         Assert.Equal(new MintToken(null), plan.Step);
     }
 
     [Fact]
-    public void A_lost_status_finds_its_token_again_on_a_StatefulSet()
+    public void The_token_is_recovered_from_a_StatefulSet_after_the_status_is_lost()
     {
-        var plan = new World().Formed(3).NoStatus().Plan();
+        var plan = new World().Bootstrapped(3).NoStatus().Plan();
         Assert.Equal("token", Assert.IsType<MintToken>(plan.Step).Recovered);
     }
 
     [Theory]
     [InlineData(0, "orders-peers")]
     [InlineData(1, "orders")]
-    public void Services_come_before_members(int existing, string next)
+    public void Services_are_created_before_members(int existing, string next)
     {
-        var world = new World().Named().NoServices();
+        var world = new World().TokenAssigned().NoServices();
         if (existing > 0)
             world.Service(PeerService.Build(world.Cluster()));
         Assert.Equal(next, Applied<V1Service>(world.Plan()).Metadata.Name);
     }
 
     [Fact]
-    public void The_seeds_number_is_written_down_before_the_seed_is_made() =>
+    public void The_number_of_the_seed_member_is_recorded_before_the_member_is_created() =>
         Assert.Equal(
-            new Step.StartOperation(Operations.Form, new MemberName("orders", 1)),
-            new World().Named().Plan().Step
+            new Step.StartOperation(Operations.Bootstrap, new MemberName("orders", 1)),
+            new World().TokenAssigned().Plan().Step
         );
 
     [Fact]
-    public void The_seed_alone_may_form_a_cluster()
+    public void Only_the_seed_member_starts_with_initial_cluster_state_new()
     {
-        var set = Applied<V1StatefulSet>(new World().Named().Operation(Operations.Form, 1).Plan());
+        var set = Applied<V1StatefulSet>(new World().TokenAssigned().Operation(Operations.Bootstrap, 1).Plan());
         Assert.Equal("orders-1", set.Metadata.Name);
         Assert.Contains("--initial-cluster-state=new", set.Spec.Template.Spec.Containers[0].Args);
         Assert.Contains("--initial-cluster-token=token", set.Spec.Template.Spec.Containers[0].Args);
@@ -84,9 +91,9 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Nobody_else_is_made_while_the_seed_starts()
+    public void No_other_member_is_created_while_the_seed_member_starts()
     {
-        var plan = Forming(seed =>
+        var plan = Bootstrapping(seed =>
             {
                 seed.Starting();
                 seed.IsListed = false;
@@ -97,34 +104,34 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void A_seed_that_answers_is_latched() =>
-        Assert.Equal(new LatchFormed("cafe"), Forming(_ => { }).Plan().Step);
+    public void Bootstrap_is_recorded_once_the_seed_member_responds() =>
+        Assert.Equal(new RecordBootstrapped("cafe"), Bootstrapping(_ => { }).Plan().Step);
 
     [Fact]
-    public void A_formed_cluster_seals_its_seed()
+    public void The_seed_member_switches_to_initial_cluster_state_existing_after_bootstrap()
     {
         var set = Applied<V1StatefulSet>(
-            new World().Formed(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Form).Plan()
+            new World().Bootstrapped(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Seed).Plan()
         );
         Assert.Contains("--initial-cluster-state=existing", set.Spec.Template.Spec.Containers[0].Args);
         Assert.Equal("existing", set.Metadata.Annotations[Annotations.BootstrapMode]);
     }
 
     [Fact]
-    public void Sealing_asks_for_no_restart() =>
+    public void Changing_the_bootstrap_mode_does_not_require_a_restart() =>
         Assert.False(
             Planner
-                .Diagnose(new World().Formed(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Form).View())
+                .Diagnose(new World().Bootstrapped(1).Member(1, seed => seed.BootstrapMode = BootstrapKind.Seed).View())
                 .Members[0]
                 .Outdated
         );
 
     [Fact]
-    public void A_cluster_is_never_formed_again_when_members_of_it_exist_but_do_not_answer()
+    public void A_cluster_is_never_bootstrapped_again_while_it_has_unresponsive_members()
     {
-        var world = new World().Formed(3).NoStatus().Named().NoQuorum();
-        var kept = Assert.IsType<TakeUp>(world.Plan().Step).Kept;
-        Assert.Equal(["orders-1", "orders-2", "orders-3"], kept.Members.Select(member => $"{member}"));
+        var world = new World().Bootstrapped(3).NoStatus().TokenAssigned().NoQuorum();
+        var retained = Assert.IsType<RecoverStatus>(world.Plan().Step).Retained;
+        Assert.Equal(["orders-1", "orders-2", "orders-3"], retained.Members.Select(member => $"{member}"));
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.HasClaim = false);
         var plan = world.Plan();
@@ -133,15 +140,18 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void A_lost_status_is_latched_again_from_members_that_answer() =>
-        Assert.Equal(new LatchFormed("cafe"), new World().Formed(3).NoStatus().Named().Plan().Step);
+    public void A_lost_status_is_recovered_from_responding_members() =>
+        Assert.Equal(
+            new RecordBootstrapped("cafe"),
+            new World().Bootstrapped(3).NoStatus().TokenAssigned().Plan().Step
+        );
 
     [Fact]
-    public void A_corrected_image_reaches_a_seed_that_could_not_be_pulled()
+    public void A_seed_pod_that_cannot_pull_its_image_is_recreated_with_the_corrected_image()
     {
-        var world = Forming(seed =>
+        var world = Bootstrapping(seed =>
         {
-            seed.WaitsWith("ImagePullBackOff", "no such image");
+            seed.WaitingWithReason("ImagePullBackOff", "no such image");
             seed.IsListed = false;
             seed.PodImage = "nowhere/store:1";
         });
@@ -149,16 +159,16 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void Volumes_left_of_an_earlier_cluster_are_never_taken_over() =>
+    public void Leftover_PVCs_of_a_previous_cluster_are_never_reused() =>
         Assert.Equal(
-            new Step.StartOperation(Operations.Form, new MemberName("orders", 5)),
-            new World().Named().Claim("data-orders-4-0").Plan().Step
+            new Step.StartOperation(Operations.Bootstrap, new MemberName("orders", 5)),
+            new World().TokenAssigned().Claim("data-orders-4-0").Plan().Step
         );
 
     [Fact]
-    public void A_volume_whose_claim_was_made_anew_by_hand_has_formed_before()
+    public void A_cluster_on_a_manually_recreated_PVC_counts_as_already_bootstrapped()
     {
-        var claim = Made("data-orders-1-0");
+        var claim = BoundClaim("data-orders-1-0");
         var view = new World().View() with { Claims = [claim] };
         Assert.Contains(
             $"{Annotations.ClusterToken}={claim.Metadata.Uid}",
@@ -167,53 +177,58 @@ public sealed class BootstrapTests
         );
         claim.Metadata.Annotations = new Dictionary<string, string> { [Annotations.ClusterToken] = claim.Metadata.Uid };
         var minted = Assert.IsType<MintToken>(Planner.Decide(Planner.Diagnose(view)).Step);
-        var status = new LatchToken(claim.Metadata.Uid, minted).Record(new StoreClusterStatus(), World.Now);
-        Assert.Equal(World.Now, status.FormedAt);
+        var status = new RecordToken(claim.Metadata.Uid, minted).Record(new StoreClusterStatus(), World.Now);
+        Assert.Equal(World.Now, status.BootstrappedAt);
         Assert.Null(status.Operation);
     }
 
-    /// <summary>On the volume of a member of another name it would find nothing, and begin anew beside the
-    /// data.</summary>
+    /// <summary>
+    /// A member does not find data that was written under another member's name. It would start with an empty data
+    /// directory on the copied volume.
+    /// </summary>
     [Fact]
-    public void Nothing_begins_on_a_volume_whose_claim_was_copied_for_another_name()
+    public void A_cluster_is_not_bootstrapped_on_a_PVC_that_was_copied_from_another_member()
     {
-        var claim = Made("data-orders-1-0");
-        claim.Metadata.Labels = Labels.OfClaim(new MemberName("shop", 2));
+        var claim = BoundClaim("data-orders-1-0");
+        claim.Metadata.Labels = Labels.ForClaim(new MemberName("shop", 2));
         claim.Metadata.Annotations = new Dictionary<string, string> { [Annotations.ClusterToken] = "token" };
         var plan = Planner.Decide(Planner.Diagnose(new World().View() with { Claims = [claim] }));
         Assert.Null(plan.Step);
-        Assert.Contains("make claim data-shop-2-0", Assert.Single(plan.Blocked).Message, StringComparison.Ordinal);
+        Assert.Contains("data-shop-2-0", Assert.Single(plan.Blocked).Message, StringComparison.Ordinal);
     }
 
-    static V1PersistentVolumeClaim Made(string name) =>
+    static V1PersistentVolumeClaim BoundClaim(string name) =>
         new()
         {
             Metadata = new V1ObjectMeta { Name = name, Uid = "claim-1" },
             Status = new V1PersistentVolumeClaimStatus { Phase = "Bound" },
         };
 
-    /// <summary>Of three volumes one is left, and somebody made its claim anew. A repair can go on with it.</summary>
+    /// <summary>
+    /// One of three volumes remains, and a user has recreated its PVC. A quorum repair can recover the cluster from
+    /// that volume.
+    /// </summary>
     [Fact]
-    public void A_seed_whose_disk_is_that_of_a_member_of_several_has_formed_before()
+    public void A_seed_with_data_from_a_multi_member_cluster_counts_as_already_bootstrapped()
     {
-        var world = Forming(seed =>
+        var world = Bootstrapping(seed =>
         {
             (seed.IsListed, seed.PodReady, seed.Started, seed.Leader) = (false, false, true, 0);
             seed.UnreadyFor = TimeSpan.FromSeconds(10);
         });
         Assert.Null(world.Plan().Step);
         world.Member(1, seed => seed.UnreadyFor = TimeSpan.FromMinutes(2));
-        var kept = Assert.IsType<TakeUp>(world.Plan().Step).Kept;
-        Assert.Equal("orders-1", Assert.Single(kept.Members).ToString());
+        var retained = Assert.IsType<RecoverStatus>(world.Plan().Step).Retained;
+        Assert.Equal("orders-1", Assert.Single(retained.Members).ToString());
     }
 
-    static World Forming(Action<MemberBuilder> seed) =>
+    static World Bootstrapping(Action<MemberBuilder> seed) =>
         new World()
-            .Named()
-            .Operation(Operations.Form, 1)
+            .TokenAssigned()
+            .Operation(Operations.Bootstrap, 1)
             .Member(1, member =>
             {
-                member.BootstrapMode = BootstrapKind.Form;
+                member.BootstrapMode = BootstrapKind.Seed;
                 seed(member);
             });
 

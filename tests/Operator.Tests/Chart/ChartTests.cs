@@ -8,12 +8,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The chart as Helm renders it, read strictly: an unknown field or a wrong type fails. Needs helm, and says
-/// so when it is not there.</summary>
+/// <summary>
+/// Tests the chart as Helm renders it. The output is parsed strictly, so an unknown field or a wrong type fails the
+/// test. The tests are skipped if helm is not installed.
+/// </summary>
 public sealed class ChartTests
 {
     [Fact]
-    public async Task Every_object_is_readable_and_the_pod_is_restricted()
+    public async Task Every_object_parses_and_the_operator_pod_has_a_restricted_security_context()
     {
         var deployment = (await RenderAsync()).OfType<V1Deployment>().Single();
         var pod = deployment.Spec.Template.Spec;
@@ -24,7 +26,7 @@ public sealed class ChartTests
         Assert.False(container.SecurityContext.AllowPrivilegeEscalation);
         Assert.Equal(["ALL"], container.SecurityContext.Capabilities.Drop);
         Assert.False(pod.EnableServiceLinks);
-        // kubectl drain refuses to evict a pod with an emptyDir.
+        // The pod must have no volumes, because kubectl drain does not evict a pod that has an emptyDir volume.
         Assert.Null(pod.Volumes);
         Assert.Contains("--default-image=localhost/store:dev", container.Args);
     }
@@ -32,7 +34,10 @@ public sealed class ChartTests
     [Theory]
     [InlineData("rbac.create=true", "store-operator")]
     [InlineData("rbac.writeNamespaces={a}", "store-operator-write")]
-    public async Task By_default_Secrets_are_granted_wherever_the_operator_may_write(string values, string role)
+    public async Task By_default_Secret_access_is_granted_in_every_namespace_where_the_operator_may_write(
+        string values,
+        string role
+    )
     {
         var objects = await RenderAsync("--set", values);
         var bound = objects
@@ -47,7 +52,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task A_restricted_installation_has_Secrets_only_in_the_listed_namespaces_and_no_ConfigMaps()
+    public async Task A_restricted_installation_accesses_Secrets_only_in_listed_namespaces_and_no_ConfigMaps()
     {
         var objects = await RenderAsync("--set", "rbac.secretNamespaces={a,b}");
         var clusterRoles = objects.OfType<V1ClusterRole>().ToList();
@@ -73,7 +78,10 @@ public sealed class ChartTests
     [InlineData("rbac.certManager=true", true)]
     [InlineData("rbac.certManager=true,watchNamespaces={a}", true)]
     [InlineData("watchNamespaces={a}", false)]
-    public async Task Certificates_of_cert_manager_are_granted_where_they_are_asked_for(string values, bool granted)
+    public async Task Access_to_cert_manager_Certificates_is_granted_only_when_it_is_enabled(
+        string values,
+        bool granted
+    )
     {
         var objects = await RenderAsync("--set", values);
         var rules = objects
@@ -95,7 +103,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task The_definition_is_kept_and_has_its_CEL_rules_on_the_oldest_supported_Kubernetes()
+    public async Task The_CRD_is_retained_and_has_its_CEL_rules_on_the_oldest_supported_Kubernetes_version()
     {
         var definition = (await RenderAsync("--kube-version", "1.29.0"))
             .OfType<V1CustomResourceDefinition>()
@@ -109,10 +117,12 @@ public sealed class ChartTests
         );
     }
 
-    /// <summary>An upgrade deletes what the release had and the chart leaves out, unless the object says that it stays.
-    /// So it has to say so also where kubectl has made it.</summary>
+    /// <summary>
+    /// A Helm upgrade deletes objects that the chart no longer renders, unless they have the keep annotation. CRDs that
+    /// are installed with kubectl therefore need the annotation too.
+    /// </summary>
     [Fact]
-    public async Task Definitions_say_that_they_stay_unless_crds_keep_is_false()
+    public async Task CRDs_have_the_keep_annotation_unless_crds_keep_is_false()
     {
         const string policy = "helm.sh/resource-policy";
         var written = Yaml.Read<V1CustomResourceDefinition>(CrdBuilder.Yaml<StoreCluster>());
@@ -123,31 +133,31 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Two_pods_prefer_different_nodes_and_an_affinity_of_ones_own_replaces_that()
+    public async Task Two_replicas_prefer_different_nodes_unless_a_custom_affinity_is_set()
     {
         var deployment = (await RenderAsync()).OfType<V1Deployment>().Single();
         Assert.Equal(2, deployment.Spec.Replicas);
         Assert.Single(
             deployment.Spec.Template.Spec.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution
         );
-        var own = (await RenderAsync("--set-json", """affinity={"nodeAffinity":{}}"""))
+        var custom = (await RenderAsync("--set-json", """affinity={"nodeAffinity":{}}"""))
             .OfType<V1Deployment>()
             .Single()
             .Spec.Template.Spec.Affinity;
-        Assert.Null(own.PodAntiAffinity);
-        Assert.NotNull(own.NodeAffinity);
+        Assert.Null(custom.PodAntiAffinity);
+        Assert.NotNull(custom.NodeAffinity);
     }
 
     [Fact]
-    public async Task Without_leader_election_there_is_no_second_pod_and_no_alert_that_nobody_leads()
+    public async Task Disabling_leader_election_results_in_one_replica_and_an_alert_that_needs_no_leader()
     {
-        const string alone = "leaderElection.enabled=false";
-        var deployment = (await RenderAsync("--set", alone)).OfType<V1Deployment>().Single();
+        const string noLeaderElection = "leaderElection.enabled=false";
+        var deployment = (await RenderAsync("--set", noLeaderElection)).OfType<V1Deployment>().Single();
         Assert.Equal(1, deployment.Spec.Replicas);
         Assert.Equal("Recreate", deployment.Spec.Strategy.Type);
         var rule = await RenderTextAsync(
             "--set",
-            $"{alone},metrics.prometheusRule.enabled=true",
+            $"{noLeaderElection},metrics.prometheusRule.enabled=true",
             "--show-only",
             "templates/prometheusrule.yaml"
         );
@@ -155,14 +165,14 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task A_long_name_leaves_room_for_that_of_the_Service()
+    public async Task A_long_name_is_truncated_so_that_the_Service_name_is_valid()
     {
         var objects = await RenderAsync("--set", $"fullnameOverride={new string('a', 63)}");
         Assert.Equal(63, objects.OfType<V1Service>().Single().Metadata.Name.Length);
     }
 
     [Fact]
-    public async Task Members_are_scraped_under_a_job_that_etcds_own_alerts_select()
+    public async Task Members_are_scraped_under_a_job_name_that_the_etcd_alerts_select()
     {
         var monitor = await RenderTextAsync(
             "--set",
@@ -183,7 +193,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task The_operator_is_scraped_and_what_its_metrics_say_of_namespaces_is_kept()
+    public async Task The_ServiceMonitor_preserves_the_namespace_labels_of_the_operator_metrics()
     {
         var monitor = await RenderTextAsync(
             "--set",
@@ -195,7 +205,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task The_alert_rules_arrive_with_their_templates_untouched()
+    public async Task Alert_rules_are_rendered_with_their_Prometheus_templates_unchanged()
     {
         var rule = await RenderTextAsync(
             "--set",
@@ -206,8 +216,27 @@ public sealed class ChartTests
         Assert.Contains("{{ $labels.namespace }}/{{ $labels.cluster }}", rule, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("https://git.example.com/blob/main", "https://git.example.com/blob/main/")]
+    [InlineData("https://git.example.com/blob/main/", "https://git.example.com/blob/main/")]
+    public async Task The_runbook_base_URL_is_prepended_to_every_runbook_path(string baseUrl, string prefix)
+    {
+        var rule = await RenderTextAsync(
+            "--set",
+            $"metrics.prometheusRule.enabled=true,metrics.prometheusRule.runbookBaseUrl={baseUrl}",
+            "--show-only",
+            "templates/prometheusrule.yaml"
+        );
+        var alerts = rule.Split("- alert: ")[1..];
+        Assert.NotEmpty(alerts);
+        Assert.All(alerts, alert =>
+            Assert.Contains($" runbook_url: {prefix}operator/docs/runbooks.md#", alert, StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
-    public async Task Dashboards_arrive_as_they_are_in_the_chart()
+    public async Task Dashboards_are_rendered_unchanged()
     {
         var maps = (await RenderAsync("--set", "metrics.dashboards.enabled=true")).OfType<V1ConfigMap>().ToList();
         Assert.Equal(3, maps.Count);
@@ -224,7 +253,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task The_role_can_write_in_some_namespaces_alone()
+    public async Task Write_access_can_be_limited_to_specific_namespaces()
     {
         var objects = await RenderAsync("--set", "rbac.writeNamespaces={a,b}");
         var everywhere = objects.OfType<V1ClusterRoleBinding>().Select(binding => binding.RoleRef.Name).ToHashSet();
@@ -241,7 +270,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Limits_become_flags_that_the_operator_reads()
+    public async Task Limits_are_rendered_as_flags_that_the_operator_accepts()
     {
         var deployment = (
             await RenderAsync(
@@ -263,7 +292,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Admission_policies_are_installed_on_request()
+    public async Task Admission_policies_are_installed_only_when_enabled()
     {
         Assert.Empty((await RenderAsync()).OfType<V1ValidatingAdmissionPolicy>());
         var objects = await RenderAsync(
@@ -288,16 +317,19 @@ public sealed class ChartTests
         Assert.Contains($"apiVersion: {Beta}", text, StringComparison.Ordinal);
     }
 
-    /// <summary>Flux and Kustomize refuse a key that stands twice, where Kubernetes takes the last.</summary>
+    /// <summary>Flux and Kustomize reject duplicate keys, whereas Kubernetes uses the last one.</summary>
     [Theory]
-    [MemberData(nameof(ChartValues.Changed), MemberType = typeof(ChartValues))]
-    public async Task Whatever_value_is_set_the_output_is_strict_YAML(string name, string value)
+    [MemberData(nameof(ChartValues.NonDefaultValues), MemberType = typeof(ChartValues))]
+    public async Task The_output_is_strict_YAML_when_any_single_value_is_changed(string name, string value)
     {
         var text = await RenderTextAsync([.. ChartValues.Flags((name, value))]);
         new YamlDotNet.RepresentationModel.YamlStream().Load(new StringReader(text));
     }
 
-    /// <summary>For Helm it takes the chart's own values away.</summary>
+    /// <summary>
+    /// Helm treats an empty section in a values file as null, which removes the chart's default values for that
+    /// section.
+    /// </summary>
     [Theory]
     [InlineData(
         "",
@@ -308,11 +340,11 @@ public sealed class ChartTests
         "metrics.podMonitor.enabled=true,metrics.serviceMonitor.enabled=true,metrics.prometheusRule.enabled=true",
         "metrics.podMonitor.labels=null,metrics.serviceMonitor.labels=null,metrics.prometheusRule.labels=null"
     )]
-    public async Task An_empty_section_in_a_values_file_changes_nothing(string values, string empty) =>
+    public async Task An_empty_section_in_a_values_file_does_not_change_the_output(string values, string empty) =>
         Assert.Equal(await RenderTextAsync("--set", values), await RenderTextAsync("--set", values, "--set", empty));
 
     [Fact]
-    public async Task With_all_values_set_the_output_is_strict_YAML()
+    public async Task The_output_is_strict_YAML_when_all_values_are_changed()
     {
         var text = await RenderTextAsync([.. ChartValues.Flags([.. ChartValues.All])]);
         var yaml = new YamlDotNet.RepresentationModel.YamlStream();
@@ -322,7 +354,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task OpenShift_chooses_the_users_of_all_pods()
+    public async Task OpenShift_assigns_the_user_IDs_of_all_pods()
     {
         var pod = (await RenderAsync("--api-versions", "security.openshift.io/v1"))
             .OfType<V1Deployment>()
@@ -334,7 +366,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Values_that_do_not_exist_are_refused()
+    public async Task Unknown_values_are_rejected()
     {
         var (code, _, error) = await HelmAsync(
             "template",
@@ -348,21 +380,23 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Lint_has_nothing_to_say()
+    public async Task The_chart_passes_helm_lint_in_strict_mode()
     {
         var (code, output, error) = await HelmAsync("lint", "--strict", Repository.At("charts", "store-operator"));
         Assert.True(code == 0, output + error);
     }
 
-    /// <summary>Most documents are the same whatever is set, and to read the definitions takes a second.</summary>
-    static readonly ConcurrentDictionary<string, IReadOnlyList<object>> Read = new(StringComparer.Ordinal);
+    /// <summary>
+    /// Caches parsed documents. Most documents do not depend on the values, and parsing the CRDs takes a second.
+    /// </summary>
+    static readonly ConcurrentDictionary<string, IReadOnlyList<object>> ParsedDocuments = new(StringComparer.Ordinal);
 
     static async Task<IReadOnlyList<object>> RenderAsync(params string[] more) =>
         [
             .. (await RenderTextAsync(more))
                 .Split("\n---\n")
                 .SelectMany(document =>
-                    Read.GetOrAdd(document, text => KubernetesYaml.LoadAllFromString(text, strict: true))
+                    ParsedDocuments.GetOrAdd(document, text => KubernetesYaml.LoadAllFromString(text, strict: true))
                 ),
         ];
 
@@ -382,7 +416,7 @@ public sealed class ChartTests
 
     static async Task<(int Code, string Output, string Error)> HelmAsync(params string[] arguments)
     {
-        Assert.SkipUnless(Helm is not null, "helm is missing: see https://helm.sh/docs/intro/install");
+        Assert.SkipUnless(Helm is not null, "helm is not installed; see https://helm.sh/docs/intro/install");
         var start = new ProcessStartInfo(Helm!, arguments)
         {
             RedirectStandardOutput = true,
@@ -398,6 +432,6 @@ public sealed class ChartTests
     static string? Helm =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "helm"))
+            .Select(directory => Path.Combine(directory, "helm"))
             .FirstOrDefault(File.Exists);
 }

@@ -4,10 +4,13 @@ using YamlDotNet.RepresentationModel;
 
 namespace Operator.Tests;
 
-/// <summary>Every value of the chart, set to something else than it is.</summary>
+/// <summary>Provides a non-default setting for every value of the chart.</summary>
 static class ChartValues
 {
-    /// <summary>What their schema takes, and keys that the chart sets itself.</summary>
+    /// <summary>
+    /// Valid example settings for the chart values whose schema rejects the generic settings from
+    /// <see cref="NonDefault"/>.
+    /// </summary>
     static readonly Dictionary<string, string> Examples = new(StringComparer.Ordinal)
     {
         ["image.digest"] = $"\"sha256:{new string('7', 64)}\"",
@@ -24,13 +27,13 @@ static class ChartValues
         ["metrics.podMonitor.interval"] = "\"5s\"",
     };
 
-    const string Colliding =
+    const string CollidingKeys =
         """{"app.kubernetes.io/name":"a","helm.sh/chart":"a","prometheus.io/scrape":"a","""
         + """ "grafana_dashboard":"2","release":"a"}""";
 
     public static IReadOnlyList<(string Name, string Value)> All { get; } = [.. Read()];
 
-    public static TheoryData<string, string> Changed => [.. All];
+    public static TheoryData<string, string> NonDefaultValues => [.. All];
 
     public static IEnumerable<string> Flags(params IEnumerable<(string Name, string Value)> values) =>
         values.SelectMany(value => new[] { "--set-json", $"{value.Name}={value.Value}" });
@@ -39,30 +42,30 @@ static class ChartValues
     {
         var yaml = new YamlStream();
         yaml.Load(new StringReader(File.ReadAllText(Repository.At("charts", "store-operator", "values.yaml"))));
-        return Below((YamlMappingNode)yaml.Documents[0].RootNode, "");
+        return Flatten((YamlMappingNode)yaml.Documents[0].RootNode, "");
     }
 
-    static IEnumerable<(string, string)> Below(YamlMappingNode map, string path)
+    static IEnumerable<(string, string)> Flatten(YamlMappingNode map, string path)
     {
         foreach (var (key, value) in map.Children)
         {
             var name = path + ((YamlScalarNode)key).Value!.Replace(".", "\\.", StringComparison.Ordinal);
             if (Examples.TryGetValue(name, out var example))
                 yield return (name, example);
-            else if (value is YamlMappingNode { Children.Count: > 0 } below)
+            else if (value is YamlMappingNode { Children.Count: > 0 } nested)
             {
-                foreach (var found in Below(below, name + "."))
+                foreach (var found in Flatten(nested, name + "."))
                     yield return found;
             }
             else
-                yield return (name, Other(value));
+                yield return (name, NonDefault(value));
         }
     }
 
-    static string Other(YamlNode value) =>
+    static string NonDefault(YamlNode value) =>
         value switch
         {
-            YamlMappingNode => Colliding,
+            YamlMappingNode => CollidingKeys,
             YamlSequenceNode => """["a"]""",
             YamlScalarNode { Value: "true" } => "false",
             YamlScalarNode { Value: "false" } => "true",

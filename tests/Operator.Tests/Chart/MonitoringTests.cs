@@ -6,10 +6,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What the chart ships for Prometheus and Grafana. Needs promtool, which comes with Debian's Prometheus, and
-/// says so when it is not there.</summary>
+/// <summary>
+/// Verifies the chart's alerting rules, runbook links and Grafana dashboards. Some tests require promtool and are
+/// skipped if it is not installed. Debian ships promtool in its Prometheus packages.
+/// </summary>
 public sealed partial class MonitoringTests
 {
+    const string Runbooks = "operator/docs/runbooks.md";
+
     static readonly string Monitoring = Repository.At("charts", "store-operator", "monitoring");
 
     [Fact]
@@ -17,19 +21,30 @@ public sealed partial class MonitoringTests
         PromtoolAsync("check", "rules", "--lint-fatal", Path.Combine(Monitoring, "rules.yaml"));
 
     [Fact]
-    public Task Alerts_come_when_they_should_and_not_before() =>
+    public Task Alerts_fire_at_the_expected_times() =>
         PromtoolAsync("test", "rules", Repository.At("tests", "Operator.Tests", "Chart", "alerts.test.yaml"));
 
     [Fact]
-    public void Each_alert_says_what_to_do()
+    public void Every_alert_has_a_description() =>
+        Assert.All(Alerts().Values, rule => Assert.Contains(" description: ", rule, StringComparison.Ordinal));
+
+    [Fact]
+    public void Every_alert_links_to_its_own_runbook_entry()
     {
-        var alerts = File.ReadAllText(Path.Combine(Monitoring, "rules.yaml")).Split("- alert: ")[1..];
-        Assert.NotEmpty(alerts);
-        Assert.All(alerts, alert => Assert.Contains(" description: ", alert, StringComparison.Ordinal));
+        var entries = RunbookEntries();
+        Assert.All(Alerts(), alert =>
+        {
+            Assert.Contains(alert.Key, entries.Keys);
+            var url = $"{Runbooks}#{alert.Key.ToLowerInvariant()}";
+            Assert.Contains($" runbook_url: {url}\n", alert.Value, StringComparison.Ordinal);
+        });
     }
 
     [Fact]
-    public async Task Prometheus_accepts_every_expression_of_the_dashboards()
+    public void Every_runbook_entry_has_an_alert() => Assert.Empty(RunbookEntries().Keys.Except(Alerts().Keys));
+
+    [Fact]
+    public async Task Prometheus_accepts_every_dashboard_expression()
     {
         var rules = new
         {
@@ -55,9 +70,10 @@ public sealed partial class MonitoringTests
     }
 
     [Fact]
-    public void Alerts_and_dashboards_name_no_metric_of_ours_that_does_not_exist()
+    public void Alerts_and_dashboards_use_only_metrics_that_exist()
     {
-        // The references are generated from the registered instruments, and their own tests keep them current.
+        // The reference pages list every metric. They are generated from the registered instruments, and other tests
+        // keep them up to date.
         var references =
             File.ReadAllText(Repository.At("operator", "docs", "reference.md"))
             + File.ReadAllText(Repository.At("store", "docs", "reference.md"));
@@ -71,9 +87,9 @@ public sealed partial class MonitoringTests
         Assert.All(named, metric => Assert.Contains($"`{metric}`", references, StringComparison.Ordinal));
     }
 
-    /// <summary>Every process has some of the metrics that it shows, such as its memory.</summary>
+    /// <summary>Unrelated processes also export some of the dashboard's metrics, such as memory usage.</summary>
     [Fact]
-    public void With_all_clusters_chosen_the_dashboard_of_the_store_shows_those_that_it_lists()
+    public void Selecting_all_clusters_in_the_member_dashboard_matches_only_the_listed_jobs()
     {
         var dashboard = JsonNode.Parse(File.ReadAllText(Path.Combine(Monitoring, "dashboards", "store.json")))!;
         var job = dashboard["templating"]!["list"]!.AsArray().Single(variable => (string?)variable!["name"] == "job")!;
@@ -81,23 +97,20 @@ public sealed partial class MonitoringTests
         Assert.Contains($"{{job=~\"{all}\"}}", (string)job["query"]!["query"]!, StringComparison.Ordinal);
     }
 
-    /// <summary>The alerts choose by job, and group by namespace, cluster and pod.</summary>
+    /// <summary>The alerts select by job and group by namespace, cluster and pod.</summary>
     [Theory]
     [InlineData("metrics", "etcd/shop/orders")]
     [InlineData("backup", "backup/shop/orders")]
     [InlineData("client", null)]
-    public async Task Without_the_Prometheus_operator_the_job_of_the_page_gives_members_and_agents_their_labels(
-        string port,
-        string? job
-    )
+    public async Task The_documented_Kubernetes_scrape_job_labels_members_and_backup_agents(string port, string? job)
     {
-        // In place of a Kubernetes, what Prometheus would learn from it.
+        // A static target provides the labels that Kubernetes service discovery would return.
         var pod = $$"""
             static_configs: [{ targets: ["10.1.2.3:1"], labels: {
                   __meta_kubernetes_namespace: shop, __meta_kubernetes_pod_label_storecluster_io_cluster: orders,
                   __meta_kubernetes_pod_name: orders-1-0, __meta_kubernetes_pod_container_port_name: {{port}} } }]
             """;
-        var config = ScrapeConfig("operator/docs/monitor.md")
+        var config = ScrapeConfig("operator/docs/monitoring.md")
             .Replace("kubernetes_sd_configs: [{ role: pod }]", pod, StringComparison.Ordinal);
         var labels = Assert.Single(await LabelsAsync(config, "storeclusters"));
         Assert.Equal(
@@ -106,31 +119,45 @@ public sealed partial class MonitoringTests
         );
     }
 
-    /// <summary>Some alerts divide one metric by another of the same pod: without that label none of several members
-    /// would be told of.</summary>
+    /// <summary>
+    /// Some alerts join two metrics on the pod label. If that label is not unique, these alerts never fire for a
+    /// cluster with multiple members.
+    /// </summary>
     [Theory]
     [InlineData("etcd/store", 2379)]
     [InlineData("backup/store", 2385)]
-    public async Task Without_Kubernetes_each_member_has_a_pod_of_its_own(string job, int port) =>
+    public async Task The_standalone_scrape_jobs_set_a_unique_pod_label(string job, int port) =>
         Assert.Equal(
             Enumerable.Range(1, 3).Select(number => (job, $"10.0.0.{number}:{port}")),
-            (await LabelsAsync(ScrapeConfig("store/docs/monitor.md"), job)).Select(labels =>
+            (await LabelsAsync(ScrapeConfig("store/docs/monitoring.md"), job)).Select(labels =>
                 ((string)labels!["job"]!, (string)labels["pod"]!)
             )
         );
 
+    static Dictionary<string, string> Alerts() => Sections(Path.Combine(Monitoring, "rules.yaml"), "- alert: ");
+
+    static Dictionary<string, string> RunbookEntries() => Sections(Repository.At(Runbooks), "\n## ");
+
+    /// <summary>Splits a file at each marker and returns the sections, keyed by their first line.</summary>
+    static Dictionary<string, string> Sections(string path, string marker)
+    {
+        var sections = File.ReadAllText(path).Split(marker)[1..];
+        Assert.NotEmpty(sections);
+        return sections.ToDictionary(section => section.Split('\n')[0], StringComparer.Ordinal);
+    }
+
     static string ScrapeConfig(string page) =>
         ScrapeBlock().Match(File.ReadAllText(Repository.At(page))).Groups[1].Value;
 
-    /// <summary>Of each target; null where it is dropped.</summary>
+    /// <summary>Returns the labels of each target, or <c>null</c> for a dropped target.</summary>
     static async Task<IReadOnlyList<JsonObject?>> LabelsAsync(string config, string job)
     {
         var file = Path.Combine(Path.GetTempPath(), $"scrape-{Guid.NewGuid():n}.yaml");
         await File.WriteAllTextAsync(file, config, TestContext.Current.CancellationToken);
         try
         {
-            var told = await PromtoolAsync("check", "service-discovery", "--timeout=1s", file, job);
-            return [.. JsonNode.Parse(told)!.AsArray().Select(target => target!["labels"] as JsonObject)];
+            var output = await PromtoolAsync("check", "service-discovery", "--timeout=1s", file, job);
+            return [.. JsonNode.Parse(output)!.AsArray().Select(target => target!["labels"] as JsonObject)];
         }
         finally
         {
@@ -138,7 +165,7 @@ public sealed partial class MonitoringTests
         }
     }
 
-    /// <summary>As Grafana would send them, with everything chosen.</summary>
+    /// <summary>Returns the dashboard queries as Grafana sends them when every variable is set to All.</summary>
     static List<string> Expressions() =>
         [
             .. from file in Directory
@@ -155,7 +182,7 @@ public sealed partial class MonitoringTests
 
     static async Task<string> PromtoolAsync(params string[] arguments)
     {
-        Assert.SkipUnless(Promtool is not null, "promtool is missing: install Prometheus");
+        Assert.SkipUnless(Promtool is not null, "promtool is not installed; install Prometheus");
         using var process = Process.Start(
             new ProcessStartInfo(Promtool!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
         )!;
@@ -169,7 +196,7 @@ public sealed partial class MonitoringTests
     static string? Promtool =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "promtool"))
+            .Select(directory => Path.Combine(directory, "promtool"))
             .FirstOrDefault(File.Exists);
 
     [GeneratedRegex(@"^```\n(scrape_configs:.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]

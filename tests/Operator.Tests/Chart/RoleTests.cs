@@ -13,61 +13,71 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>O10: whoever steals the operator's token can do what the operator does, and nothing else.</summary>
+/// <summary>
+/// Verifies least privilege: a stolen operator token grants only the permissions that the operator uses.
+/// </summary>
 public sealed partial class RoleTests
 {
-    /// <summary>Rights that admission plugins ask for, and no request of the operator's.</summary>
-    static readonly string[] OfAdmission =
+    /// <summary>
+    /// Permissions that admission plugins require, although the operator never uses them in a request.
+    /// </summary>
+    static readonly string[] AdmissionPermissions =
     [
         "update storecluster.io/storeclusters/finalizers",
         "update storecluster.io/storebackupschedules/finalizers",
     ];
 
     [Fact]
-    public async Task The_role_holds_exactly_the_rights_that_the_code_uses()
+    public async Task The_role_grants_exactly_the_permissions_that_the_code_uses()
     {
         await WatchAsync();
-        Parallel.ForEach(Lives(), life => life());
-        var granted = Granted().ToHashSet(StringComparer.Ordinal);
-        var used = RecordedCalls.All.Concat(OfAdmission).ToHashSet(StringComparer.Ordinal);
-        Assert.Equal([], used.Except(granted).Order(StringComparer.Ordinal).Select(right => $"missing: {right}"));
-        Assert.Equal([], granted.Except(used).Order(StringComparer.Ordinal).Select(right => $"nobody uses: {right}"));
+        Parallel.ForEach(Scenarios(), scenario => scenario());
+        var granted = GrantedPermissions().ToHashSet(StringComparer.Ordinal);
+        var used = RecordedCalls.All.Concat(AdmissionPermissions).ToHashSet(StringComparer.Ordinal);
+        Assert.Equal(
+            [],
+            used.Except(granted).Order(StringComparer.Ordinal).Select(permission => $"missing: {permission}")
+        );
+        Assert.Equal(
+            [],
+            granted.Except(used).Order(StringComparer.Ordinal).Select(permission => $"unused: {permission}")
+        );
     }
 
-    /// <summary>Each has some rights that no other needs.</summary>
-    static IEnumerable<Action> Lives()
+    /// <summary>Returns the scenarios to run. Each one uses permissions that no other scenario needs.</summary>
+    static IEnumerable<Action> Scenarios()
     {
         foreach (
             var name in new[]
             {
                 "scale",
                 "bad image",
-                "authentication with a Secret that comes late and changes, and off again",
-                "authorities replaced",
-                "taken back in place, over volumes that stay until it has formed",
+                "authentication enabled with a late Secret, password changed, then disabled",
+                "CA rotation",
+                "restored in place",
             }
         )
-            yield return () => Live(simulation => Scenario.Of(name).Play(simulation));
-        yield return () => Live(Quota);
-        yield return () => Live(Cordon);
-        yield return () => Live(Backups);
-        yield return () => Live(CertManager);
-        yield return () => Live(Changes);
-        yield return () => Live(Monitors);
-        yield return () => Live(PeopleTests.TakeOver);
+            yield return () => RunScenario(simulation => Scenario.Of(name).Run(simulation));
+        yield return () => RunScenario(Quota);
+        yield return () => RunScenario(Cordon);
+        yield return () => RunScenario(Backups);
+        yield return () => RunScenario(CertManager);
+        yield return () => RunScenario(Changes);
+        yield return () => RunScenario(Monitors);
+        yield return () => RunScenario(UserActionTests.TakeOver);
     }
 
-    static void Live(Action<Simulation> life)
+    static void RunScenario(Action<Simulation> scenario)
     {
-        using var simulation = new Simulation(neighbours: new NetworkPolicyPeers("store-system", []));
-        life(simulation);
+        using var simulation = new Simulation(neighbors: new NetworkPolicyPeers("store-system", []));
+        scenario(simulation);
         simulation.SendEvents();
     }
 
-    /// <summary>Kubernetes says why in events alone.</summary>
+    /// <summary>Makes the cluster exceed a ResourceQuota. Kubernetes reports the cause only in events.</summary>
     static void Quota(Simulation simulation)
     {
-        simulation.Kubernetes.RefusesPods = "exceeded quota";
+        simulation.Kubernetes.PodRejection = "exceeded quota";
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.Run(TimeSpan.FromMinutes(1));
     }
@@ -77,7 +87,7 @@ public sealed partial class RoleTests
         simulation.Kubernetes.UseLocalVolumes();
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.RunUntilSettled("orders");
-        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        simulation.Kubernetes.UnschedulableNodes.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         simulation.Delete("pods", "orders-1-0");
         simulation.Run(TimeSpan.FromSeconds(30));
     }
@@ -114,7 +124,10 @@ public sealed partial class RoleTests
         simulation.RunUntilSettled("orders");
     }
 
-    /// <summary>Larger volumes, no budget, no policy, and a spec that cannot be read.</summary>
+    /// <summary>
+    /// Expands the volumes, removes the PodDisruptionBudget and the NetworkPolicy, and creates objects whose specs
+    /// cannot be decoded.
+    /// </summary>
     static void Changes(Simulation simulation)
     {
         simulation.Apply("orders", Scenario.Spec(1));
@@ -150,7 +163,10 @@ public sealed partial class RoleTests
         simulation.Run(TimeSpan.FromMinutes(1));
     }
 
-    /// <summary>What the reflectors ask for: simulations bring it to operators without them.</summary>
+    /// <summary>
+    /// Records the API requests that the reflectors send. The other scenarios do not cover these requests, because a
+    /// simulation delivers objects to the operator directly.
+    /// </summary>
     static async Task WatchAsync()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -195,9 +211,11 @@ public sealed partial class RoleTests
         }
     }
 
-    /// <summary>Of the chart's templates with everything turned on; conditions are lines of their own, so that no helm
-    /// is needed.</summary>
-    static IEnumerable<string> Granted()
+    /// <summary>
+    /// Returns the permissions that the chart's templates grant when all features are enabled. Template conditionals
+    /// are on separate lines, so this method can strip them without running helm.
+    /// </summary>
+    static IEnumerable<string> GrantedPermissions()
     {
         var text = File.ReadAllText(Repository.At("charts", "store-operator", "templates", "_rules.tpl"));
         foreach (var rules in Definition().Matches(text).Select(match => match.Groups[1].Value))

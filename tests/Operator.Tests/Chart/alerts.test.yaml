@@ -1,9 +1,9 @@
-# Read by `promtool test rules`. Each test is a story: what is measured, and who is called when.
+# Unit tests for `promtool test rules`. Each test defines input series and the alerts that are expected at given times.
 rule_files:
   - ../../../charts/store-operator/monitoring/rules.yaml
 evaluation_interval: 1m
 tests:
-  - name: a cluster without a quorum calls somebody after two minutes, once however many operators report it
+  - name: an unavailable cluster alerts after two minutes, and only once for multiple operator replicas
     interval: 1m
     input_series:
       - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="Available",status="True",pod="operator-1"}
@@ -12,14 +12,14 @@ tests:
         values: 1 1 0x10
       - series: storeoperator_cluster_info{namespace="shop",cluster="orders",cluster_id="cafe",pod="operator-1"}
         values: 1x12
-      # This one is suspended.
+      # This cluster is suspended.
       - series: storeoperator_cluster_condition{namespace="shop",cluster="idle",type="Available",status="True",pod="operator-1"}
         values: 0x12
       - series: storeoperator_cluster_condition{namespace="shop",cluster="idle",type="Ready",status="True",pod="operator-1"}
         values: 1x12
       - series: storeoperator_cluster_info{namespace="shop",cluster="idle",cluster_id="beef",pod="operator-1"}
         values: 1x12
-      # This one has never served.
+      # This cluster is still bootstrapping.
       - series: storeoperator_cluster_condition{namespace="shop",cluster="new",type="Available",status="True",pod="operator-1"}
         values: 0x12
       - series: storeoperator_cluster_info{namespace="shop",cluster="new",cluster_id="",pod="operator-1"}
@@ -31,16 +31,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: StoreCluster shop/orders answers no linearizable read.
-              description: It has no quorum, or the operator cannot reach its members. kubectl -n shop describe storecluster orders says which.
-  - name: a cluster that is not ready for a while is nobody's trouble, for long it is
+              summary: StoreCluster shop/orders is not serving linearizable reads.
+              description: >-
+                The cluster has lost quorum, or the operator cannot reach its members. Run "kubectl -n shop describe
+                storecluster orders" to find the cause.
+              runbook_url: operator/docs/runbooks.md#storeclusterunavailable
+  - name: a cluster that is not ready alerts only after 15 minutes
     interval: 1m
     input_series:
       - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="Ready",status="True"}
         values: 0x30
       - series: storeoperator_cluster_condition{namespace="shop",cluster="quick",type="Ready",status="True"}
         values: 0x10 1x20
-      # A copy may follow its etcd for days.
+      # A migration can replicate from etcd for days.
       - series: storeoperator_cluster_condition{namespace="shop",cluster="copy",type="Ready",status="True"}
         values: 0x50
       - series: storeoperator_cluster_blocked{namespace="shop",cluster="copy",reason="FollowingEtcd"}
@@ -53,9 +56,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: StoreCluster shop/orders has not been as wanted for 15 minutes.
-              description: Fewer members than wanted serve, or a change does not come to its end. Its conditions say what it waits for.
-  - name: of two replicas one leads, and with none somebody is told
+              summary: StoreCluster shop/orders has not been ready for 15 minutes.
+              description: >-
+                The cluster has fewer ready members than desired, or a change is not completing. Check its conditions to
+                see what the operator is waiting for.
+              runbook_url: operator/docs/runbooks.md#storeclusternotready
+  - name: the operator alerts when no replica is the leader
     interval: 1m
     input_series:
       - series: leader_election_master_status{job="operator",instance="10.1.0.1:8080",namespace="system",name="store-operator",pod="operator-1"}
@@ -66,25 +72,28 @@ tests:
         values: 0x30
       - series: storeoperator_build_info{job="operator",instance="10.1.0.2:8080"}
         values: 1x30
-      # A second job scrapes the first replica, too.
+      # A second job also scrapes the first replica.
       - series: leader_election_master_status{job="pods",instance="10.1.0.1:8080",namespace="system",name="store-operator",pod="operator-1"}
         values: 1x10 0x20
       - series: storeoperator_build_info{job="pods",instance="10.1.0.1:8080"}
         values: 1x30
-      # Another operator has a leader all the while.
+      # An unrelated operator has a leader throughout the test.
       - series: leader_election_master_status{job="pods",instance="10.1.0.9:8080",namespace="certs",name="cert-manager"}
         values: 1x30
     alert_rule_test:
       - { alertname: StoreOperatorDown, eval_time: 9m, exp_alerts: [] }
-      - { alertname: StoreOperatorTwoLeaders, eval_time: 9m, exp_alerts: [] }
+      - { alertname: StoreOperatorMultipleLeaders, eval_time: 9m, exp_alerts: [] }
       - alertname: StoreOperatorDown
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: No operator of StoreClusters leads.
-              description: Members go on serving, but nothing is formed, healed, scaled or rolled. See the operator's pods and its Lease.
-  - name: two leaders at once are a matter for somebody now
+              summary: No StoreCluster operator replica is active.
+              description: >-
+                Members continue to serve, but clusters are not bootstrapped, repaired, scaled or updated. Check the
+                operator pods and the leader election Lease.
+              runbook_url: operator/docs/runbooks.md#storeoperatordown
+  - name: two simultaneous operator leaders are critical
     interval: 1m
     input_series:
       - series: leader_election_master_status{job="operator",instance="10.1.0.1:8080",namespace="system",name="store-operator",pod="operator-1"}
@@ -96,28 +105,33 @@ tests:
       - series: storeoperator_build_info{job="operator",instance="10.1.0.2:8080"}
         values: 1x10
     alert_rule_test:
-      - alertname: StoreOperatorTwoLeaders
+      - alertname: StoreOperatorMultipleLeaders
         eval_time: 2m
         exp_alerts:
           - exp_labels: { severity: critical, namespace: system, name: store-operator }
             exp_annotations:
-              summary: Two operators hold the lease store-operator at once.
-              description: The fence keeps the older one from writing; should this last, end one of the pods.
-  - name: a watch that has been silent for long
+              summary: More than one operator replica reports that it holds the Lease store-operator.
+              description: >-
+                Fencing prevents the previous leader from writing. If the alert persists, delete one of the pods.
+              runbook_url: operator/docs/runbooks.md#storeoperatormultipleleaders
+  - name: a watch that receives no events alerts after three minutes
     interval: 1m
     input_series:
-      - series: storeoperator_reflector_silence_seconds{namespace="system",pod="operator-1",kind="Pod"}
+      - series: storeoperator_reflector_idle_seconds{namespace="system",pod="operator-1",kind="Pod"}
         values: 0+60x10
     alert_rule_test:
-      - { alertname: StoreOperatorWatchSilent, eval_time: 4m, exp_alerts: [] }
-      - alertname: StoreOperatorWatchSilent
+      - { alertname: StoreOperatorWatchStalled, eval_time: 4m, exp_alerts: [] }
+      - alertname: StoreOperatorWatchStalled
         eval_time: 5m
         exp_alerts:
           - exp_labels: { severity: warning, namespace: system, pod: operator-1, kind: Pod }
             exp_annotations:
-              summary: Operator operator-1 has heard nothing of Pod for 5m 0s.
-              description: Watches tell something at least once a minute. The operator restarts itself after 270 seconds of silence.
-  - name: a certificate that nobody renews is told of, and with less than a sixth of its life left it is urgent
+              summary: Operator pod operator-1 has received no Pod watch events for 5m 0s.
+              description: >-
+                A healthy watch receives an event at least once a minute. The operator's liveness probe fails after 270
+                seconds without events, unless the API server is unreachable.
+              runbook_url: operator/docs/runbooks.md#storeoperatorwatchstalled
+  - name: an overdue certificate renewal warns, and becomes critical in the last sixth of the lifetime
     interval: 4m
     input_series:
       - series: storeoperator_certificate_renewal_timestamp_seconds{namespace="shop",cluster="orders",name="orders-1-server-tls",pod="operator-1"}
@@ -126,21 +140,30 @@ tests:
         values: 108000x450
     alert_rule_test:
       - { alertname: StoreCertificateNotRenewed, eval_time: 20h, exp_alerts: [] }
-      - { alertname: StoreCertificateExpires, eval_time: 24h, exp_alerts: [] }
+      - { alertname: StoreCertificateExpiringSoon, eval_time: 24h, exp_alerts: [] }
       - alertname: StoreCertificateNotRenewed
         eval_time: 22h
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders, name: orders-1-server-tls }
             exp_annotations:
-              summary: Certificate shop/orders-1-server-tls of StoreCluster orders should have been renewed 2h 0m 0s ago.
-              description: Two thirds of its lifetime have passed. The condition CertificatesReady and status.blocked report what prevents the renewal.
-      - alertname: StoreCertificateExpires
+              summary: >-
+                Certificate shop/orders-1-server-tls of StoreCluster orders should have been renewed 2h 0m 0s ago.
+              description: >-
+                Two thirds of the certificate's lifetime have passed. Check the CertificatesReady condition and
+                status.blocked to see what prevents the renewal.
+              runbook_url: operator/docs/runbooks.md#storecertificatenotrenewed
+      - alertname: StoreCertificateExpiringSoon
         eval_time: 27h
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders, name: orders-1-server-tls }
             exp_annotations:
-              summary: Certificate shop/orders-1-server-tls of StoreCluster orders has less than a sixth of its life left.
-              description: When it expires, connections fail. The condition CertificatesReady and status.blocked say what is in the way of a new one.
+              summary: >-
+                Certificate shop/orders-1-server-tls of StoreCluster orders has less than one sixth of its lifetime
+                left.
+              description: >-
+                Connections will fail when the certificate expires. Check the CertificatesReady condition and
+                status.blocked to see what prevents the renewal.
+              runbook_url: operator/docs/runbooks.md#storecertificateexpiringsoon
   - name: an unconfirmed CA rotation warns, is critical in its last week, and resolves when it is confirmed
     interval: 4m
     input_series:
@@ -154,18 +177,25 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: The client CA of StoreCluster shop/orders is being rotated. Clients that know only the old CA stop working in 7d 1h 0m 0s.
-              description: Restart all clients with the current client Secret, then confirm the rotation. The condition CertificatesReady has the command.
+              summary: The client CA rotation of StoreCluster shop/orders is waiting for confirmation.
+              description: >-
+                Clients that trust only the old CA will stop working in 7d 1h 0m 0s. Restart all clients with the
+                current client Secret, then confirm the rotation with the command shown in the CertificatesReady
+                condition.
+              runbook_url: operator/docs/runbooks.md#storecarotationpending
       - { alertname: StoreCARotationPending, eval_time: 4h, exp_alerts: [] }
       - alertname: StoreCAOverlapEnding
         eval_time: 4h
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: Clients of StoreCluster shop/orders that know only the old CA stop working in 6d 23h 0m 0s.
-              description: Restart all clients with the current client Secret, then confirm the rotation. To gain time, raise spec.tls.caOverlapSeconds.
+              summary: Clients of StoreCluster shop/orders that trust only the old CA will stop working in 6d 23h 0m 0s.
+              description: >-
+                Restart all clients with the current client Secret, then confirm the CA rotation. If you need more time,
+                increase spec.tls.caOverlapSeconds.
+              runbook_url: operator/docs/runbooks.md#storecaoverlapending
       - { alertname: StoreCAOverlapEnding, eval_time: 6h, exp_alerts: [] }
-  - name: a store that is nearly full
+  - name: a member that is close to its storage quota warns
     interval: 1m
     input_series:
       - series: etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd/shop/orders",pod="orders-1-0",instance="10.1.0.1:2381"}
@@ -182,9 +212,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
-              summary: etcd/shop/orders uses 90% of its quota on orders-1-0.
-              description: At 100 % writes are refused with NOSPACE. Compact, delete, or raise the quota.
-  - name: a member whose volume is full
+              summary: Member orders-1-0 of etcd/shop/orders is using 90% of its storage quota.
+              description: >-
+                At 100%, the cluster raises a NOSPACE alarm and rejects writes. Delete keys and compact, or increase the
+                quota.
+              runbook_url: operator/docs/runbooks.md#storequotalow
+  - name: a full volume is critical
     interval: 1m
     input_series:
       - series: storecluster_disk_space_low{job="etcd/shop/orders",pod="orders-1-0"}
@@ -197,9 +230,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
-              summary: The volume of orders-1-0 of etcd/shop/orders is full.
-              description: The member runs on its disk reserve. Raise spec.storage.size, or delete keys and compact.
-  - name: corruption that heals only warns about the disk, and corruption that cannot heal is critical
+              summary: The volume of member orders-1-0 of etcd/shop/orders is full.
+              description: >-
+                The member is running on its reserved disk space. Increase spec.storage.size, or delete keys and
+                compact.
+              runbook_url: operator/docs/runbooks.md#storediskfull
+  - name: repairable corruption warns, and unrepairable corruption is critical
     interval: 1m
     input_series:
       - series: storecluster_state_corrupt{job="etcd/shop/orders",pod="orders-1-0"}
@@ -226,29 +262,42 @@ tests:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-2-0 }
             exp_annotations:
               summary: Member orders-2-0 of etcd/shop/orders has been rebuilding its corrupt state for 15 minutes.
-              description: A large state takes that long to copy. Otherwise, the logs of this member and of the leader say why the snapshot does not arrive. Check the free space on its volume.
+              description: >-
+                This can be normal for a large database. Otherwise, check the free space on the member's volume, and
+                check the logs of the member and the leader for snapshot transfer errors.
+              runbook_url: operator/docs/runbooks.md#storemembercorrupt
       - alertname: StoreCorruptionUnrepairable
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: critical, job: etcd/shop/orders, pod: orders-3-0 }
             exp_annotations:
-              summary: Member orders-3-0 of etcd/shop/orders is corrupt, and no healthy member is available to rebuild it from.
-              description: Requests that need the corrupt data fail, and so do full backups. Bring back a healthy member if one is down. Otherwise restore a backup, or run store salvage.
+              summary: >-
+                Member orders-3-0 of etcd/shop/orders is corrupt, and no healthy member is available to rebuild it from.
+              description: >-
+                Full backups and requests that need the corrupt data fail. If a healthy member is down, start it.
+                Otherwise, restore a backup or run "store salvage".
+              runbook_url: operator/docs/runbooks.md#storecorruptionunrepairable
       - alertname: StoreCorruptionDetected
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
               summary: Member orders-1-0 of etcd/shop/orders has detected corrupt files within the last hour.
-              description: The member repairs itself, but its disk may be failing. Its log names the file. Check the kernel log of the node, and replace the disk if this recurs.
-      - alertname: StoreScrubFails
+              description: >-
+                The member repairs itself, but its disk may be failing. The member's log identifies the file. Check the
+                node's kernel log, and replace the disk if corruption recurs.
+              runbook_url: operator/docs/runbooks.md#storecorruptiondetected
+      - alertname: StoreScrubFailing
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-2-0 }
             exp_annotations:
               summary: Member orders-2-0 of etcd/shop/orders repeatedly fails to verify or repair its files.
-              description: Corruption may go unnoticed, or prevent the next start. Search its log for "the scrubber could not complete its pass".
-  - name: a store whose keys nearly fill their memory
+              description: >-
+                Corruption may go undetected or prevent the member from restarting. Search the member's log for "the
+                scrubber could not complete its pass".
+              runbook_url: operator/docs/runbooks.md#storescrubfailing
+  - name: a member that is close to its memory limit for keys warns
     interval: 1m
     input_series:
       - series: storecluster_memory_state_bytes{job="etcd/shop/orders",pod="orders-1-0"}
@@ -261,9 +310,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
-              summary: etcd/shop/orders uses 80% of the memory for keys on orders-1-0.
-              description: At 87.5 % new keys and leases are rejected. Compact, delete, or raise spec.resources.limits.memory.
-  - name: a member without a leader, and one that is gone
+              summary: Member orders-1-0 of etcd/shop/orders is using 80% of the memory available for keys.
+              description: >-
+                At 87.5%, new keys and leases are rejected. Delete keys and compact, or increase
+                spec.resources.limits.memory.
+              runbook_url: operator/docs/runbooks.md#storememorylow
+  - name: a member without a leader is critical, and a member that is down warns
     interval: 1m
     input_series:
       - series: etcd_server_has_leader{job="etcd/shop/orders",pod="orders-1-0"}
@@ -276,16 +328,22 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
-              summary: Member orders-1-0 of etcd/shop/orders knows of no leader.
-              description: Without a leader nobody can write. Bring back members that are away. If only this one has none, it does not reach the others at port 2380.
+              summary: Member orders-1-0 of etcd/shop/orders has no leader.
+              description: >-
+                Writes fail without a leader. Restart any members that are down. If only this member is affected, check
+                that it can reach its peers on port 2380.
+              runbook_url: operator/docs/runbooks.md#storenoleader
       - alertname: StoreMemberDown
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-2-0 }
             exp_annotations:
-              summary: Member orders-2-0 of etcd/shop/orders does not answer scrapes.
-              description: Others serve as long as most members do. kubectl describe pod says whether it runs; if it does, Prometheus does not reach port 2381.
-  - name: backups beyond the cluster's own rpo call somebody within minutes, and no longer than they are
+              summary: Prometheus cannot scrape member orders-2-0 of etcd/shop/orders.
+              description: >-
+                The cluster remains available as long as it has quorum. Check whether the member is running. If it is,
+                check that Prometheus can reach its metrics port (2381 on Kubernetes).
+              runbook_url: operator/docs/runbooks.md#storememberdown
+  - name: a missed recovery point objective alerts, and resolves when backups catch up
     interval: 1m
     input_series:
       - series: storeoperator_cluster_condition{namespace="shop",cluster="orders",type="BackupReady",status="False",pod="operator-1"}
@@ -297,10 +355,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: What can be restored of StoreCluster shop/orders is older than spec.backup.recoveryPointSeconds.
-              description: Writes since then would be lost with the members. The condition BackupReady and /status of the agents say why; metric store_backup_recoverable_age_seconds how old it is.
+              summary: Backups of StoreCluster shop/orders are not meeting the recovery point objective.
+              description: >-
+                The latest recovery point is older than spec.backup.recoveryPointSeconds, or backups are misconfigured
+                or failed verification. Recent writes may not be recoverable. Check the BackupReady condition for the
+                cause.
+              runbook_url: operator/docs/runbooks.md#storebackuptooold
       - { alertname: StoreBackupTooOld, eval_time: 18m, exp_alerts: [] }
-  - name: a schedule that can take none is told of, and one that is set right no longer
+  - name: a stopped backup schedule alerts, and resolves when it is fixed
     interval: 1m
     input_series:
       - series: storeoperator_backup_schedule_scheduled{namespace="shop",cluster="orders",schedule="nightly",pod="operator-1"}
@@ -312,17 +374,20 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders, schedule: nightly }
             exp_annotations:
-              summary: StoreBackupSchedule shop/nightly has no backups of orders taken.
-              description: Its cron expression or time zone is wrong, or its StoreBackups cannot be made. The condition Scheduled says which. What the agents take by themselves goes on.
+              summary: StoreBackupSchedule shop/nightly is not creating backups of cluster orders.
+              description: >-
+                The cron expression or time zone is invalid, or StoreBackups cannot be created. Check the Scheduled
+                condition. The backup agents continue to take their automatic backups.
+              runbook_url: operator/docs/runbooks.md#storebackupschedulestopped
       - { alertname: StoreBackupScheduleStopped, eval_time: 28m, exp_alerts: [] }
-  - name: backups grow old when all agents say so, not when one has fallen behind
+  - name: backups are stale only if all agents report an old recovery point
     interval: 1m
     input_series:
       - series: store_backup_recoverable_age_seconds{namespace="shop",cluster="orders",pod="orders-1-0"}
         values: 2x10 0+60x20
       - series: store_backup_recoverable_age_seconds{namespace="shop",cluster="orders",pod="orders-2-0"}
         values: 0+60x31
-      # Of this one the operator knows how old they may be.
+      # The operator evaluates the recovery point objective of this cluster, so StoreBackupStale ignores it.
       - series: store_backup_recoverable_age_seconds{namespace="shop",cluster="reports",pod="reports-1-0"}
         values: 0+60x31
       - series: storeoperator_cluster_condition{namespace="shop",cluster="reports",type="BackupReady",status="False",pod="operator-1"}
@@ -335,12 +400,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: What can be restored of shop/orders is 7m 0s old.
-              description: Without writes it would not age, so there are some that would be lost with the members. /status of the agents says why.
-  - name: a cluster that has never been backed up
+              summary: The latest recovery point of cluster shop/orders is 7m 0s old.
+              description: >-
+                Writes since the recovery point are not backed up and would be lost if all members failed. Check the
+                /status endpoint of the backup agents for the cause.
+              runbook_url: operator/docs/runbooks.md#storebackupstale
+  - name: a cluster without a full backup alerts after one hour
     interval: 1m
     input_series:
-      - series: store_backup_fulls{namespace="shop",cluster="orders",pod="orders-1-0"}
+      - series: store_backup_full_backups{namespace="shop",cluster="orders",pod="orders-1-0"}
         values: 0x90
     alert_rule_test:
       - { alertname: StoreBackupMissing, eval_time: 50m, exp_alerts: [] }
@@ -349,9 +417,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: There is no full backup of shop/orders.
-              description: Nothing can be restored. /status of the agents says why.
-  - name: a full bucket is told apart from a failure that went by
+              summary: Cluster shop/orders has no full backup.
+              description: >-
+                The cluster cannot be restored. Check the /status endpoint of the backup agents for the cause.
+              runbook_url: operator/docs/runbooks.md#storebackupmissing
+  - name: persistent backup failures alert, but transient failures do not
     interval: 1m
     input_series:
       - series: store_backup_failures_total{namespace="shop",cluster="orders",pod="orders-1-0",reason="Full"}
@@ -359,15 +429,19 @@ tests:
       - series: store_backup_failures_total{namespace="shop",cluster="orders",pod="orders-2-0",reason="Unreachable"}
         values: 0 2x40
     alert_rule_test:
-      - { alertname: StoreBackupFails, eval_time: 10m, exp_alerts: [] }
-      - alertname: StoreBackupFails
+      - { alertname: StoreBackupFailing, eval_time: 10m, exp_alerts: [] }
+      - alertname: StoreBackupFailing
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders, reason: Full }
             exp_annotations:
-              summary: Attempts to back up shop/orders fail (Full).
-              description: Denied is for credentials, Full for space and quotas, Unreachable for the network, Misconfigured for settings and keys. /status of the agents has the message.
-  - name: damage at the location
+              summary: Backups of cluster shop/orders are failing with reason Full.
+              description: >-
+                Check the credentials for Denied, free space and quotas for Full, the network for Unreachable, and the
+                settings and encryption key for Misconfigured. The /status endpoint of the backup agents shows the
+                error.
+              runbook_url: operator/docs/runbooks.md#storebackupfailing
+  - name: unusable backups at the backup target warn
     interval: 1m
     input_series:
       - series: store_backup_unusable{namespace="shop",cluster="orders",pod="orders-1-0"}
@@ -379,50 +453,62 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: "2 listed backups of shop/orders cannot be used."
-              description: Their manifests were changed, or belong to another key. Others are taken instead; /status of the agents names them.
-  - name: the last drill counts, whoever held it
+              summary: The backup target of cluster shop/orders contains 2 unusable backups.
+              description: >-
+                These backups are damaged, have modified manifests or were created with a different encryption key. The
+                agents take new backups instead. The /status endpoint of the backup agents lists the unusable backups.
+              runbook_url: operator/docs/runbooks.md#storebackupunusable
+  - name: only the latest restore verification counts, regardless of which agent ran it
     interval: 1m
     input_series:
-      - series: store_backup_drill_success{namespace="shop",cluster="orders",pod="orders-1-0"}
+      - series: store_backup_verification_success{namespace="shop",cluster="orders",pod="orders-1-0"}
         values: 0x30
-      - series: store_backup_drill_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-1-0"}
+      - series: store_backup_verification_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-1-0"}
         values: 60x30
-      - series: store_backup_drill_success{namespace="shop",cluster="orders",pod="orders-2-0"}
+      - series: store_backup_verification_success{namespace="shop",cluster="orders",pod="orders-2-0"}
         values: _x9 1x10 0x10
-      - series: store_backup_drill_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-2-0"}
+      - series: store_backup_verification_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-2-0"}
         values: _x9 600x10 1200x10
     alert_rule_test:
-      - alertname: StoreBackupDrillFailed
+      - alertname: StoreBackupVerificationFailed
         eval_time: 5m
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: The newest backup of shop/orders did not restore in the last drill.
-              description: lastDrill in /status of the agents says what was wrong. An older one may restore; store snapshot restore names it.
-      - { alertname: StoreBackupDrillFailed, eval_time: 15m, exp_alerts: [] }
-      - alertname: StoreBackupDrillFailed
+              summary: The latest backup of cluster shop/orders failed restore verification.
+              description: >-
+                Check lastVerification in the /status endpoint of the backup agents for the error. An older backup may
+                still be restorable, and "store snapshot restore" reports which one.
+              runbook_url: operator/docs/runbooks.md#storebackupverificationfailed
+      - { alertname: StoreBackupVerificationFailed, eval_time: 15m, exp_alerts: [] }
+      - alertname: StoreBackupVerificationFailed
         eval_time: 25m
         exp_alerts:
           - exp_labels: { severity: critical, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: The newest backup of shop/orders did not restore in the last drill.
-              description: lastDrill in /status of the agents says what was wrong. An older one may restore; store snapshot restore names it.
-  - name: drills that are not held any more
+              summary: The latest backup of cluster shop/orders failed restore verification.
+              description: >-
+                Check lastVerification in the /status endpoint of the backup agents for the error. An older backup may
+                still be restorable, and "store snapshot restore" reports which one.
+              runbook_url: operator/docs/runbooks.md#storebackupverificationfailed
+  - name: an overdue restore verification warns
     interval: 1m
     input_series:
-      - series: store_backup_drill_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-1-0"}
+      - series: store_backup_verification_timestamp_seconds{namespace="shop",cluster="orders",pod="orders-1-0"}
         values: -864000x120
     alert_rule_test:
-      - { alertname: StoreBackupDrillOld, eval_time: 30m, exp_alerts: [] }
-      - alertname: StoreBackupDrillOld
+      - { alertname: StoreBackupVerificationOverdue, eval_time: 30m, exp_alerts: [] }
+      - alertname: StoreBackupVerificationOverdue
         eval_time: 100m
         exp_alerts:
           - exp_labels: { severity: warning, namespace: shop, cluster: orders }
             exp_annotations:
-              summary: No backup of shop/orders has been restored for practice for 10d 1h 40m 0s.
-              description: So nobody knows whether they can be. /status of the agents says why, in lastDrill. With --drill-interval=0s there are no drills.
-  - name: a disk that hangs in the write before the sync
+              summary: Restore verification has not run for cluster shop/orders in 10d 1h 40m 0s.
+              description: >-
+                Recent backups have not been tested. Check lastVerification in the /status endpoint of the backup
+                agents, and check that verification is enabled.
+              runbook_url: operator/docs/runbooks.md#storebackupverificationoverdue
+  - name: slow WAL writes alert even if fsync is fast
     interval: 1m
     input_series:
       - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="etcd/shop/orders",pod="orders-1-0",le="0.008"}
@@ -441,9 +527,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: etcd/shop/orders, pod: orders-1-0 }
             exp_annotations:
-              summary: Member orders-1-0 of etcd/shop/orders takes 1.8s to write to its disk (99th percentile).
-              description: Every write waits for that. Give the volumes a disk of their own, or a faster class. Backups and other pods on the node may take its time.
-  - name: an agent that is gone, beside one that takes its turns
+              summary: The 99th percentile WAL write or fsync latency of member orders-1-0 of etcd/shop/orders is 1.8s.
+              description: >-
+                Every write waits for the WAL. Check whether backups or other pods compete for disk I/O on the node, and
+                consider a dedicated disk or a faster StorageClass.
+              runbook_url: operator/docs/runbooks.md#storediskslow
+  - name: one backup agent that is down only warns while another agent is up
     interval: 1m
     input_series:
       - series: up{job="backup/shop/orders",namespace="shop",cluster="orders",pod="orders-1-0"}
@@ -459,9 +548,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: backup/shop/orders, namespace: shop, cluster: orders, pod: orders-2-0 }
             exp_annotations:
-              summary: The backup agent of orders-2-0 does not answer scrapes.
-              description: Those of other members take its turns.
-  - name: the only agent of a store is gone, and its metrics with it
+              summary: Prometheus cannot scrape the backup agent of orders-2-0.
+              description: >-
+                The agents of the other members continue to take backups. Check whether this agent is running.
+              runbook_url: operator/docs/runbooks.md#storebackupagentdown
+  - name: losing the only backup agent is critical even though its metrics disappear
     interval: 1m
     input_series:
       - series: up{job="backup/store",namespace="servers",cluster="store",pod="10.0.0.1:2385"}
@@ -477,5 +568,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: backup/store }
             exp_annotations:
-              summary: No backup agent of backup/store answers scrapes.
-              description: Nothing is backed up while none runs. See systemctl status store-agent, or the container backup-agent of the members' pods. If they run, Prometheus does not reach port 2385.
+              summary: Prometheus cannot scrape any backup agent of backup/store.
+              description: >-
+                No backups are taken while all agents are down. Check the backup-agent container of the member pods, or
+                run "systemctl status store-agent" on standalone servers. If the agents are running, check that
+                Prometheus can reach port 2385.
+              runbook_url: operator/docs/runbooks.md#storebackupnoagent

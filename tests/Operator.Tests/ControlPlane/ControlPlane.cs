@@ -8,18 +8,20 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The tests that share one namespace on one API server, one after the other.</summary>
+/// <summary>The collection of tests that run sequentially in one namespace on one API server.</summary>
 [CollectionDefinition]
 public sealed class ControlPlaneTests : ICollectionFixture<ControlPlane>;
 
-/// <summary>A namespace of its own on the API server of KUBECONFIG, with the StoreCluster's definition. Pods need not
-/// run there.</summary>
+/// <summary>
+/// Creates a dedicated namespace and installs the CRDs on the API server that KUBECONFIG points to. The cluster does
+/// not need to run pods.
+/// </summary>
 public sealed class ControlPlane : IAsyncLifetime
 {
     readonly string? kubeConfig = Environment.GetEnvironmentVariable("KUBECONFIG");
 
-    /// <summary>A label of definitions that these tests made.</summary>
-    const string Ours = "storecluster.io/made-by-tests";
+    /// <summary>The label that marks the CRDs that these tests created.</summary>
+    const string TestLabel = "storecluster.io/made-by-tests";
 
     readonly List<string> namespaces = [];
 
@@ -27,13 +29,13 @@ public sealed class ControlPlane : IAsyncLifetime
 
     public string Namespace { get; } = $"store-{Guid.NewGuid():n}"[..18];
 
-    /// <summary>A client that is not the operator's: what users do.</summary>
-    public Kubernetes Client => client ?? throw new InvalidOperationException("needs a Kubernetes");
+    /// <summary>The client that tests use to act as a user. It is separate from the operator's client.</summary>
+    public Kubernetes Client => client ?? throw new InvalidOperationException("requires a Kubernetes cluster");
 
     internal KubeApi Api { get; private set; } = null!;
 
     public void Require() =>
-        Assert.SkipUnless(kubeConfig is { Length: > 0 }, "needs the API server of a Kubernetes: set KUBECONFIG");
+        Assert.SkipUnless(kubeConfig is { Length: > 0 }, "requires a Kubernetes API server; set KUBECONFIG");
 
     public async ValueTask InitializeAsync()
     {
@@ -44,8 +46,8 @@ public sealed class ControlPlane : IAsyncLifetime
         Api = KubeApi.Connect(configuration);
         await client.CoreV1.CreateNamespaceAsync(new V1Namespace { Metadata = new V1ObjectMeta { Name = Namespace } });
         foreach (var (_, yaml) in CrdFiles.All)
-            await DefineAsync(yaml);
-        await UntilAsync("the definitions are served", async () =>
+            await InstallCrdAsync(yaml);
+        await UntilAsync("the CRDs are served", async () =>
             (await Api.ListAsync<StoreCluster>(Namespace, null, null, CancellationToken.None)).Error is null
             && (await Api.ListAsync<StoreBackup>(Namespace, null, null, CancellationToken.None)).Error is null
             && (await Api.ListAsync<StoreBackupSchedule>(Namespace, null, null, CancellationToken.None)).Error is null
@@ -59,17 +61,17 @@ public sealed class ControlPlane : IAsyncLifetime
             return;
         foreach (var name in namespaces.Append(Namespace))
             await client.CoreV1.DeleteNamespaceAsync(name);
-        // A definition that an installed operator needs stays.
+        // Delete only the CRDs that the tests created, because an installed operator needs the others.
         foreach (
             var definition in (
-                await client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: Ours)
+                await client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: TestLabel)
             ).Items
         )
             await client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition.Metadata.Name);
         client.Dispose();
     }
 
-    /// <summary>An empty namespace, for an operator that must not see the objects of other tests.</summary>
+    /// <summary>Creates an empty namespace for an operator that must not see the objects of other tests.</summary>
     internal async Task<string> CreateNamespaceAsync()
     {
         var name = $"{Namespace}-{namespaces.Count}";
@@ -78,46 +80,48 @@ public sealed class ControlPlane : IAsyncLifetime
         return name;
     }
 
-    /// <summary>Makes a kind known until the tests are over. One that a run left behind that was killed is replaced,
-    /// for it may be of another day; one that is not a test's stays as it is.</summary>
-    internal async Task DefineAsync(string yaml)
+    /// <summary>
+    /// Installs a CRD for the duration of the tests. If a killed test run left the CRD behind, it is replaced, because
+    /// it may be outdated. If the CRD exists but was not created by the tests, it is left unchanged.
+    /// </summary>
+    internal async Task InstallCrdAsync(string yaml)
     {
         var wanted = KubernetesYaml.Deserialize<V1CustomResourceDefinition>(yaml);
-        wanted.Metadata.Labels = new Dictionary<string, string> { [Ours] = "true" };
-        await UntilAsync($"{wanted.Metadata.Name} is defined", async () =>
+        wanted.Metadata.Labels = new Dictionary<string, string> { [TestLabel] = "true" };
+        await UntilAsync($"CRD {wanted.Metadata.Name} is installed", async () =>
         {
-            var made = await Api.CreateAsync(wanted, CancellationToken.None);
-            if (made.Error is not { } error)
+            var created = await Api.CreateAsync(wanted, CancellationToken.None);
+            if (created.Error is not { } error)
                 return true;
             Assert.True(error.Conflict, $"{wanted.Metadata.Name}: {error}");
-            var there = (await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.FirstOrDefault(other =>
-                other.Metadata.Name == wanted.Metadata.Name
+            var existing = (await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync()).Items.FirstOrDefault(
+                other => other.Metadata.Name == wanted.Metadata.Name
             );
-            if (there is not { Metadata.DeletionTimestamp: null })
+            if (existing is not { Metadata.DeletionTimestamp: null })
                 return false;
-            if (there.Metadata.Labels?.ContainsKey(Ours) != true)
+            if (existing.Metadata.Labels?.ContainsKey(TestLabel) != true)
                 return true;
-            wanted.Metadata.ResourceVersion = there.Metadata.ResourceVersion;
+            wanted.Metadata.ResourceVersion = existing.Metadata.ResourceVersion;
             var replaced = await Api.ReplaceAsync(wanted, CancellationToken.None);
             wanted.Metadata.ResourceVersion = null;
             return replaced.Error is null;
         });
     }
 
-    /// <summary>Takes back a definition that a run has left which was killed.</summary>
-    internal Task ForgetAsync(string definition) => UntilAsync($"{definition} is gone", async () =>
+    /// <summary>Deletes a CRD if a killed test run left it behind.</summary>
+    internal Task DeleteLeftoverCrdAsync(string definition) => UntilAsync($"CRD {definition} is deleted", async () =>
         {
-            var left = (
-                await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: Ours)
-            ).Items.FirstOrDefault(made => made.Metadata.Name == definition);
-            if (left is { Metadata.DeletionTimestamp: null })
+            var leftover = (
+                await Client.ApiextensionsV1.ListCustomResourceDefinitionAsync(labelSelector: TestLabel)
+            ).Items.FirstOrDefault(created => created.Metadata.Name == definition);
+            if (leftover is { Metadata.DeletionTimestamp: null })
                 await Client.ApiextensionsV1.DeleteCustomResourceDefinitionAsync(definition);
-            return left is null;
+            return leftover is null;
         });
 
     internal async Task<StoreCluster> CreateAsync(string name, StoreClusterSpec spec)
     {
-        var answer = await Api.CreateAsync(
+        var response = await Api.CreateAsync(
             new StoreCluster
             {
                 Metadata = new V1ObjectMeta { Name = name, NamespaceProperty = Namespace },
@@ -125,18 +129,18 @@ public sealed class ControlPlane : IAsyncLifetime
             },
             TestContext.Current.CancellationToken
         );
-        Assert.Null(answer.Error);
-        return answer.Value!;
+        Assert.Null(response.Error);
+        return response.Value!;
     }
 
     internal async Task<StoreCluster> ReadAsync(string name)
     {
-        var answer = await Api.GetAsync<StoreCluster>(
+        var response = await Api.GetAsync<StoreCluster>(
             new ObjectKey(Namespace, name),
             TestContext.Current.CancellationToken
         );
-        Assert.Null(answer.Error);
-        return answer.Value!;
+        Assert.Null(response.Error);
+        return response.Value!;
     }
 
     internal async Task PatchAsync(string name, object patch, string? subresource = null)
@@ -162,8 +166,7 @@ public sealed class ControlPlane : IAsyncLifetime
             );
     }
 
-    /// <summary>The versions of a StoreCluster and of everything that the operator makes for it, besides
-    /// events.</summary>
+    /// <summary>Returns the resource versions of a StoreCluster and its StatefulSets, Services and PVCs.</summary>
     internal async Task<IReadOnlyList<string>> VersionsAsync(string name)
     {
         var sets = await Client.AppsV1.ListNamespacedStatefulSetAsync(Namespace);
@@ -185,22 +188,28 @@ public sealed class ControlPlane : IAsyncLifetime
         ];
     }
 
-    internal static Task UntilAsync(string what, Func<Task<bool>> holds, int seconds = 300) =>
-        UntilAsync(what, async () => await holds() ? null : "", seconds);
+    internal static Task UntilAsync(string description, Func<Task<bool>> condition, int seconds = 300) =>
+        UntilAsync(description, async () => await condition() ? null : "", seconds);
 
-    /// <param name="lacking">Null when it has come about; else what to say if it does not.</param>
+    /// <summary>Polls a condition until it is met.</summary>
+    /// <param name="check">
+    /// Returns <c>null</c> if the condition is met, and otherwise details for the failure message.
+    /// </param>
     internal static async Task UntilAsync(
-        string what,
-        Func<Task<string?>> lacking,
+        string description,
+        Func<Task<string?>> check,
         int seconds = 300,
         int pauseMilliseconds = 100
     )
     {
         for (
             var deadline = DateTime.UtcNow.AddSeconds(seconds);
-            await lacking() is { } lacks;
+            await check() is { } details;
             await Task.Delay(pauseMilliseconds, TestContext.Current.CancellationToken)
         )
-            Assert.True(DateTime.UtcNow < deadline, $"not within {seconds} s: {what}\n{lacks}");
+            Assert.True(
+                DateTime.UtcNow < deadline,
+                $"timed out after {seconds} s waiting until {description}\n{details}"
+            );
     }
 }

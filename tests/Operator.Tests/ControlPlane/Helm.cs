@@ -9,9 +9,9 @@ static class Helm
     {
         var helm = (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "helm"))
+            .Select(directory => Path.Combine(directory, "helm"))
             .FirstOrDefault(File.Exists);
-        Assert.SkipUnless(helm is not null, "helm is missing: see https://helm.sh/docs/intro/install");
+        Assert.SkipUnless(helm is not null, "helm is not installed; see https://helm.sh/docs/intro/install");
         using var process = Process.Start(
             new ProcessStartInfo(helm!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
         )!;

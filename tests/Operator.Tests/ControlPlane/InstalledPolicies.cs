@@ -6,15 +6,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The chart's admission policies, in force for a new namespace. The operator's ServiceAccount has every
-/// permission there, so that only the policies reject its requests.</summary>
+/// <summary>
+/// Installs the chart's admission policies for a new namespace. The operator's ServiceAccount has all permissions in
+/// that namespace, so only the policies can reject its requests.
+/// </summary>
 sealed class InstalledPolicies(ControlPlane plane) : IAsyncDisposable
 {
     const string Account = "operator";
 
     public string Namespace { get; } = $"policy-{Guid.NewGuid():n}"[..16];
 
-    /// <summary>A file with the ServiceAccount's token.</summary>
+    /// <summary>The path of a kubeconfig file that contains the ServiceAccount's token.</summary>
     public string KubeConfig { get; } = Path.GetTempFileName();
 
     public KubeApi AsOperator { get; private set; } = null!;
@@ -52,7 +54,7 @@ sealed class InstalledPolicies(ControlPlane plane) : IAsyncDisposable
         AsOperator = KubeApi.Connect(KubernetesClientConfiguration.BuildConfigFromConfigFile(KubeConfig));
     }
 
-    /// <summary>Makes Pod Security Admission enforce the restricted profile.</summary>
+    /// <summary>Configures Pod Security Admission to enforce the restricted profile in the namespace.</summary>
     public Task RestrictAsync() =>
         plane.Client.CoreV1.PatchNamespaceAsync(
             new V1Patch(

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What a real API server accepts and rejects with the generated CRDs.</summary>
+/// <summary>Tests which manifests a real API server accepts and rejects with the generated CRDs.</summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesAdmissionTests(ControlPlane plane)
 {
@@ -34,11 +34,11 @@ public sealed class KubernetesAdmissionTests(ControlPlane plane)
     public async Task Every_sample_is_accepted(string file)
     {
         plane.Require();
-        var ours = File.ReadAllText(Repository.At("crds", "examples", file))
+        var customResources = File.ReadAllText(Repository.At("crds", "examples", file))
             .Split("---\n")
             .Select(Yaml.Read<JsonObject>)
             .Where(item => (string?)item?["apiVersion"] == StoreCluster.ApiVersionText);
-        foreach (var manifest in ours)
+        foreach (var manifest in customResources)
         {
             manifest["metadata"]!.AsObject().Remove("namespace");
             Assert.Null(await manifests.ApplyAsync(manifest, dryRun: true));

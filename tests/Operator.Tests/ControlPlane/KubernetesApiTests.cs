@@ -9,14 +9,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What the operator relies on, asked of a real API server.</summary>
+/// <summary>Verifies the API server behavior that the operator relies on against a real API server.</summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesApiTests(ControlPlane plane)
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Applying_the_same_again_changes_nothing_and_what_is_left_out_goes_while_others_fields_stay()
+    public async Task Apply_is_idempotent_and_removes_omitted_fields_but_keeps_fields_of_other_managers()
     {
         plane.Require();
         V1Service Rendered(params string[] annotations) =>
@@ -28,7 +28,7 @@ public sealed class KubernetesApiTests(ControlPlane plane)
                 {
                     Name = "applied",
                     NamespaceProperty = plane.Namespace,
-                    Annotations = annotations.ToDictionary(name => name, _ => "ours"),
+                    Annotations = annotations.ToDictionary(name => name, _ => "operator"),
                 },
                 Spec = new V1ServiceSpec
                 {
@@ -45,55 +45,55 @@ public sealed class KubernetesApiTests(ControlPlane plane)
                 },
             };
 
-        var first = (await plane.Api.ApplyAsync(Rendered("kept", "dropped"), Stop)).Value!;
-        var again = (await plane.Api.ApplyAsync(Rendered("kept", "dropped"), Stop)).Value!;
+        var first = (await plane.Api.ApplyAsync(Rendered("kept", "dropped"), Cancellation)).Value!;
+        var again = (await plane.Api.ApplyAsync(Rendered("kept", "dropped"), Cancellation)).Value!;
         Assert.Equal(first.Metadata.ResourceVersion, again.Metadata.ResourceVersion);
         await plane.Client.CoreV1.PatchNamespacedServiceAsync(
-            new V1Patch("""{"metadata":{"annotations":{"theirs":"set by a person"}}}""", V1Patch.PatchType.MergePatch),
+            new V1Patch("""{"metadata":{"annotations":{"user":"set manually"}}}""", V1Patch.PatchType.MergePatch),
             "applied",
             plane.Namespace,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
-        var third = (await plane.Api.ApplyAsync(Rendered("kept"), Stop)).Value!;
-        Assert.Equal(["kept", "theirs"], third.Metadata.Annotations.Keys.Order());
+        var third = (await plane.Api.ApplyAsync(Rendered("kept"), Cancellation)).Value!;
+        Assert.Equal(["kept", "user"], third.Metadata.Annotations.Keys.Order());
     }
 
     [Fact]
-    public async Task A_status_is_written_beside_the_spec_and_only_over_the_version_that_it_was_judged_from()
+    public async Task A_status_update_does_not_change_the_spec_and_fails_on_a_stale_resource_version()
     {
         plane.Require();
-        var made = await plane.CreateAsync("judged", new StoreClusterSpec { Replicas = 3 });
-        var changed = made with
+        var created = await plane.CreateAsync("judged", new StoreClusterSpec { Replicas = 3 });
+        var changed = created with
         {
-            Spec = made.Spec with { Replicas = 5 },
+            Spec = created.Spec with { Replicas = 5 },
             Status = new StoreClusterStatus { Phase = "Bootstrapping" },
         };
-        var written = (await plane.Api.ReplaceStatusAsync(changed, Stop)).Value!;
+        var written = (await plane.Api.ReplaceStatusAsync(changed, Cancellation)).Value!;
         Assert.Equal(
-            (3, "Bootstrapping", made.Metadata.Generation),
+            (3, "Bootstrapping", created.Metadata.Generation),
             (written.Spec.Replicas, written.Status!.Phase, written.Metadata.Generation)
         );
-        var late = await plane.Api.ReplaceStatusAsync(
-            made with
+        var stale = await plane.Api.ReplaceStatusAsync(
+            created with
             {
                 Status = new StoreClusterStatus { Phase = "Stale" },
             },
-            Stop
+            Cancellation
         );
-        Assert.True(late.Error is { Conflict: true });
+        Assert.True(stale.Error is { Conflict: true });
     }
 
     [Fact]
     public async Task The_scale_subresource_writes_replicas_and_reads_the_selector()
     {
         plane.Require();
-        var made = await plane.CreateAsync("scaled", new StoreClusterSpec { Replicas = 3 });
+        var created = await plane.CreateAsync("scaled", new StoreClusterSpec { Replicas = 3 });
         await plane.Api.ReplaceStatusAsync(
-            made with
+            created with
             {
                 Status = new StoreClusterStatus { Replicas = 3, Selector = "storecluster.io/cluster=scaled" },
             },
-            Stop
+            Cancellation
         );
         await plane.PatchAsync("scaled", new { spec = new { replicas = 5 } }, "scale");
         Assert.Equal(5, (await plane.ReadAsync("scaled")).Spec.Replicas);
@@ -104,36 +104,36 @@ public sealed class KubernetesApiTests(ControlPlane plane)
                 plane.Namespace,
                 "storeclusters",
                 "scaled",
-                Stop
+                Cancellation
             );
         Assert.Equal("storecluster.io/cluster=scaled", scale.GetProperty("status").GetProperty("selector").GetString());
     }
 
     [Fact]
-    public async Task A_spec_that_the_schema_forbids_is_refused_with_its_field()
+    public async Task A_spec_that_violates_the_schema_is_rejected_with_the_field_name()
     {
         plane.Require();
-        var refused = await plane.Api.CreateAsync(
+        var rejected = await plane.Api.CreateAsync(
             new StoreCluster
             {
                 Metadata = new V1ObjectMeta { Name = "forbidden", NamespaceProperty = plane.Namespace },
                 Spec = new StoreClusterSpec { Replicas = -3 },
             },
-            Stop
+            Cancellation
         );
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, refused.Error!.Status);
-        Assert.Contains("spec.replicas", refused.Error.Message, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, rejected.Error!.Status);
+        Assert.Contains("spec.replicas", rejected.Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_reflector_follows_what_others_write_and_delete()
+    public async Task A_reflector_observes_objects_that_other_clients_create_and_delete()
     {
         plane.Require();
         var store = new ObjectCache<V1ConfigMap>(map => new ObjectKey(
             map.Metadata.NamespaceProperty,
             map.Metadata.Name
         ));
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var reflector = new Reflector<V1ConfigMap>(
             plane.Api,
             plane.Namespace,
@@ -149,10 +149,14 @@ public sealed class KubernetesApiTests(ControlPlane plane)
         await plane.Client.CoreV1.CreateNamespacedConfigMapAsync(
             new V1ConfigMap { Metadata = new V1ObjectMeta { Name = "followed" } },
             plane.Namespace,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         await Eventually.True(() => store.Get(key) is not null);
-        await plane.Client.CoreV1.DeleteNamespacedConfigMapAsync("followed", plane.Namespace, cancellationToken: Stop);
+        await plane.Client.CoreV1.DeleteNamespacedConfigMapAsync(
+            "followed",
+            plane.Namespace,
+            cancellationToken: Cancellation
+        );
         await Eventually.True(() => store.Get(key) is null);
         await stop.CancelAsync();
         await running;

@@ -5,14 +5,19 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Random walks with server-side apply on a real API server, while the operator writes the status.
-/// APPLY_WALKS sets the number of walks, and APPLY_WALK_SEED the seed of the first.</summary>
+/// <summary>
+/// Runs random sequences of server-side applies on a real API server while the operator writes the status. APPLY_WALKS
+/// sets the number of sequences, and APPLY_WALK_SEED sets the seed of the first one.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelper output)
 {
     const int Steps = 40;
 
-    /// <summary>Edits before the cluster is created, which can set the immutable fields.</summary>
+    /// <summary>
+    /// The number of edits that are made to the manifest before the cluster is created. These edits can set immutable
+    /// fields.
+    /// </summary>
     const int InitialEdits = 20;
 
     [Fact]
@@ -33,14 +38,18 @@ public sealed class KubernetesApplyWalkTests(ControlPlane plane, ITestOutputHelp
         var (current, applied) = (new JsonObject(), 0);
         for (var step = -InitialEdits; step < Steps; step++)
         {
-            var (what, spec) = edits.Next(current);
-            var refusal = CrdAdmission.Refusal(spec, applied == 0 ? null : current);
-            var error = await manifests.ApplyAsync(Manifest(spec), dryRun: step < 0 || refusal is not null);
-            output.WriteLine($"{step}: {what}{(error is null ? "" : $": {error}")}");
-            Assert.True(error is null || refusal is not null, $"a valid manifest is rejected: {error}");
-            // An update can empty an invalid object into null, which is valid.
-            Assert.True(error is not null || refusal is null || applied > 0, $"the filter disagrees: {refusal}");
-            if (refusal is not null)
+            var (description, spec) = edits.Next(current);
+            var rejection = CrdAdmission.Rejection(spec, applied == 0 ? null : current);
+            var error = await manifests.ApplyAsync(Manifest(spec), dryRun: step < 0 || rejection is not null);
+            output.WriteLine($"{step}: {description}{(error is null ? "" : $": {error}")}");
+            Assert.True(error is null || rejection is not null, $"a valid manifest was rejected: {error}");
+            // The API server may accept an update that CrdAdmission rejects. If an update removes all fields of an
+            // object, the object becomes null, which passes validation.
+            Assert.True(
+                error is not null || rejection is null || applied > 0,
+                $"the API server accepted a manifest that CrdAdmission rejects: {rejection}"
+            );
+            if (rejection is not null)
                 continue;
             current = spec;
             if (step < 0)

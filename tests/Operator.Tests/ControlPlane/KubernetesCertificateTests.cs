@@ -9,16 +9,18 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The operator's own process with cert-manager's Certificates on a real API server, where the test plays
-/// cert-manager: it signs when it is told to.</summary>
+/// <summary>
+/// Runs the operator process with cert-manager Certificates on a real API server. The test simulates cert-manager, so
+/// it controls when certificates are issued.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesCertificateTests(ControlPlane plane)
 {
     const string Name = "signed";
 
-    readonly ForeignAuthority authority = ForeignAuthority.Root(DateTime.UtcNow);
+    readonly ExternalCA ca = ExternalCA.Root(DateTime.UtcNow);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static StoreClusterSpec Spec
     {
@@ -48,29 +50,29 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task Certificates_are_asked_for_awaited_changed_and_deleted_with_their_StoreCluster()
+    public async Task Certificates_are_created_awaited_updated_and_deleted_with_their_StoreCluster()
     {
         plane.Require();
-        await plane.ForgetAsync("certificates.cert-manager.io");
+        await plane.DeleteLeftoverCrdAsync("certificates.cert-manager.io");
         await using var process = new OperatorProcess("one", plane.Namespace);
-        var made = await plane.CreateAsync(Name, Spec);
-        await SaysAsync("CertManagerMissing", "install cert-manager");
+        var created = await plane.CreateAsync(Name, Spec);
+        await WaitForConditionAsync("CertManagerMissing", "cert-manager");
 
-        await plane.DefineAsync(
+        await plane.InstallCrdAsync(
             await File.ReadAllTextAsync(
                 Repository.At("tests", "Operator.Tests", "ControlPlane", "certificates.yaml"),
-                Stop
+                Cancellation
             )
         );
-        await SaysAsync("CertificatePending", $"Certificate {SecretNames.Operator(Name)}; it has said nothing yet");
-        await ControlPlane.UntilAsync("the operator's and applications' are asked for", async () =>
+        await WaitForConditionAsync("CertificatePending", $"Certificate {SecretNames.Operator(Name)};");
+        await ControlPlane.UntilAsync("the operator and application Certificates exist", async () =>
             (await CertificatesAsync()).Count >= 2
         );
         var first = (await CertificatesAsync()).Single(certificate =>
             certificate.Metadata.Name == SecretNames.Operator(Name)
         );
         Assert.Equal(
-            ("corporate", "Issuer", "cert-manager.io", made.Metadata.Uid),
+            ("corporate", "Issuer", "cert-manager.io", created.Metadata.Uid),
             (
                 first.Spec.IssuerRef.Name,
                 first.Spec.IssuerRef.Kind,
@@ -78,64 +80,74 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
                 first.Metadata.OwnerReferences.Single().Uid
             )
         );
-        await TellAsync(first, "False", "IssuerNotFound", "there is no Issuer corporate");
-        await SaysAsync("CertificatePending", "it says IssuerNotFound: there is no Issuer corporate");
+        await SetReadyConditionAsync(first, "False", "IssuerNotFound", "Issuer corporate not found");
+        await WaitForConditionAsync("CertificatePending", "IssuerNotFound: Issuer corporate not found");
 
-        await ControlPlane.UntilAsync("all are signed, the member's too", async () =>
+        await ControlPlane.UntilAsync("all Certificates are issued, including the member's", async () =>
         {
             foreach (var certificate in await CertificatesAsync())
                 await SignAsync(certificate);
             return (await CertificatesAsync()).Count == 4 && Condition(await plane.ReadAsync(Name))?.Status == "True";
         });
-        await ControlPlane.UntilAsync("the member's pod is asked for", async () =>
+        await ControlPlane.UntilAsync("the member's StatefulSet exists", async () =>
             (await plane.VersionsAsync($"{Name}-1")).Any(version =>
                 version.StartsWith(nameof(V1StatefulSet), StringComparison.Ordinal)
             )
         );
 
-        await ChangesAndKeepsAsync();
+        await AssertSanUpdateAsync();
         Assert.Null(
-            await plane.Api.DeleteAsync<StoreCluster>(new ObjectKey(plane.Namespace, Name), made.Metadata.Uid, Stop)
+            await plane.Api.DeleteAsync<StoreCluster>(
+                new ObjectKey(plane.Namespace, Name),
+                created.Metadata.Uid,
+                Cancellation
+            )
         );
-        await ControlPlane.UntilAsync("they are collected", async () => (await CertificatesAsync()).Count == 0);
+        await ControlPlane.UntilAsync("the Certificates are garbage collected", async () =>
+            (await CertificatesAsync()).Count == 0
+        );
     }
 
-    /// <summary>Another name for members changes their Certificates, and only that: what somebody else wrote there
-    /// stays, and one that fits already keeps its version.</summary>
-    async Task ChangesAndKeepsAsync()
+    /// <summary>
+    /// Asserts that adding a SAN updates only the members' Certificates. Fields that a user has set are preserved, and
+    /// a Certificate that is already up to date keeps its resource version.
+    /// </summary>
+    async Task AssertSanUpdateAsync()
     {
         var before = await CertificatesAsync();
         var member = before.Single(certificate =>
             certificate.Metadata.Name == SecretNames.Member(new MemberName(Name, 1), TlsSide.Client)
         );
         await plane.Client.CustomObjects.PatchNamespacedCustomObjectAsync(
-            Patch(new { metadata = new { annotations = new { theirs = "kept" } } }),
+            Patch(new { metadata = new { annotations = new { user = "kept" } } }),
             "cert-manager.io",
             "v1",
             plane.Namespace,
             "certificates",
             member.Metadata.Name,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         await plane.PatchAsync(Name, new { spec = new { tls = new { extraSANs = new[] { "store.example" } } } });
-        await ControlPlane.UntilAsync("the member's has the name", async () =>
+        await ControlPlane.UntilAsync("the member's Certificate contains the new SAN", async () =>
             (await CertificatesAsync()).Any(certificate =>
                 certificate.Metadata.Name == member.Metadata.Name
                 && certificate.Spec.DnsNames!.Contains("store.example")
-                && certificate.Metadata.Annotations["theirs"] == "kept"
+                && certificate.Metadata.Annotations["user"] == "kept"
                 && certificate.Metadata.Generation == member.Metadata.Generation + 1
             )
         );
-        string Operators(IEnumerable<ManagedCertificate> all) =>
+        string OperatorCertificateVersion(IEnumerable<ManagedCertificate> all) =>
             all.Single(certificate => certificate.Metadata.Name == SecretNames.Operator(Name)).Metadata.ResourceVersion;
-        Assert.Equal(Operators(before), Operators(await CertificatesAsync()));
+        Assert.Equal(OperatorCertificateVersion(before), OperatorCertificateVersion(await CertificatesAsync()));
     }
 
     async Task<IReadOnlyList<ManagedCertificate>> CertificatesAsync() =>
-        (await plane.Api.ListAsync<ManagedCertificate>(plane.Namespace, null, null, Stop)).Value?.Items ?? [];
+        (await plane.Api.ListAsync<ManagedCertificate>(plane.Namespace, null, null, Cancellation)).Value?.Items ?? [];
 
-    /// <summary>As cert-manager does: the Secret first, and then the word that it is there. What has been signed is
-    /// left alone.</summary>
+    /// <summary>
+    /// Issues a certificate as cert-manager does, by writing the Secret and then the Ready condition. Certificates that
+    /// are already issued are skipped.
+    /// </summary>
     async Task SignAsync(ManagedCertificate certificate)
     {
         if (
@@ -144,7 +156,7 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             ) == true
         )
             return;
-        var secret = authority.Secret(
+        var secret = ca.Secret(
             certificate.Spec.SecretName,
             DateTime.UtcNow,
             [.. certificate.Spec.DnsNames ?? [], .. certificate.Spec.IpAddresses ?? []]
@@ -155,11 +167,11 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
         {
             [ManagedCertificates.NameAnnotation] = certificate.Metadata.Name,
         };
-        Assert.Null((await plane.Api.CreateAsync(secret, Stop)).Error);
-        await TellAsync(certificate, "True", "Ready", "it is up to date");
+        Assert.Null((await plane.Api.CreateAsync(secret, Cancellation)).Error);
+        await SetReadyConditionAsync(certificate, "True", "Ready", "Certificate is up to date");
     }
 
-    async Task TellAsync(ManagedCertificate certificate, string status, string reason, string message)
+    async Task SetReadyConditionAsync(ManagedCertificate certificate, string status, string reason, string message)
     {
         var condition = new
         {
@@ -177,15 +189,17 @@ public sealed class KubernetesCertificateTests(ControlPlane plane)
             plane.Namespace,
             "certificates",
             certificate.Metadata.Name,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
     }
 
-    Task SaysAsync(string reason, string words) =>
-        ControlPlane.UntilAsync($"{reason}: {words}", async () =>
-            Condition(await plane.ReadAsync(Name)) is { Status: "False" } condition
-            && condition.Reason == reason
-            && condition.Message.Contains(words, StringComparison.Ordinal)
+    Task WaitForConditionAsync(string reason, string expectedText) =>
+        ControlPlane.UntilAsync(
+            $"CertificatesReady has reason {reason} and its message contains \"{expectedText}\"",
+            async () =>
+                Condition(await plane.ReadAsync(Name)) is { Status: "False" } condition
+                && condition.Reason == reason
+                && condition.Message.Contains(expectedText, StringComparison.Ordinal)
         );
 
     static V1Condition? Condition(StoreCluster cluster) =>

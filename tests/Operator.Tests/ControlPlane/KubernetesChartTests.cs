@@ -5,13 +5,15 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Helm and a real API server.</summary>
+/// <summary>Tests the chart with Helm on a real API server.</summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesChartTests(ControlPlane plane)
 {
-    /// <summary>Helm by itself refuses: "cannot be imported into the current release".</summary>
+    /// <summary>
+    /// If the chart rendered the existing CRDs, Helm would fail with "cannot be imported into the current release".
+    /// </summary>
     [Fact]
-    public async Task The_chart_is_installed_anew_under_another_release_name()
+    public async Task The_chart_can_be_reinstalled_under_another_release_name()
     {
         plane.Require();
         var chart = Repository.At("charts", "store-operator");
@@ -22,13 +24,13 @@ public sealed class KubernetesChartTests(ControlPlane plane)
             "--set",
             $"watchNamespaces={{{plane.Namespace}}},image.tag=nowhere,replicaCount=1",
         ];
-        var (code, said) = await Helm.RunAsync(["install", "another-name", chart, .. values]);
-        Assert.True(code == 0, said);
-        Assert.Contains("The CRDs are of another release", said, StringComparison.Ordinal);
-        (code, said) = await Helm.RunAsync(["upgrade", "another-name", chart, .. values]);
-        Assert.True(code == 0, said);
-        (code, said) = await Helm.RunAsync(["uninstall", "another-name", "--namespace", plane.Namespace]);
-        Assert.True(code == 0, said);
+        var (code, output) = await Helm.RunAsync(["install", "another-name", chart, .. values]);
+        Assert.True(code == 0, output);
+        Assert.Contains("another release", output, StringComparison.Ordinal);
+        (code, output) = await Helm.RunAsync(["upgrade", "another-name", chart, .. values]);
+        Assert.True(code == 0, output);
+        (code, output) = await Helm.RunAsync(["uninstall", "another-name", "--namespace", plane.Namespace]);
+        Assert.True(code == 0, output);
         Assert.Null(
             (
                 await plane.Api.ListAsync<StoreCluster>(
@@ -42,7 +44,7 @@ public sealed class KubernetesChartTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task A_StoreCluster_that_nobody_has_looked_at_has_a_status_that_says_so()
+    public async Task A_StoreCluster_that_was_never_reconciled_has_a_negative_observedGeneration()
     {
         plane.Require();
         await plane.CreateAsync("unseen", new StoreClusterSpec());

@@ -14,25 +14,30 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The operator's process reverts manual edits on a real API server. No pod runs, so the tests write the
-/// status of a bootstrapped cluster themselves.</summary>
+/// <summary>
+/// Verifies that the operator process reverts manual edits on a real API server. No pods run, so the tests write the
+/// status of a bootstrapped cluster themselves.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutputHelper output)
 {
     const string Unschedulable = """ "podTemplate": {"spec": {"nodeSelector": {"kubernetes.io/hostname": "none"}}} """;
 
-    /// <summary>Fields of which the API server accepted no change.</summary>
+    /// <summary>The fields that could not be edited, because the API server rejected or ignored every change.</summary>
     readonly List<string> unchanged = [];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Every_mutable_field_of_every_child_object_comes_back()
+    public async Task Edits_to_every_mutable_field_of_every_child_object_are_reverted()
     {
         plane.Require();
         foreach (var file in new[] { "certificates.yaml", "podmonitors.yaml" })
-            await plane.DefineAsync(
-                await File.ReadAllTextAsync(Repository.At("tests", "Operator.Tests", "ControlPlane", file), Stop)
+            await plane.InstallCrdAsync(
+                await File.ReadAllTextAsync(
+                    Repository.At("tests", "Operator.Tests", "ControlPlane", file),
+                    Cancellation
+                )
             );
         await using (new OperatorProcess("one", plane.Namespace))
         {
@@ -64,25 +69,30 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             await AddFieldsAsync();
         }
 
-        var events = await plane.Client.EventsV1.ListNamespacedEventAsync(plane.Namespace, cancellationToken: Stop);
+        var events = await plane.Client.EventsV1.ListNamespacedEventAsync(
+            plane.Namespace,
+            cancellationToken: Cancellation
+        );
         Assert.Contains(events.Items, item =>
-            item is { Reason: "DriftCorrected", Note: "Service edited: restored spec.selector.extra" }
+            item is { Reason: "DriftCorrected", Note: { } note }
+            && note.StartsWith("Service edited:", StringComparison.Ordinal)
+            && note.EndsWith(" spec.selector.extra", StringComparison.Ordinal)
         );
         await DeleteAsync("issued");
         await DeleteAsync("edited");
         var untested = unchanged.FindAll(field => !Immutable().IsMatch(field));
-        Assert.True(untested is [], $"no edit was accepted of: {string.Join(' ', untested)}");
+        Assert.True(untested is [], $"the API server accepted no edit of these fields: {string.Join(' ', untested)}");
     }
 
     [Fact]
-    public async Task A_pod_from_an_edited_template_is_replaced_and_so_is_one_whose_StatefulSet_is_restarted()
+    public async Task A_pod_is_replaced_if_its_template_was_edited_or_its_StatefulSet_is_restarted()
     {
         plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         await CreateAsync("rolled", """ "paused": false """);
         var first = await UntilAsync<V1Pod>("rolled-1-0");
         await PatchAsync<StoreCluster>("rolled", """{"spec": {"paused": true}}""");
-        await ControlPlane.UntilAsync("it is paused", async () =>
+        await ControlPlane.UntilAsync("the cluster is paused", async () =>
             (await plane.ReadAsync("rolled")).Status?.Phase == "Paused"
         );
         await PatchAsync<V1StatefulSet>(
@@ -90,7 +100,11 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             """[{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "other"}]"""
         );
         await UntilAsync<V1StatefulSet>("rolled-1", set => set.Status.ObservedGeneration == set.Metadata.Generation);
-        await plane.Client.CoreV1.DeleteNamespacedPodAsync(first.Name(), plane.Namespace, cancellationToken: Stop);
+        await plane.Client.CoreV1.DeleteNamespacedPodAsync(
+            first.Name(),
+            plane.Namespace,
+            cancellationToken: Cancellation
+        );
         await UntilAsync<V1Pod>(first.Name(), pod => pod.Spec.Containers[0].Image == "other");
 
         await PatchAsync<StoreCluster>("rolled", """{"spec": {"paused": false}}""");
@@ -109,44 +123,51 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         static string Add(string path, string value) =>
             $$"""[{"op": "add", "path": "/spec/{{path}}", "value": {{value}}}]""";
         var service = Edits<V1Service>("edited", "edited");
-        await service.MakeAsync(Add("selector/extra", "\"x\""));
-        await service.MakeAsync(Add("externalIPs", """["203.0.113.9"]"""));
-        await service.MakeAsync(Add("ports/-", """{"name": "peer", "port": 2380}"""));
-        await service.MakeAsync("""{"spec": {"type": "ExternalName", "externalName": "example.com"}}""");
+        await service.ApplyAsync(Add("selector/extra", "\"x\""));
+        await service.ApplyAsync(Add("externalIPs", """["203.0.113.9"]"""));
+        await service.ApplyAsync(Add("ports/-", """{"name": "peer", "port": 2380}"""));
+        await service.ApplyAsync("""{"spec": {"type": "ExternalName", "externalName": "example.com"}}""");
         var policy = Edits<V1NetworkPolicy>("edited", "edited");
-        await policy.MakeAsync(Add("ingress/-", "{}"));
-        await policy.MakeAsync(Add("ingress/0/from/-", """{"namespaceSelector": {}}"""));
-        await policy.MakeAsync(Add("podSelector/matchExpressions", """[{"key": "x", "operator": "Exists"}]"""));
+        await policy.ApplyAsync(Add("ingress/-", "{}"));
+        await policy.ApplyAsync(Add("ingress/0/from/-", """{"namespaceSelector": {}}"""));
+        await policy.ApplyAsync(Add("podSelector/matchExpressions", """[{"key": "x", "operator": "Exists"}]"""));
         await Edits<V1PodDisruptionBudget>("edited", "edited")
-            .MakeAsync("""{"spec": {"minAvailable": null, "maxUnavailable": 3}}""");
-        await Edits<PodMonitor>("edited", "edited").MakeAsync(Add("namespaceSelector", """{"any": true}"""));
-        await Edits<ManagedCertificate>("issued", SecretNames.Applications("issued")).MakeAsync(Add("isCA", "true"));
+            .ApplyAsync("""{"spec": {"minAvailable": null, "maxUnavailable": 3}}""");
+        await Edits<PodMonitor>("edited", "edited").ApplyAsync(Add("namespaceSelector", """{"any": true}"""));
+        await Edits<ManagedCertificate>("issued", SecretNames.Applications("issued")).ApplyAsync(Add("isCA", "true"));
         var set = Edits<V1StatefulSet>("edited", "edited-1");
-        await set.MakeAsync(Add("template/spec/containers/0/args/-", "\"--force-new-cluster\""));
-        await set.MakeAsync(Add("template/spec/containers/-", """{"name": "extra", "image": "extra"}"""));
-        await set.MakeAsync(Add("template/spec/hostPID", "true"));
-        await set.MakeAsync(Add("minReadySeconds", "5"));
+        await set.ApplyAsync(Add("template/spec/containers/0/args/-", "\"--force-new-cluster\""));
+        await set.ApplyAsync(Add("template/spec/containers/-", """{"name": "extra", "image": "extra"}"""));
+        await set.ApplyAsync(Add("template/spec/hostPID", "true"));
+        await set.ApplyAsync(Add("minReadySeconds", "5"));
     }
 
-    /// <returns>How many edits were reverted.</returns>
+    /// <summary>
+    /// Edits every field of the cluster's objects of one kind, and returns the number of edits that were reverted.
+    /// </summary>
     async Task<int> EditAllAsync<T>(string cluster)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var selector = $"{Labels.ManagedByOperator},{Labels.Cluster}={cluster}";
         var reverted = 0;
-        foreach (var item in (await plane.Api.ListAsync<T>(plane.Namespace, selector, null, Stop)).Value!.Items)
+        foreach (var item in (await plane.Api.ListAsync<T>(plane.Namespace, selector, null, Cancellation)).Value!.Items)
         {
             var edits = Edits<T>(cluster, item.Name());
-            var took = Stopwatch.StartNew();
-            unchanged.AddRange((await edits.OfEveryFieldAsync()).Select(field => item.Name() + field));
-            output.WriteLine($"{typeof(T).Name} {item.Name()}: {edits.Reverted} edits reverted in {took.Elapsed}");
-            reverted += edits.Reverted;
+            var stopwatch = Stopwatch.StartNew();
+            unchanged.AddRange((await edits.EditEveryFieldAsync()).Select(field => item.Name() + field));
+            output.WriteLine(
+                $"{typeof(T).Name} {item.Name()}: {edits.RevertedCount} edits reverted in {stopwatch.Elapsed}"
+            );
+            reverted += edits.RevertedCount;
         }
 
         return reverted;
     }
 
-    /// <summary>Some kinds are not watched. Touching the StoreCluster saves the wait for its next reconcile.</summary>
+    /// <summary>
+    /// Returns an editor for one object. If the operator does not watch the object's kind, the editor also updates the
+    /// StoreCluster to trigger a reconcile.
+    /// </summary>
     ManualEdits Edits<T>(string cluster, string name) =>
         new(plane, ResourceKind.Of<T>().Path(plane.Namespace, name), () =>
             typeof(T).Name is nameof(V1Secret) or nameof(PodMonitor) or nameof(ManagedCertificate)
@@ -157,9 +178,12 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
                 : Task.CompletedTask
         );
 
-    /// <summary>Every write to a child object, and every dry run, is a step.</summary>
+    /// <summary>
+    /// Detects unnecessary work with the operator's step counter metric, which counts every write to a child object and
+    /// every dry run.
+    /// </summary>
     [Fact]
-    public async Task A_restarted_operator_takes_no_step_for_the_defaults_that_Kubernetes_has_added()
+    public async Task A_restarted_operator_does_not_treat_Kubernetes_defaults_as_drift()
     {
         plane.Require();
         await using (new OperatorProcess("one", plane.Namespace))
@@ -174,7 +198,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
         await using var process = new OperatorProcess("one", plane.Namespace);
         using var http = new HttpClient();
         var metrics = "";
-        await ControlPlane.UntilAsync("it has reconciled several times", async () =>
+        await ControlPlane.UntilAsync("the operator has reconciled several times", async () =>
         {
             await PatchAsync<StoreCluster>(
                 "rested",
@@ -182,7 +206,10 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             );
             try
             {
-                metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics"), Stop);
+                metrics = await http.GetStringAsync(
+                    new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics"),
+                    Cancellation
+                );
             }
             catch (HttpRequestException)
             {
@@ -208,26 +235,27 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
     {
         await UntilAsync<V1Pod>($"{cluster}-1-0");
         var status = (await plane.ReadAsync(cluster)).Status!;
-        var formed = new LatchFormed("cafe").Record(status, DateTime.UtcNow);
+        var bootstrapped = new RecordBootstrapped("cafe").Record(status, DateTime.UtcNow);
         var patch = new JsonObject
         {
             ["op"] = "replace",
             ["path"] = "/status",
-            ["value"] = JsonNode.Parse(KubernetesJson.Serialize(formed)),
+            ["value"] = JsonNode.Parse(KubernetesJson.Serialize(bootstrapped)),
         };
         await PatchAsync<StoreCluster>($"{cluster}/status", $"[{patch}]");
         await UntilAsync<V1PodDisruptionBudget>(cluster);
     }
 
-    async Task<T> UntilAsync<T>(string name, Func<T, bool>? holds = null)
+    async Task<T> UntilAsync<T>(string name, Func<T, bool>? condition = null)
         where T : class
     {
         T? item = null;
         await ControlPlane.UntilAsync(
-            $"{typeof(T).Name} {name} is as expected",
+            $"{typeof(T).Name} {name} is in the expected state",
             async () =>
-                (item = (await plane.Api.GetAsync<T>(new ObjectKey(plane.Namespace, name), Stop)).Value) is not null
-                && holds?.Invoke(item) != false,
+                (item = (await plane.Api.GetAsync<T>(new ObjectKey(plane.Namespace, name), Cancellation)).Value)
+                    is not null
+                && condition?.Invoke(item) != false,
             seconds: 60
         );
         return item!;
@@ -244,7 +272,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             await plane.Api.DeleteAsync<StoreCluster>(
                 new ObjectKey(plane.Namespace, name),
                 (await plane.ReadAsync(name)).Uid(),
-                Stop
+                Cancellation
             )
         );
 
@@ -253,7 +281,7 @@ public sealed partial class KubernetesDriftTests(ControlPlane plane, ITestOutput
             await ManualEdits.SendAsync(plane, ResourceKind.Of<T>().Path(plane.Namespace, name), JsonNode.Parse(patch))
         );
 
-    /// <summary>Fields that Kubernetes does not let anyone change on their own.</summary>
+    /// <summary>Matches the fields that Kubernetes does not allow to be changed individually.</summary>
     [GeneratedRegex(
         "-peers/spec/type$|-1/spec/(selector/matchLabels|volumeClaimTemplates|serviceName|podManagementPolicy)"
             + "|/template/metadata/labels/storecluster.io~1member$|/(restartPolicy|successThreshold|apiVersion)$"

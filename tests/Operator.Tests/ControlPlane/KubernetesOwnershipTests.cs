@@ -7,28 +7,30 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The user owns the spec and the operator owns the status, with the real operator process on a real API
-/// server.</summary>
+/// <summary>
+/// Verifies that the user owns the spec and the operator owns the status, using the operator process and a real API
+/// server.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesOwnershipTests(ControlPlane plane)
 {
-    const string Installed = """
+    const string InstalledSpec = """
         network: {clients: Namespace, clientNamespaces: [{name: alpha}, {name: beta}]}
         resources: {requests: {cpu: 1, memory: 1Gi}}
         inheritedMetadata: {labels: {team: payments, tier: gold}}
         podTemplate: {spec: {containers: [{name: sidecar, image: localhost/sidecar}]}}
         """;
 
-    const string Upgraded = """
+    const string UpgradedSpec = """
         network: {clients: Namespace, clientNamespaces: [{name: alpha}]}
         resources: {}
         inheritedMetadata: {labels: {team: payments}}
         """;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_a_Helm_upgrade_removes_leaves_the_spec_and_the_NetworkPolicy_and_a_rollback_restores_it()
+    public async Task Fields_that_a_Helm_upgrade_removes_leave_the_spec_and_NetworkPolicy_until_a_rollback()
     {
         plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
@@ -36,12 +38,12 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
         var chart = Directory.CreateTempSubdirectory("chart-");
         try
         {
-            await HelmAsync("install", "orders", WriteChart(chart, Installed), "--server-side=true");
-            await ExpectAsync(Installed, "alpha", "beta");
-            await HelmAsync("upgrade", "orders", WriteChart(chart, Upgraded));
-            await ExpectAsync(Upgraded, "alpha");
+            await HelmAsync("install", "orders", WriteChart(chart, InstalledSpec), "--server-side=true");
+            await ExpectAsync(InstalledSpec, "alpha", "beta");
+            await HelmAsync("upgrade", "orders", WriteChart(chart, UpgradedSpec));
+            await ExpectAsync(UpgradedSpec, "alpha");
             await HelmAsync("rollback", "orders", "1");
-            await ExpectAsync(Installed, "alpha", "beta");
+            await ExpectAsync(InstalledSpec, "alpha", "beta");
             await HelmAsync("uninstall", "orders");
         }
         finally
@@ -70,7 +72,7 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task The_operator_owns_only_status_fields_of_every_kind_and_removes_those_it_does_not_report()
+    public async Task The_operator_owns_only_status_fields_and_removes_status_fields_that_it_does_not_report()
     {
         plane.Require();
         var @namespace = await plane.CreateNamespaceAsync();
@@ -78,7 +80,7 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
         JsonObject Of(string kind, string spec) => Manifests.Of(kind, "orders", Yaml.Read<JsonObject>(spec));
         JsonObject[] objects =
         [
-            Cluster(Installed),
+            Cluster(InstalledSpec),
             Of(nameof(StoreBackup), "clusterRef: {name: orders}"),
             Of(nameof(StoreBackupSchedule), "{clusterRef: {name: orders}, schedule: '@yearly'}"),
             Of(nameof(StoreRestore), "clusterRef: {name: orders}"),
@@ -98,7 +100,7 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task An_object_whose_presence_has_a_meaning_stays_when_its_last_field_is_removed()
+    public async Task An_object_that_enables_a_feature_remains_when_its_last_field_is_removed()
     {
         plane.Require();
         var manifests = new Manifests(plane, await plane.CreateNamespaceAsync());
@@ -118,10 +120,12 @@ public sealed class KubernetesOwnershipTests(ControlPlane plane)
         return chart.FullName;
     }
 
-    /// <summary>Which of the two client namespaces the cluster's NetworkPolicy names.</summary>
+    /// <summary>
+    /// Returns which of the two client namespaces, <c>alpha</c> and <c>beta</c>, the cluster's NetworkPolicy allows.
+    /// </summary>
     async Task<IEnumerable<string>> ClientsAsync(string @namespace)
     {
-        var policy = await plane.Api.GetAsync<V1NetworkPolicy>(new ObjectKey(@namespace, "orders"), Stop);
+        var policy = await plane.Api.GetAsync<V1NetworkPolicy>(new ObjectKey(@namespace, "orders"), Cancellation);
         return (policy.Value?.Spec.Ingress ?? [])
             .SelectMany(rule => rule.FromProperty ?? [])
             .Select(peer => peer.NamespaceSelector)

@@ -9,17 +9,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The chart's admission policies and Pod Security Admission on a real API server.</summary>
+/// <summary>Tests the chart's admission policies and Pod Security Admission on a real API server.</summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesPolicyTests(ControlPlane plane)
 {
     const string ForOperator = "admissionPolicies.operator.enabled=true";
-    const string Own = "labels: {storecluster.io/cluster: a}";
+    const string ClusterLabel = "labels: {storecluster.io/cluster: a}";
     const string Backups = "backup: {target: {volume: {claimName: a}}, unencrypted: true}";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Pod templates that violate the restricted profile, one control each.</summary>
+    /// <summary>Pod templates that each violate one rule of the restricted Pod Security profile.</summary>
     static readonly string[] Unrestricted =
     [
         "hostNetwork: true",
@@ -41,7 +41,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     ];
 
     [Fact]
-    public async Task The_operators_token_writes_only_pods_that_Pod_Security_Admission_calls_restricted()
+    public async Task The_operator_token_can_create_only_pods_that_meet_the_restricted_Pod_Security_profile()
     {
         plane.Require();
         await using var policies = new InstalledPolicies(plane);
@@ -61,24 +61,24 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         await UntilRejectedAsync(plane.Api, PodOf(Member(policies, Template(Unrestricted[0]))));
         await AssertVerdictsAsync(plane.Api, PodOf, "violates PodSecurity");
 
-        async Task AssertVerdictsAsync<T>(KubeApi api, Func<V1StatefulSet, T> of, string words)
+        async Task AssertVerdictsAsync<T>(KubeApi api, Func<V1StatefulSet, T> of, string expectedText)
             where T : class, IKubernetesObject<V1ObjectMeta>
         {
             foreach (var spec in allowed)
                 await AssertAsync(api, of(Member(policies, spec)), rejected: null);
             foreach (var template in Unrestricted)
-                await AssertAsync(api, of(Member(policies, Template(template))), words);
+                await AssertAsync(api, of(Member(policies, Template(template))), expectedText);
         }
     }
 
     [Fact]
-    public async Task The_operators_token_gains_no_traffic_credentials_or_objects_of_others()
+    public async Task The_operator_token_cannot_take_over_the_traffic_credentials_or_objects_of_other_workloads()
     {
         plane.Require();
         await using var policies = new InstalledPolicies(plane);
         await policies.InstallAsync(ForOperator);
         var api = policies.AsOperator;
-        T Object<T>(string body, string metadata = Own) =>
+        T Object<T>(string body, string metadata = ClusterLabel) =>
             Yaml.Read<T>($"{{metadata: {{name: a, namespace: {policies.Namespace}, {metadata}}}, {body}}}");
         V1Service Service(string spec, string selector = "storecluster.io/cluster") =>
             Object<V1Service>($"spec: {{ports: [{{port: 1}}], selector: {{{selector}: a}}, {spec}}}");
@@ -106,19 +106,27 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
             "ServiceAccount credentials"
         );
         var set = Member(policies, "replicas: 1");
-        Assert.Contains("only as a dry run", $"{(await api.CreateAsync(PodOf(set), Stop)).Error}");
+        Assert.Contains("only as a dry run", $"{(await api.CreateAsync(PodOf(set), Cancellation)).Error}");
         set.Spec.VolumeClaimTemplates[0].Spec.VolumeName = "of-another-namespace";
         await AssertAsync(api, set, "existing PersistentVolume");
 
-        var foreign = (await plane.Api.CreateAsync(Object<V1Secret>("type: Opaque", "labels: {}"), Stop)).Value!;
+        var foreign = (
+            await plane.Api.CreateAsync(Object<V1Secret>("type: Opaque", "labels: {}"), Cancellation)
+        ).Value!;
         var key = new ObjectKey(policies.Namespace, "a");
-        var labels = new Fields { ["metadata"] = new Fields { ["labels"] = Labels.OfCluster("a") } };
-        Assert.Contains("storecluster.io label", $"{(await api.MergePatchAsync<V1Secret>(key, labels, Stop)).Error}");
-        Assert.Contains("storecluster.io label", $"{await api.DeleteAsync<V1Secret>(key, foreign.Uid(), Stop)}");
+        var labels = new Fields { ["metadata"] = new Fields { ["labels"] = Labels.ForCluster("a") } };
+        Assert.Contains(
+            "storecluster.io label",
+            $"{(await api.MergePatchAsync<V1Secret>(key, labels, Cancellation)).Error}"
+        );
+        Assert.Contains(
+            "storecluster.io label",
+            $"{await api.DeleteAsync<V1Secret>(key, foreign.Uid(), Cancellation)}"
+        );
     }
 
     [Fact]
-    public async Task A_platform_restricts_images_and_pod_templates()
+    public async Task A_platform_administrator_can_restrict_images_and_pod_templates()
     {
         plane.Require();
         await using var policies = new InstalledPolicies(plane);
@@ -145,11 +153,11 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
             await AssertAsync(plane.Api, Cluster(policies, spec), rejected);
 
         var key = new ObjectKey(policies.Namespace, "a");
-        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, "replicas: 3"), Stop)).Error);
+        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, "replicas: 3"), Cancellation)).Error);
         var change = new Fields { ["spec"] = new Fields { ["image"] = "other/store" } };
         Assert.Contains(
             "is not allowed",
-            $"{(await plane.Api.MergePatchAsync<StoreCluster>(key, change, Stop)).Error}"
+            $"{(await plane.Api.MergePatchAsync<StoreCluster>(key, change, Cancellation)).Error}"
         );
     }
 
@@ -166,22 +174,25 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         var key = new ObjectKey(policies.Namespace, "a");
         foreach (var _ in new[] { "created", "adopted after --cascade=orphan" })
         {
-            var uid = (await plane.Api.CreateAsync(wanted, Stop)).Value!.Uid();
+            var uid = (await plane.Api.CreateAsync(wanted, Cancellation)).Value!.Uid();
             await ControlPlane.UntilAsync(
-                "it has a pod and owns the revision that its status names",
+                "the cluster has a pod and owns the ControllerRevision in its status",
                 async () =>
                 {
                     var pods = await plane.Client.CoreV1.ListNamespacedPodAsync(
                         key.Namespace,
                         labelSelector: Labels.Member
                     );
-                    var name = (await plane.Api.GetAsync<StoreCluster>(key, Stop)).Value!.Status?.AcceptedRevision;
+                    var name = (await plane.Api.GetAsync<StoreCluster>(key, Cancellation))
+                        .Value!
+                        .Status
+                        ?.AcceptedRevision;
                     var revision = await plane.Api.GetAsync<V1ControllerRevision>(
                         key with
                         {
                             Name = name ?? "a",
                         },
-                        Stop
+                        Cancellation
                     );
                     return pods.Items.Count > 0 && revision.Value?.GetController()?.Uid == uid ? null : process.Log;
                 },
@@ -194,11 +205,11 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
                 "storeclusters",
                 key.Name,
                 propagationPolicy: "Orphan",
-                cancellationToken: Stop
+                cancellationToken: Cancellation
             );
             await ControlPlane.UntilAsync(
-                "it is deleted",
-                async () => (await plane.Api.GetAsync<StoreCluster>(key, Stop)).Value is null,
+                "the cluster is deleted",
+                async () => (await plane.Api.GetAsync<StoreCluster>(key, Cancellation)).Value is null,
                 seconds: 90
             );
         }
@@ -214,12 +225,12 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         await policies.InstallAsync("replicaCount=1");
         await policies.RestrictAsync();
         await using var process = Start(policies);
-        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, Template("hostPID: true")), Stop)).Error);
+        Assert.Null((await plane.Api.CreateAsync(Cluster(policies, Template("hostPID: true")), Cancellation)).Error);
         await ControlPlane.UntilAsync(
-            "Ready names the violation",
+            "the Ready condition reports the violation",
             async () =>
             {
-                var read = await plane.Api.GetAsync<StoreCluster>(new ObjectKey(policies.Namespace, "a"), Stop);
+                var read = await plane.Api.GetAsync<StoreCluster>(new ObjectKey(policies.Namespace, "a"), Cancellation);
                 var ready = Conditions.Find(read.Value!.Status?.Conditions, ConditionTypes.Ready);
                 return ready?.Message.Contains("hostPID=true", StringComparison.Ordinal) == true
                     ? null
@@ -244,12 +255,12 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     static V1StatefulSet Member(InstalledPolicies policies, string spec)
     {
         var member = new MemberName("a", 1);
-        var ticket = BootstrapMode.Form(member, policies.Namespace);
+        var bootstrapMode = BootstrapMode.Seed(member, policies.Namespace);
         var set = MemberStatefulSet.Build(
             Planner.Features,
             Cluster(policies, spec),
             member,
-            ticket,
+            bootstrapMode,
             "token",
             World.Image
         );
@@ -259,13 +270,13 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
 
     static V1Pod PodOf(V1StatefulSet set) => PodDryRun.Pod(set);
 
-    /// <summary>A new policy takes effect after a moment.</summary>
+    /// <summary>Waits until the object is rejected, because a new policy takes effect after a short delay.</summary>
     static Task UntilRejectedAsync<T>(KubeApi api, T item)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         ControlPlane.UntilAsync(
-            "the policy is in force",
+            "the policy is in effect",
             async () =>
-                $"{await api.DryRunAsync(item, Stop)}" is var error
+                $"{await api.DryRunAsync(item, Cancellation)}" is var error
                 && (error.Contains("denied request") || error.Contains("violates PodSecurity"))
                     ? null
                     : error,
@@ -275,7 +286,7 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
     static async Task AssertAsync<T>(KubeApi api, T item, string? rejected)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var error = await api.DryRunAsync(item, Stop);
+        var error = await api.DryRunAsync(item, Cancellation);
         Assert.True(
             rejected is null ? error is null : $"{error}".Contains(rejected, StringComparison.Ordinal),
             $"expected {rejected ?? "no error"}, got \"{error}\" for {KubernetesJson.Serialize(item)}"

@@ -9,14 +9,16 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The operator's own process on a real API server. Its members' pods are wanted on a node that does not
-/// exist, so all stands still soon.</summary>
+/// <summary>
+/// Runs the operator process on a real API server. The members' pods select a node that does not exist, so each cluster
+/// quickly reaches a steady state.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesProcessTests(ControlPlane plane)
 {
-    static readonly TimeSpan Rest = TimeSpan.FromSeconds(15);
+    static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(15);
 
-    static StoreClusterSpec Homeless =>
+    static StoreClusterSpec UnschedulableSpec =>
         new()
         {
             Replicas = 3,
@@ -30,25 +32,25 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         };
 
     [Fact]
-    public async Task It_makes_its_objects_writes_nothing_while_it_waits_and_leaves_nothing_behind()
+    public async Task The_operator_creates_child_objects_writes_nothing_while_waiting_and_cleans_up()
     {
         plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
-        var made = await plane.CreateAsync("orders", Homeless);
-        await ControlPlane.UntilAsync("the seed is waited for", async () =>
+        var created = await plane.CreateAsync("orders", UnschedulableSpec);
+        await ControlPlane.UntilAsync("the cluster is waiting for its first member", async () =>
             (await plane.ReadAsync("orders")).Status?.Blocked is [var only] && only.Reason == Reason.Bootstrapping
         );
-        await ControlPlane.UntilAsync("nothing changes any more", IsAtRestAsync);
+        await ControlPlane.UntilAsync("no object changes anymore", IsIdleAsync);
 
         Assert.Null((await plane.ReadAsync("orders")).Metadata.Finalizers);
         Assert.Null(
             await plane.Api.DeleteAsync<StoreCluster>(
                 new ObjectKey(plane.Namespace, "orders"),
-                made.Metadata.Uid,
+                created.Metadata.Uid,
                 TestContext.Current.CancellationToken
             )
         );
-        await ControlPlane.UntilAsync("everything that it owned is collected", async () =>
+        await ControlPlane.UntilAsync("all child objects are garbage collected", async () =>
             (await plane.VersionsAsync("orders")).All(version =>
                 version.StartsWith(nameof(V1PersistentVolumeClaim), StringComparison.Ordinal)
             )
@@ -56,15 +58,15 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task Whoever_asks_for_its_metrics_and_takes_none_keeps_nobody_else_from_them()
+    public async Task Clients_that_never_read_their_metrics_responses_do_not_block_other_scrapers()
     {
-        const int Greedy = 50;
+        const int SlowClientCount = 50;
         var stop = TestContext.Current.CancellationToken;
         plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
         var page = new Uri($"http://127.0.0.1:{process.MetricsPort}/metrics");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
-        await ControlPlane.UntilAsync("it has metrics", async () =>
+        await ControlPlane.UntilAsync("the operator serves metrics", async () =>
         {
             try
             {
@@ -76,16 +78,19 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
             }
         });
 
-        var asked = Encoding.ASCII.GetBytes(
+        var requests = Encoding.ASCII.GetBytes(
             string.Concat(Enumerable.Repeat("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n", 200))
         );
-        var greedy = Enumerable.Range(0, Greedy).Select(_ => new TcpClient { ReceiveBufferSize = 2048 }).ToList();
+        var slowClients = Enumerable
+            .Range(0, SlowClientCount)
+            .Select(_ => new TcpClient { ReceiveBufferSize = 2048 })
+            .ToList();
         try
         {
-            foreach (var client in greedy)
+            foreach (var client in slowClients)
             {
                 await client.ConnectAsync(IPAddress.Loopback, process.MetricsPort, stop);
-                await client.GetStream().WriteAsync(asked, stop);
+                await client.GetStream().WriteAsync(requests, stop);
             }
 
             for (var i = 0; i < 20; i++)
@@ -93,12 +98,12 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         }
         finally
         {
-            greedy.ForEach(client => client.Dispose());
+            slowClients.ForEach(client => client.Dispose());
         }
     }
 
     [Fact]
-    public async Task A_StoreBackup_says_what_it_waits_for()
+    public async Task A_pending_StoreBackup_reports_what_it_is_waiting_for()
     {
         plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
@@ -111,18 +116,18 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         Assert.Null((await plane.Api.CreateAsync(wanted, TestContext.Current.CancellationToken)).Error);
         async Task<StoreBackupStatus?> StatusAsync() =>
             (await plane.Api.GetAsync<StoreBackup>(key, TestContext.Current.CancellationToken)).Value?.Status;
-        await ControlPlane.UntilAsync("it waits", async () =>
-            await StatusAsync()
-                is { Phase: StoreBackupStatus.Pending, Message: "there is no StoreCluster none in this namespace" }
+        await ControlPlane.UntilAsync("the StoreBackup is pending", async () =>
+            await StatusAsync() is { Phase: StoreBackupStatus.Pending, Message: { } message }
+            && message.Contains("StoreCluster none does not exist", StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public async Task A_StoreBackupSchedule_makes_StoreBackups_that_go_with_it()
+    public async Task A_StoreBackupSchedule_creates_StoreBackups_that_are_deleted_with_it()
     {
         plane.Require();
         await using var process = new OperatorProcess("one", plane.Namespace);
-        await plane.CreateAsync("backed", Scenario.BackedUp(Homeless with { Paused = true }, "backups"));
+        await plane.CreateAsync("backed", Scenario.BackedUp(UnschedulableSpec with { Paused = true }, "backups"));
         var key = new ObjectKey(plane.Namespace, "minutely");
         var wanted = new StoreBackupSchedule
         {
@@ -139,7 +144,7 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         Assert.Null(created.Error);
         async Task<StoreBackupScheduleStatus?> StatusAsync() =>
             (await plane.Api.GetAsync<StoreBackupSchedule>(key, TestContext.Current.CancellationToken)).Value?.Status;
-        async Task<IReadOnlyList<StoreBackup>> MadeAsync() =>
+        async Task<IReadOnlyList<StoreBackup>> OwnedBackupsAsync() =>
             [
                 .. (
                     await plane.Api.ListAsync<StoreBackup>(
@@ -152,9 +157,9 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
                     backup.Metadata.OwnerReferences?.Any(owner => owner.Uid == created.Value!.Metadata.Uid) == true
                 ),
             ];
-        await ControlPlane.UntilAsync("the first one is made", async () =>
+        await ControlPlane.UntilAsync("the first StoreBackup is created", async () =>
             await StatusAsync() is { Active: [var active] }
-            && (await MadeAsync()).Select(backup => backup.Metadata.Name).SequenceEqual([active])
+            && (await OwnedBackupsAsync()).Select(backup => backup.Metadata.Name).SequenceEqual([active])
         );
         Assert.Null(
             await plane.Api.DeleteAsync<StoreBackupSchedule>(
@@ -163,18 +168,20 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
                 TestContext.Current.CancellationToken
             )
         );
-        await ControlPlane.UntilAsync("it is deleted with its schedule", async () => await MadeAsync() is []);
+        await ControlPlane.UntilAsync("the StoreBackup is deleted with its schedule", async () =>
+            await OwnedBackupsAsync() is []
+        );
     }
 
     [Fact]
-    public async Task One_leads_and_when_it_is_killed_the_other_goes_on()
+    public async Task The_standby_operator_takes_over_when_the_leader_is_killed()
     {
         plane.Require();
         await using var one = new OperatorProcess("one", plane.Namespace);
-        await ControlPlane.UntilAsync("one leads", async () => await HolderAsync() == "one");
+        await ControlPlane.UntilAsync("operator one is the leader", async () => await HolderAsync() == "one");
         await using var two = new OperatorProcess("two", plane.Namespace);
-        await plane.CreateAsync("handed", Homeless);
-        await ControlPlane.UntilAsync("one works", async () =>
+        await plane.CreateAsync("handed", UnschedulableSpec);
+        await ControlPlane.UntilAsync("operator one has reconciled the cluster", async () =>
             (await plane.ReadAsync("handed")).Status?.ClusterToken is not null
         );
         Assert.Equal("one", await HolderAsync());
@@ -182,20 +189,20 @@ public sealed class KubernetesProcessTests(ControlPlane plane)
         one.Kill();
         await plane.PatchAsync(
             "handed",
-            new { spec = new { services = new { client = new { annotations = new { asked = "of the second" } } } } }
+            new { spec = new { services = new { client = new { annotations = new { updated = "true" } } } } }
         );
-        await ControlPlane.UntilAsync("two leads", async () => await HolderAsync() == "two");
-        await ControlPlane.UntilAsync("two works", async () =>
+        await ControlPlane.UntilAsync("operator two is the leader", async () => await HolderAsync() == "two");
+        await ControlPlane.UntilAsync("operator two has reconciled the cluster", async () =>
             (await plane.Client.CoreV1.ListNamespacedServiceAsync(plane.Namespace)).Items.Any(service =>
-                service.Metadata.Name == "handed" && service.Metadata.Annotations?.ContainsKey("asked") == true
+                service.Metadata.Name == "handed" && service.Metadata.Annotations?.ContainsKey("updated") == true
             )
         );
     }
 
-    async Task<bool> IsAtRestAsync()
+    async Task<bool> IsIdleAsync()
     {
         var before = await plane.VersionsAsync("orders");
-        await Task.Delay(Rest, TestContext.Current.CancellationToken);
+        await Task.Delay(IdlePeriod, TestContext.Current.CancellationToken);
         return before.SequenceEqual(await plane.VersionsAsync("orders"));
     }
 

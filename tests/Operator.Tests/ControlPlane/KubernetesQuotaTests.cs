@@ -8,11 +8,13 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The default resources against a real API server's ResourceQuota and LimitRange admission.</summary>
+/// <summary>
+/// Tests the default resource requests and limits against ResourceQuota and LimitRange admission on a real API server.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesQuotaTests(ControlPlane plane)
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("plain")]
@@ -25,17 +27,21 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
         var space = $"{plane.Namespace}-{sample}";
         await plane.Client.CoreV1.CreateNamespaceAsync(
             new() { Metadata = new() { Name = space } },
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         try
         {
             await RestrictAsync(space);
             foreach (var number in new[] { 1, 2, 3 })
-                await plane.Client.CoreV1.CreateNamespacedPodAsync(Pod(sample, number), space, cancellationToken: Stop);
+                await plane.Client.CoreV1.CreateNamespacedPodAsync(
+                    Pod(sample, number),
+                    space,
+                    cancellationToken: Cancellation
+                );
         }
         finally
         {
-            await plane.Client.CoreV1.DeleteNamespaceAsync(space, cancellationToken: Stop);
+            await plane.Client.CoreV1.DeleteNamespaceAsync(space, cancellationToken: Cancellation);
         }
     }
 
@@ -54,10 +60,10 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
             },
         };
         var member = new MemberName(cluster.Metadata.Name, number);
-        // The first member's pod, which has the init containers.
-        var ticket = new BootstrapMode(BootstrapKind.Form, "");
+        // Use the bootstrap mode of the first member, whose pod has the init containers.
+        var bootstrapMode = new BootstrapMode(BootstrapKind.Seed, "");
         var pod = MemberStatefulSet
-            .Build(Planner.Features, cluster, member, ticket, "token", "localhost/store:dev")
+            .Build(Planner.Features, cluster, member, bootstrapMode, "token", "localhost/store:dev")
             .Spec.Template.Spec;
         pod.Volumes.Add(
             new()
@@ -85,13 +91,14 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
                 """
             ),
             space,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         await ControlPlane.UntilAsync("the quota and the ServiceAccount are in effect", async () =>
             (await core.ReadNamespacedResourceQuotaAsync("ordinary", space)).Status?.Used is not null
             && (await core.ListNamespacedServiceAccountAsync(space)).Items.Count > 0
         );
-        // Only a maximum for memory: it sets no default CPU limit that could satisfy the quota in our place.
+        // Limit only memory. With a CPU maximum, the LimitRange would add a default CPU limit, and the pod could
+        // satisfy the quota even if the operator set no CPU limit.
         await core.CreateNamespacedLimitRangeAsync(
             KubernetesYaml.Deserialize<V1LimitRange>(
                 """
@@ -101,7 +108,7 @@ public sealed class KubernetesQuotaTests(ControlPlane plane)
                 """
             ),
             space,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
     }
 }

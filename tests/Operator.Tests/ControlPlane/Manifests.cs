@@ -11,7 +11,7 @@ sealed class Manifests(ControlPlane plane, string @namespace)
     /// <summary>The field manager of <see cref="ApplyAsync"/>.</summary>
     public const string User = "user";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static JsonObject Of(string kind, string name, JsonNode spec) =>
         new()
@@ -22,8 +22,11 @@ sealed class Manifests(ControlPlane plane, string @namespace)
             ["spec"] = spec.DeepClone(),
         };
 
-    /// <summary>Server-side apply without force, so that a conflict with the operator fails the test.</summary>
-    /// <returns>Null if the manifest is accepted; otherwise the validation error.</returns>
+    /// <summary>
+    /// Applies the manifest with server-side apply. Conflicts are not forced, so a conflict with the operator fails the
+    /// test.
+    /// </summary>
+    /// <returns><c>null</c> if the manifest is accepted, and otherwise the validation error.</returns>
     public async Task<string?> ApplyAsync(JsonObject manifest, bool dryRun = false)
     {
         var query = $"?fieldManager={User}&fieldValidation=Strict{(dryRun ? "&dryRun=All" : "")}";
@@ -45,7 +48,9 @@ sealed class Manifests(ControlPlane plane, string @namespace)
         Succeeded(await SendAsync(HttpMethod.Patch, manifest, "/status?fieldManager=other", patch, "merge-patch+json"));
     }
 
-    /// <summary>The stored object, once the operator has written a status for its current generation.</summary>
+    /// <summary>
+    /// Waits until the operator has written a status for the current generation, and returns the stored object.
+    /// </summary>
     public async Task<JsonObject> ReconciledAsync(JsonObject manifest, OperatorProcess process)
     {
         JsonObject stored = [];
@@ -60,14 +65,14 @@ sealed class Manifests(ControlPlane plane, string @namespace)
     /// <summary>Asserts that the stored spec of a StoreCluster is the manifest plus defaults.</summary>
     public static void AssertStoredSpec(JsonObject manifest, JsonObject stored)
     {
-        var (expected, actual) = (CrdAdmission.Filled(manifest["spec"]!.AsObject()), stored["spec"]!);
+        var (expected, actual) = (CrdAdmission.WithDefaults(manifest["spec"]!.AsObject()), stored["spec"]!);
         Assert.True(
             JsonNode.DeepEquals(WithoutEmpty(expected), WithoutEmpty(actual)),
             $"expected {expected.ToJsonString()}\nstored {actual.ToJsonString()}"
         );
     }
 
-    /// <summary>Asserts that every field manager except the user owns nothing but status fields.</summary>
+    /// <summary>Asserts that field managers other than the user own only status fields.</summary>
     public static void AssertOnlyUserOwnsSpec(JsonObject stored, string user = User)
     {
         var others = stored["metadata"]!["managedFields"]!.AsArray().Where(entry => (string?)entry!["manager"] != user);
@@ -79,7 +84,7 @@ sealed class Manifests(ControlPlane plane, string @namespace)
         });
     }
 
-    /// <summary>Server-side apply stores an object or list that it has emptied as null, or omits it.</summary>
+    /// <summary>Removes empty objects and lists, because server-side apply stores them as null or omits them.</summary>
     static JsonNode? WithoutEmpty(JsonNode? node) =>
         node switch
         {
@@ -94,7 +99,10 @@ sealed class Manifests(ControlPlane plane, string @namespace)
             _ => node?.DeepClone(),
         };
 
-    /// <summary>A violation of the list types in the schema is reported as an internal error.</summary>
+    /// <summary>
+    /// Returns whether the response is a validation error. If a manifest violates a list type in the schema, the API
+    /// server reports an internal error, which also counts as a validation error here.
+    /// </summary>
     static bool IsInvalid(HttpStatusCode code, JsonObject response) =>
         code == HttpStatusCode.UnprocessableEntity
         || ((string)response["message"]!).StartsWith("failed to create typed patch object", StringComparison.Ordinal);
@@ -124,8 +132,11 @@ sealed class Manifests(ControlPlane plane, string @namespace)
         if (body is not null)
             request.Content = new StringContent(body.ToJsonString(), null, $"application/{type}");
         if (plane.Client.Credentials is { } credentials)
-            await credentials.ProcessHttpRequestAsync(request, Stop);
-        using var response = await plane.Client.HttpClient.SendAsync(request, Stop);
-        return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync(Stop))!.AsObject());
+            await credentials.ProcessHttpRequestAsync(request, Cancellation);
+        using var response = await plane.Client.HttpClient.SendAsync(request, Cancellation);
+        return (
+            response.StatusCode,
+            JsonNode.Parse(await response.Content.ReadAsStringAsync(Cancellation))!.AsObject()
+        );
     }
 }

@@ -11,8 +11,8 @@ namespace Operator.Tests;
 /// <param name="edited">Called after each accepted edit.</param>
 sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
 {
-    /// <summary>Other valid values for fields that do not take arbitrary text.</summary>
-    static readonly string[] Alternatives =
+    /// <summary>Alternative valid values for fields that do not accept arbitrary text.</summary>
+    static readonly string[] AlternativeValues =
     [
         .. "UDP Always Never File HTTPS RollingUpdate Unconfined AlwaysAllow Egress NodePort ClientIP Local".Split(' '),
         .. "Default DoNotSchedule Delete 1Mi 1m 64Gi metadata.uid".Split(' '),
@@ -20,21 +20,33 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         "server auth",
     ];
 
-    /// <summary>Assigned by Kubernetes, not set by the operator.</summary>
-    static readonly string[] Assigned = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "nodePort"];
+    /// <summary>The fields that Kubernetes assigns and the operator does not set.</summary>
+    static readonly string[] ServerAssignedFields =
+    [
+        "clusterIP",
+        "clusterIPs",
+        "ipFamilies",
+        "ipFamilyPolicy",
+        "nodePort",
+    ];
 
     JsonObject? original;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Pods and PVCs get their spec from a template, and the operator sets only their labels.</summary>
+    /// <summary>
+    /// Whether the object is a pod or PVC. The spec of such an object comes from a template, and the operator sets only
+    /// its labels.
+    /// </summary>
     bool IsTemplated => path.Split('/')[^2] is "pods" or "persistentvolumeclaims";
 
-    public int Reverted { get; private set; }
+    public int RevertedCount { get; private set; }
 
-    /// <summary>Changes and removes every field.</summary>
-    /// <returns>The fields of which the API server accepted no change.</returns>
-    public async Task<IReadOnlyList<string>> OfEveryFieldAsync()
+    /// <summary>
+    /// Changes and removes every field in turn. Returns the fields for which the API server rejected or ignored every
+    /// change.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> EditEveryFieldAsync()
     {
         var immutable = new List<string>();
         foreach (var (field, value) in Leaves(await ReadAsync(), ""))
@@ -53,9 +65,12 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
     }
 
     /// <summary>Applies a JSON patch or a merge patch, which the API server must accept.</summary>
-    public async Task MakeAsync(string patch) => Assert.True(await TryAsync(JsonNode.Parse(patch)!), patch);
+    public async Task ApplyAsync(string patch) => Assert.True(await TryAsync(JsonNode.Parse(patch)!), patch);
 
-    /// <returns>False if the API server rejected the edit, or it changed nothing.</returns>
+    /// <summary>
+    /// Applies an edit and waits until it is reverted. Returns <c>false</c> if the API server rejected the edit or the
+    /// edit changed nothing.
+    /// </summary>
     async Task<bool> TryAsync(JsonNode patch)
     {
         var before = original ??= await ReadAsync();
@@ -68,7 +83,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
             seconds: 60,
             pauseMilliseconds: 20
         );
-        Reverted++;
+        RevertedCount++;
         return true;
     }
 
@@ -83,7 +98,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         {
             Remove(labels, key =>
                 !key.StartsWith("storecluster.io/", StringComparison.Ordinal)
-                && !Core.Model.Labels.OfCluster("").ContainsKey(key)
+                && !Core.Model.Labels.ForCluster("").ContainsKey(key)
             );
             return content;
         }
@@ -94,21 +109,24 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         content["metadata"]!["annotations"] = metadata["annotations"]?.DeepClone();
         content["spec"] = spec.DeepClone();
         Remove(content, key =>
-            Assigned.Contains(key) || key is Core.Model.Annotations.Checksum or Core.Model.Annotations.AcceptedRevisions
+            ServerAssignedFields.Contains(key)
+            || key is Core.Model.Annotations.Checksum or Core.Model.Annotations.AcceptedRevisions
         );
         return content;
     }
 
-    static void Remove(JsonNode? node, Func<string, bool> unwanted)
+    static void Remove(JsonNode? node, Func<string, bool> shouldRemove)
     {
-        foreach (var key in (node as JsonObject)?.Select(field => field.Key).Where(unwanted).ToList() ?? [])
+        foreach (var key in (node as JsonObject)?.Select(field => field.Key).Where(shouldRemove).ToList() ?? [])
             node!.AsObject().Remove(key);
         foreach (var child in (node as JsonObject)?.Select(field => field.Value) ?? node as JsonArray ?? [])
-            Remove(child, unwanted);
+            Remove(child, shouldRemove);
     }
 
-    /// <summary>The identity of the owner is left out: changing it has the garbage collector delete the
-    /// object.</summary>
+    /// <summary>
+    /// Returns all leaf fields except those that identify the object's owner. Changing the owner would cause the
+    /// garbage collector to delete the object.
+    /// </summary>
     static IEnumerable<(string Path, JsonValue Value)> Leaves(JsonNode? node, string at) =>
         node switch
         {
@@ -126,7 +144,7 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         value.GetValueKind() switch
         {
             JsonValueKind.Number => [(long)value + 1, (long)value - 1, (long)value + 100],
-            JsonValueKind.String => Alternatives.Prepend($"{(string)value!}x").Select(text => (JsonNode)text),
+            JsonValueKind.String => AlternativeValues.Prepend($"{(string)value!}x").Select(text => (JsonNode)text),
             _ => [!(bool)value],
         };
 
@@ -140,7 +158,10 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
             }
         );
 
-    /// <summary>Reads, or patches. Null if the API server rejects the request as invalid.</summary>
+    /// <summary>
+    /// Reads the object, or patches it if a patch is given. Returns <c>null</c> if the API server rejects the request
+    /// as invalid.
+    /// </summary>
     public static async Task<JsonNode?> SendAsync(ControlPlane plane, string path, JsonNode? patch = null)
     {
         using var request = new HttpRequestMessage(
@@ -150,9 +171,9 @@ sealed class ManualEdits(ControlPlane plane, string path, Func<Task> edited)
         var type = patch is JsonArray ? "application/json-patch+json" : "application/merge-patch+json";
         request.Content = patch is null ? null : new StringContent(patch.ToJsonString(), Encoding.UTF8, type);
         if (plane.Client.Credentials is { } credentials)
-            await credentials.ProcessHttpRequestAsync(request, Stop);
-        using var response = await plane.Client.HttpClient.SendAsync(request, Stop);
-        var body = await response.Content.ReadAsStringAsync(Stop);
+            await credentials.ProcessHttpRequestAsync(request, Cancellation);
+        using var response = await plane.Client.HttpClient.SendAsync(request, Cancellation);
+        var body = await response.Content.ReadAsStringAsync(Cancellation);
         if (response.StatusCode is HttpStatusCode.UnprocessableEntity)
             return null;
         Assert.True(response.IsSuccessStatusCode, $"{path} {patch?.ToJsonString()}: {body}");

@@ -4,20 +4,21 @@ using LocalCluster;
 
 namespace Operator.Tests;
 
-/// <summary>A process of the operator, watching one namespace.</summary>
+/// <summary>Runs an operator process that watches one namespace.</summary>
 sealed class OperatorProcess : IAsyncDisposable
 {
     readonly Process process;
     readonly List<string> log = [];
 
-    /// <param name="environment">Beside the test's own.</param>
+    /// <summary>Starts the process.</summary>
+    /// <param name="environment">Variables to add to the inherited environment.</param>
     public OperatorProcess(
         string identity,
         string @namespace,
         params IEnumerable<KeyValuePair<string, string?>> environment
     )
     {
-        (Identity, MetricsPort) = (identity, Ports.Take());
+        (Identity, MetricsPort) = (identity, Ports.Allocate());
         var program = Path.Combine(AppContext.BaseDirectory, "store-operator.dll");
         var start = new ProcessStartInfo(
             "dotnet",
@@ -28,7 +29,7 @@ sealed class OperatorProcess : IAsyncDisposable
                 $"--lease-namespace={@namespace}",
                 "--default-image=localhost/store:dev",
                 $"--metrics-port={MetricsPort}",
-                $"--health-port={Ports.Take()}",
+                $"--health-port={Ports.Allocate()}",
             ]
         )
         {
@@ -38,8 +39,8 @@ sealed class OperatorProcess : IAsyncDisposable
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
         process = Process.Start(start)!;
-        process.OutputDataReceived += (_, line) => Keep(line.Data);
-        process.ErrorDataReceived += (_, line) => Keep(line.Data);
+        process.OutputDataReceived += (_, line) => AppendLog(line.Data);
+        process.ErrorDataReceived += (_, line) => AppendLog(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
     }
@@ -57,7 +58,7 @@ sealed class OperatorProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Of physical memory in bytes, now and at its highest, by the kernel's account.</summary>
+    /// <summary>Returns the current and peak resident memory in bytes, as reported by the kernel.</summary>
     public (long Resident, long Peak) ReadMemory()
     {
         var lines = File.ReadAllLines($"/proc/{process.Id}/status");
@@ -82,7 +83,7 @@ sealed class OperatorProcess : IAsyncDisposable
         process.Dispose();
     }
 
-    void Keep(string? line)
+    void AppendLog(string? line)
     {
         if (line is null)
             return;

@@ -1,4 +1,4 @@
-# cert-manager's Certificate as far as the operator has to do with it: what it writes is checked, all else is kept.
+# A minimal cert-manager Certificate CRD. It validates the fields that the operator writes and preserves all others.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# The Prometheus operator's PodMonitor, without validation. Like the real one, it has a default in every relabeling.
+# A Prometheus Operator PodMonitor CRD without validation. Like the real CRD, it sets a default in every relabeling.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -14,33 +14,36 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>O3, O4 and O11: somebody has taken over one agent, and answers the operator as he likes.</summary>
+/// <summary>
+/// Simulates an attacker who has compromised a backup agent and controls its responses to the operator.
+/// </summary>
 public sealed class HostileAgentTests
 {
     static readonly ObjectKey Orders = new("shop", "orders");
 
     [Fact]
-    public async Task An_agent_answers_without_end_and_little_of_it_is_read()
+    public async Task The_operator_reads_only_a_bounded_part_of_an_endless_agent_response()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var sending = SendWithoutEndAsync(listener);
-        Assert.Empty(await AskAsync(new Uri($"http://{listener.LocalEndpoint}")));
+        var sending = SendEndlessResponseAsync(listener);
+        Assert.Empty(await GetReportsAsync(new Uri($"http://{listener.LocalEndpoint}")));
         Assert.InRange(await sending, 1, 32 << 20);
     }
 
-    /// <returns>The bytes that the one who asked has taken, and what the kernel holds of them.</returns>
-    static async Task<long> SendWithoutEndAsync(TcpListener listener)
+    /// <summary>Sends an endless response until the client disconnects.</summary>
+    /// <returns>The number of bytes sent, including those that remain in kernel buffers.</returns>
+    static async Task<long> SendEndlessResponseAsync(TcpListener listener)
     {
         using var connection = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
-        var piece = new byte[64 << 10];
-        Array.Fill(piece, (byte)' ');
+        var chunk = new byte[64 << 10];
+        Array.Fill(chunk, (byte)' ');
         await connection.SendAsync("HTTP/1.1 200 OK\r\n\r\n"u8.ToArray());
-        for (long sent = 0; ; sent += piece.Length)
+        for (long sent = 0; ; sent += chunk.Length)
         {
             try
             {
-                await connection.SendAsync(piece);
+                await connection.SendAsync(chunk);
             }
             catch (SocketException)
             {
@@ -52,7 +55,7 @@ public sealed class HostileAgentTests
     [Theory]
     [InlineData("/status")]
     [InlineData("/full")]
-    public async Task An_agent_leads_elsewhere_and_the_operator_does_not_follow(string path)
+    public async Task The_operator_does_not_follow_redirects_from_an_agent(string path)
     {
         var followed = false;
         await using var server = await ServeAsync(async context =>
@@ -62,8 +65,8 @@ public sealed class HostileAgentTests
             followed |= context.Request.Path == "/internal";
             await context.Response.WriteAsync("secret of the internal service");
         });
-        await AskAsync(server);
-        var refused = await new AgentClient(DialTo(AddressOf(server))).RequestFullBackupAsync(
+        await GetReportsAsync(server);
+        var rejected = await new AgentClient(DialTo(AddressOf(server))).RequestFullBackupAsync(
             new MemberEndpoint("10.0.0.1", Ports.Client, "orders-1", Tls: null),
             new MemberName("orders", 1),
             "",
@@ -71,11 +74,11 @@ public sealed class HostileAgentTests
             TestContext.Current.CancellationToken
         );
         Assert.False(followed);
-        Assert.DoesNotContain("secret", refused?.Message ?? "", StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", rejected?.Message ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_an_agent_says_goes_into_a_status_in_one_line_and_cut_off()
+    public async Task An_agent_message_is_truncated_to_a_single_line_before_it_is_written_to_status()
     {
         var text = $"fake:\\nline{new string('a', 5000)}";
         await using var server = await ServeAsync(context =>
@@ -88,8 +91,8 @@ public sealed class HostileAgentTests
                 """
             )
         );
-        var report = await ReportAsync(server);
-        // Where it was told to keep them, whatever it says.
+        var report = await WaitForReportAsync(server);
+        // The location comes from the agent's flags, regardless of what the agent reports.
         Assert.Equal("s3://backups/", report.Location);
         Assert.DoesNotContain('\n', report.LastFailure!.Message);
         Assert.True(report.LastFailure.Message.Length < 2000);
@@ -97,31 +100,34 @@ public sealed class HostileAgentTests
     }
 
     [Fact]
-    public async Task An_agent_answers_in_letters_that_nobody_knows_and_is_as_good_as_none()
+    public async Task An_agent_response_with_an_unknown_charset_is_ignored()
     {
         await using var server = await ServeAsync(context =>
         {
             context.Response.ContentType = "application/json; charset=none";
             return context.Response.WriteAsync("{}");
         });
-        Assert.Empty(await AskAsync(server));
+        Assert.Empty(await GetReportsAsync(server));
     }
 
-    /// <summary>With a minute more or a second less, such times are none. Each pass over its StoreCluster would end
-    /// there.</summary>
+    /// <summary>
+    /// Arithmetic on these timestamps overflows, which would make every reconcile of the StoreCluster fail.
+    /// </summary>
     [Theory]
-    [InlineData(""" "turn":true,"clusterId":"cafe","recoverableTo":"9999-12-31T23:59:59.9999999Z" """)]
+    [InlineData(""" "active":true,"clusterId":"cafe","recoverableTo":"9999-12-31T23:59:59.9999999Z" """)]
     [InlineData(""" "recoverableFrom":"0001-01-01T00:00:00Z" """)]
     [InlineData(""" "older":[{"from":"0001-01-01T00:00:00Z","until":"2026-11-27T20:34:00Z"}] """)]
-    public async Task An_agent_tells_of_a_time_at_the_end_of_the_calendar_and_is_as_good_as_none(string times)
+    public async Task An_agent_report_with_an_extreme_timestamp_is_ignored(string times)
     {
         await using var server = await ServeAsync(context => context.Response.WriteAsync($"{{{times}}}"));
-        Assert.Empty(await AskAsync(server));
+        Assert.Empty(await GetReportsAsync(server));
     }
 
-    /// <summary>An agent without a usable key knows no location yet. Its cluster has to form all the same.</summary>
+    /// <summary>
+    /// An agent without a usable encryption key cannot report a backup location yet. The cluster must still bootstrap.
+    /// </summary>
     [Fact]
-    public async Task What_an_agent_leaves_empty_does_not_go_into_a_status()
+    public async Task Empty_fields_of_an_agent_report_are_not_written_to_status()
     {
         await using var server = await ServeAsync(context =>
             context.Response.WriteAsync(
@@ -133,22 +139,24 @@ public sealed class HostileAgentTests
                 """
             )
         );
-        var report = await ReportAsync(server);
+        var report = await WaitForReportAsync(server);
         Assert.Null(report.Location);
         Assert.Null(report.LastFull);
     }
 
-    /// <summary>Prometheus reads metrics at the port that takes requests, and any pod may be labelled like
-    /// it.</summary>
+    /// <summary>
+    /// The agent's plaintext port is open to Prometheus, and any pod can reach it by using the same labels as
+    /// Prometheus.
+    /// </summary>
     [Fact]
-    public void Somebody_who_may_only_read_metrics_has_no_backup_taken_and_the_operator_has()
+    public void The_operator_can_request_a_backup_but_a_metrics_client_cannot()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp("orders", Scenario.Spec(1));
         var member = simulation.Store.Groups[0].Leader!.Process!;
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"http://{member.Ip}/full?after="));
-        using var answer = simulation.Store.Backups.Answer(member, request, simulation.Writes, inClear: true);
-        Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
+        using var response = simulation.Store.Backups.Respond(member, request, simulation.Writes, isPlaintext: true);
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
         simulation.Backup("now", "orders");
         simulation.RunUntil(
             () => simulation.Backup("now").Status?.Phase == StoreBackupStatus.Succeeded,
@@ -157,13 +165,15 @@ public sealed class HostileAgentTests
         );
     }
 
-    /// <summary>The old state would be given up for a backup that does not exist.</summary>
+    /// <summary>
+    /// If the restore did not wait, it would discard the current data and rely on a safety backup that does not exist.
+    /// </summary>
     [Fact]
-    public void An_agent_claims_a_safety_backup_that_the_others_do_not_see_and_it_is_waited_for()
+    public void A_restore_waits_while_other_agents_cannot_see_the_safety_backup_that_one_agent_reports()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp("orders", Scenario.Spec(3));
-        simulation.Store.Backups.Liar = simulation.Store.Groups[0].Leader!.Process!;
+        simulation.Store.Backups.Compromised = simulation.Store.Groups[0].Leader!.Process!;
         simulation.Restore(
             "back",
             new StoreRestoreSpec
@@ -179,24 +189,27 @@ public sealed class HostileAgentTests
         simulation.RunUntilRestore("back", StoreRestoreStatus.Succeeded);
     }
 
-    /// <summary>The operator waits two seconds for an agent, and a busy machine may need longer.</summary>
-    static async Task<AgentReport> ReportAsync(WebApplication server)
+    /// <summary>
+    /// Retries until the agent's report arrives. The operator waits only two seconds for an agent, which may be too
+    /// short on a busy machine.
+    /// </summary>
+    static async Task<AgentReport> WaitForReportAsync(WebApplication server)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(30));
         while (true)
         {
-            if ((await AskAsync(server)).Values.FirstOrDefault() is { } report)
+            if ((await GetReportsAsync(server)).Values.FirstOrDefault() is { } report)
                 return report;
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
         }
     }
 
-    static Task<IReadOnlyDictionary<MemberName, AgentReport>> AskAsync(WebApplication server) =>
-        AskAsync(AddressOf(server));
+    static Task<IReadOnlyDictionary<MemberName, AgentReport>> GetReportsAsync(WebApplication server) =>
+        GetReportsAsync(AddressOf(server));
 
-    static Task<IReadOnlyDictionary<MemberName, AgentReport>> AskAsync(Uri server) =>
-        new AgentClient(DialTo(server)).AllAsync(
+    static Task<IReadOnlyDictionary<MemberName, AgentReport>> GetReportsAsync(Uri server) =>
+        new AgentClient(DialTo(server)).GetReportsAsync(
             Orders,
             [
                 new V1Pod
@@ -215,13 +228,14 @@ public sealed class HostileAgentTests
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>The operator's own way to pods, to where the test listens.</summary>
+    /// <summary>Returns the operator's real pod dialer, redirected to the test server.</summary>
     static MemberDialer DialTo(Uri server) =>
-        (endpoint, shown) => new Elsewhere(server) { InnerHandler = MemberConnection.Open(endpoint, shown) };
+        (endpoint, onCertificate) =>
+            new RedirectingHandler(server) { InnerHandler = MemberConnection.Open(endpoint, onCertificate) };
 
     static Uri AddressOf(WebApplication server) => new(server.Urls.Single());
 
-    sealed class Elsewhere(Uri to) : DelegatingHandler
+    sealed class RedirectingHandler(Uri to) : DelegatingHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request,
@@ -233,13 +247,13 @@ public sealed class HostileAgentTests
         }
     }
 
-    static async Task<WebApplication> ServeAsync(RequestDelegate answer)
+    static async Task<WebApplication> ServeAsync(RequestDelegate response)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         var app = builder.Build();
-        app.Run(answer);
+        app.Run(response);
         await app.StartAsync(TestContext.Current.CancellationToken);
         return app;
     }

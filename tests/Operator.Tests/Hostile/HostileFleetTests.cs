@@ -5,104 +5,122 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Of 200 StoreClusters 20 are hostile, each in another way: the other 180 are reconciled as fast as without
-/// them.</summary>
+/// <summary>
+/// Verifies that 20 hostile StoreClusters, each misbehaving in a different way, do not slow down the reconciliation of
+/// 180 others.
+/// </summary>
 [Collection(nameof(FleetTests))]
 [Trait("Length", "Long")]
 public sealed class HostileFleetTests(ITestOutputHelper output)
 {
-    const int Silent = 8;
+    const int UnresponsiveCount = 8;
 
-    /// <summary>Addresses that no other test's members have.</summary>
+    /// <summary>An address prefix that the members of other tests do not use.</summary>
     static readonly string Network = $"127.{192 + Environment.ProcessId % 60}";
 
-    static readonly string[] Good = [.. Enumerable.Range(1, 180).Select(number => $"good{number}")];
+    static readonly string[] HealthyClusters = [.. Enumerable.Range(1, 180).Select(number => $"good{number}")];
 
-    /// <summary>Their members accept, and never answer.</summary>
-    static readonly string[] Mute = [.. Enumerable.Range(1, Silent).Select(number => $"mute{number}")];
+    /// <summary>The StoreClusters whose members accept connections but never respond.</summary>
+    static readonly string[] Unresponsive =
+    [
+        .. Enumerable.Range(1, UnresponsiveCount).Select(number => $"mute{number}"),
+    ];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_tenth_of_all_StoreClusters_is_hostile_and_the_others_change_as_fast()
+    public async Task Hostile_StoreClusters_do_not_slow_down_the_reconciliation_of_the_others()
     {
         using var simulation = new Simulation(
             tick: TimeSpan.FromSeconds(2),
             begin: DateTimeOffset.UtcNow.AddDays(-1),
             network: Network
         );
-        foreach (var name in Good.Concat(Mute))
+        foreach (var name in HealthyClusters.Concat(Unresponsive))
             simulation.Apply(name, Scenario.Spec(1));
-        foreach (var name in Good.Concat(Mute))
+        foreach (var name in HealthyClusters.Concat(Unresponsive))
             simulation.RunUntilSettled(name);
-        simulation.EndOperators();
+        simulation.StopOperators();
         simulation.RunTo(DateTimeOffset.UtcNow);
 
-        await using var server = await SimulatedServer.StartAsync(simulation, addresses: 2 * (Good.Length + Silent));
+        await using var server = await SimulatedServer.StartAsync(
+            simulation,
+            addresses: 2 * (HealthyClusters.Length + UnresponsiveCount)
+        );
         var settings = Path.GetTempFileName();
-        await File.WriteAllTextAsync(settings, FleetTests.KubeConfig(server.Url), Stop);
+        await File.WriteAllTextAsync(settings, FleetTests.KubeConfig(server.Url), Cancellation);
         await using var process = new OperatorProcess(
             "one",
             Simulation.Namespace,
             [KeyValuePair.Create("KUBECONFIG", (string?)settings), .. FleetTests.ImageSettings()]
         );
-        // The first time code is compiled, too.
+        // The first round warms up the JIT compiler.
         await ChangeAllAsync(server, process, "0");
-        var alone = await ChangeAllAsync(server, process, "1");
-        var hostile = server.Look(BeHostile);
-        var among = await ChangeAllAsync(server, process, "2");
-        for (var again = 3; again < 9 && among >= MostOf(alone); again++)
-            among = await ChangeAllAsync(server, process, $"{again}");
+        var baseline = await ChangeAllAsync(server, process, "1");
+        var hostile = server.WithSimulation(AddHostileClusters);
+        var withHostile = await ChangeAllAsync(server, process, "2");
+        for (var again = 3; again < 9 && withHostile >= MaxDuration(baseline); again++)
+            withHostile = await ChangeAllAsync(server, process, $"{again}");
         output.WriteLine(
-            $"180 StoreClusters changed in {alone.TotalSeconds:0.0} s alone, and in {among.TotalSeconds:0.0} s"
-                + $" among {hostile + Silent} hostile ones"
+            $"Updated 180 StoreClusters in {baseline.TotalSeconds:0.0} s without hostile clusters, and in"
+                + $" {withHostile.TotalSeconds:0.0} s with {hostile + UnresponsiveCount} hostile clusters"
         );
-        Assert.Equal(20, hostile + Silent);
-        Assert.True(among < MostOf(alone), $"{among} among hostile ones, {alone} without them");
+        Assert.Equal(20, hostile + UnresponsiveCount);
+        Assert.True(
+            withHostile < MaxDuration(baseline),
+            $"the update took {withHostile} with hostile clusters and {baseline} without them"
+        );
         File.Delete(settings);
     }
 
-    /// <summary>The machine's own moods are larger than the difference.</summary>
-    static TimeSpan MostOf(TimeSpan alone) => 1.5 * alone + TimeSpan.FromSeconds(3);
+    /// <summary>
+    /// Returns the maximum acceptable duration. The margin is wide, because timing noise is larger than the slowdown
+    /// that the hostile clusters cause.
+    /// </summary>
+    static TimeSpan MaxDuration(TimeSpan baseline) => 1.5 * baseline + TimeSpan.FromSeconds(3);
 
-    /// <returns>How many specs it wrote.</returns>
-    static int BeHostile(Simulation world)
+    /// <summary>Makes some members unresponsive and applies the hostile specs.</summary>
+    /// <returns>The number of specs applied.</returns>
+    static int AddHostileClusters(Simulation world)
     {
         foreach (
             var process in world.Store.Processes.Where(process =>
                 process.Name.StartsWith("mute", StringComparison.Ordinal)
             )
         )
-            world.Store.Mute.Add(process.Ip);
-        var specs = HostileObjects.Specs.Take(20 - Silent).ToList();
+            world.Store.Unresponsive.Add(process.Ip);
+        var specs = HostileObjects.Specs.Take(20 - UnresponsiveCount).ToList();
         foreach (var (number, (spec, _)) in specs.Index())
             world.Apply(string.Create(CultureInfo.InvariantCulture, $"hostile{number}"), HostileObjects.Spec(spec));
         return specs.Count;
     }
 
-    static async Task<TimeSpan> ChangeAllAsync(SimulatedServer server, OperatorProcess process, string what)
+    static async Task<TimeSpan> ChangeAllAsync(SimulatedServer server, OperatorProcess process, string value)
     {
         var started = Stopwatch.GetTimestamp();
-        server.Look(world =>
+        server.WithSimulation(world =>
         {
-            foreach (var name in Good)
-                world.Apply(name, Annotated(what));
+            foreach (var name in HealthyClusters)
+                world.Apply(name, SpecWithAnnotation(value));
             return true;
         });
         await ControlPlane.UntilAsync(
-            "all are changed",
-            () => Task.FromResult(server.Look(world => Good.All(world.IsSettled)) ? null : process.Log),
+            "all StoreClusters are updated",
+            () =>
+                Task.FromResult(
+                    server.WithSimulation(world => HealthyClusters.All(world.IsSettled)) ? null : process.Log
+                ),
             seconds: 180
         );
         return Stopwatch.GetElapsedTime(started);
     }
 
-    static StoreClusterSpec Annotated(string what) =>
+    static StoreClusterSpec SpecWithAnnotation(string value) =>
         Scenario.Spec(1) with
         {
             Services = new ServicesSpec
             {
-                Client = new ClientServiceSpec { Annotations = new Dictionary<string, string> { ["asked"] = what } },
+                Client = new ClientServiceSpec { Annotations = new Dictionary<string, string> { ["round"] = value } },
             },
         };
 }

@@ -2,15 +2,17 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>Specs that the operator cannot read, with a part of the message in their status. Admission rejects most of
-/// them; the operator must survive them even if the CRD is replaced.</summary>
+/// <summary>
+/// Provides specs that the operator cannot decode, each with a fragment of the expected status message. Admission
+/// rejects most of these specs, but the operator must tolerate them in case the CRD and its validation are replaced.
+/// </summary>
 static class HostileObjects
 {
-    public static readonly IReadOnlyList<(string Spec, string Words)> Specs =
+    public static readonly IReadOnlyList<(string Spec, string Expected)> Specs =
     [
         (
             """{"podTemplate":{"spec":{"volumes":[{"name":"c","emptyDir":{"sizeLimit":"1GB"}}]}}}""",
-            "spec.podTemplate.spec.volumes[0].emptyDir.sizeLimit is \"1GB\"; write a quantity such as 500m or 8Gi"
+            "spec.podTemplate.spec.volumes[0].emptyDir.sizeLimit is \"1GB\"; expected a quantity"
         ),
         (
             """
@@ -39,11 +41,11 @@ static class HostileObjects
         ),
         (
             """{"podTemplate":{"spec":{"tolerations":"all"}}}""",
-            "spec.podTemplate.spec.tolerations is \"all\"; write a list"
+            "spec.podTemplate.spec.tolerations is \"all\"; expected a list"
         ),
         (
             """{"podTemplate":{"spec":{"initContainers":[{"name":"c","stdin":"yes"}]}}}""",
-            "spec.podTemplate.spec.initContainers[0].stdin is \"yes\"; write true or false"
+            "spec.podTemplate.spec.initContainers[0].stdin is \"yes\"; expected true or false"
         ),
         (
             """
@@ -51,19 +53,16 @@ static class HostileObjects
               {"name":"c","ephemeral":{"volumeClaimTemplate":{"metadata":{"creationTimestamp":"yesterday"},"spec":{}}}}
             ]}}}
             """,
-            "creationTimestamp is \"yesterday\"; write a time"
+            "creationTimestamp is \"yesterday\"; expected a time"
         ),
-        (
-            $$$$"""{"podTemplate":{"spec":{"volumes":[{"name":"c","x":{{{{Nested(500)}}}}}]}}}""",
-            "is nested deeper than 32 levels"
-        ),
+        ($$$$"""{"podTemplate":{"spec":{"volumes":[{"name":"c","x":{{{{Nested(500)}}}}}]}}}""", "32 levels"),
         (
             $$$$"""
             {"podTemplate":{"spec":{"containers":[
               {"name":"store","env":[{"name":"A","value":"{{{{new string((char)97, 1_000_000)}}}}"}]}
             ]}}}
             """,
-            "make it smaller than 64 KiB"
+            "64 KiB"
         ),
         ("""{"storage":{"size":"1e4000000"}}""", "spec.storage.size"),
         ("""{"storage":{"size":"99999999999E"}}""", "spec.storage.size"),

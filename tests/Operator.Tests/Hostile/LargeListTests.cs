@@ -7,31 +7,30 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A tenant gives the operator's labels to what is large: what one pass lists stays small.</summary>
+/// <summary>
+/// Verifies that the list responses in a reconcile stay small, even if a tenant adds the operator's labels to large
+/// objects.
+/// </summary>
 public sealed class LargeListTests
 {
     [Fact]
-    public async Task A_list_that_would_fill_the_memory_is_refused_and_says_what_to_delete()
+    public async Task An_oversized_list_is_rejected_with_a_message_that_names_the_selector()
     {
         var server = new ScriptedServer().Then(
             HttpStatusCode.OK,
             List(Enumerable.Range(0, 10).Select(number => Item($"data-{number}", new string('a', 200 << 10))))
         );
-        var answer = await server.Api.ListAsync<V1PersistentVolumeClaim>(
+        var response = await server.Api.ListAsync<V1PersistentVolumeClaim>(
             "shop",
             "storecluster.io/cluster=orders",
             fields: null,
             TestContext.Current.CancellationToken
         );
-        Assert.Equal(
-            "the PersistentVolumeClaims with storecluster.io/cluster=orders have more than 1 MiB together;"
-                + " delete those that are not the operator's",
-            answer.Error?.Detail
-        );
+        Assert.Matches("PersistentVolumeClaim.*storecluster.io/cluster=orders.* 1 MiB", response.Error?.Detail);
     }
 
     [Fact]
-    public async Task Of_the_Secrets_with_the_label_only_those_with_a_name_of_the_clusters_are_kept()
+    public async Task Only_labeled_Secrets_with_names_that_belong_to_the_cluster_are_kept()
     {
         var server = new ScriptedServer().Then(
             HttpStatusCode.OK,
@@ -45,9 +44,9 @@ public sealed class LargeListTests
         Assert.Empty(view.Tls.ExternalSecrets);
     }
 
-    /// <summary>Until it has a name of its own, each pass lists the volume claims.</summary>
+    /// <summary>Until the cluster has a token, every reconcile lists the PVCs.</summary>
     [Fact]
-    public void A_spec_that_was_never_valid_is_looked_at_every_ten_seconds()
+    public void A_spec_that_was_never_valid_is_reconciled_every_ten_seconds()
     {
         using var simulation = new Simulation();
         simulation.Apply(Scenario.Cluster, InvalidSpecs.Of(Scenario.Spec(3)));

@@ -6,15 +6,15 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>O9: who reaches which port of a member.</summary>
+/// <summary>Verifies which network peers can reach each port of a member.</summary>
 public sealed class MemberNetworkTests
 {
     static readonly NetworkPolicyPeers NetworkPolicyPeers = new("store-system", []);
 
     [Fact]
-    public void A_neighbour_reaches_no_port_of_a_cluster_and_everybody_who_has_to_reaches_his()
+    public void The_NetworkPolicy_opens_each_port_only_to_the_peers_that_need_it()
     {
-        using var simulation = new Simulation(neighbours: NetworkPolicyPeers);
+        using var simulation = new Simulation(neighbors: NetworkPolicyPeers);
         var spec = Scenario.Spec(1).WithClientMode(ClientTlsSpec.Plaintext);
         simulation.Apply("orders", spec);
         simulation.RunUntilSettled("orders");
@@ -23,7 +23,7 @@ public sealed class MemberNetworkTests
             writes.TakeWhile(write => write != "PATCH networkpolicies/orders").Count()
                 < writes.TakeWhile(write => write != "PATCH statefulsets/orders-1").Count()
         );
-        var policy = simulation.CachesOfOperator().NetworkPolicies.Get(Simulation.Key("orders"))!;
+        var policy = simulation.OperatorCaches().NetworkPolicies.Get(Simulation.Key("orders"))!;
         Assert.All(policy.Spec.Ingress, rule => Assert.NotEmpty(rule.FromProperty));
         Assert.Equal(
             ["2380 2379", "2379 2380 2381 2385 2386", "2381 2385", "2379"],
@@ -37,22 +37,25 @@ public sealed class MemberNetworkTests
     [Theory]
     [InlineData("nothing", false)]
     [InlineData("tls", true)]
-    [InlineData("auth that is not on yet", false)]
+    [InlineData("auth not enabled yet", false)]
     [InlineData("auth", true)]
     [InlineData("load balancer", true)]
     [InlineData("tls and namespace", false)]
     [InlineData("everywhere", true)]
-    public void Clients_come_from_everywhere_where_they_prove_who_they_are_or_somebody_says_so(string spec, bool open)
+    public void The_client_port_is_open_to_all_sources_only_with_authentication_or_an_explicit_opt_in(
+        string spec,
+        bool open
+    )
     {
-        var policy = MemberNetwork.Build(
+        var policy = MemberNetworkPolicy.Build(
             new World()
-                .Formed(1)
+                .Bootstrapped(1)
                 .Spec(secure => secure.WithClientMode(ClientTlsSpec.Plaintext))
                 .Spec(plain =>
                     spec switch
                     {
                         "tls" => plain with { Tls = new TlsSpec { Client = new ClientTlsSpec() } },
-                        "auth" or "auth that is not on yet" => Scenario.Asking(plain),
+                        "auth" or "auth not enabled yet" => Scenario.WithAuth(plain),
                         "load balancer" => plain with
                         {
                             Services = new()
@@ -87,7 +90,7 @@ public sealed class MemberNetworkTests
     {
         var network = new NetworkSpec { ClientNamespaces = [new() { Name = "billing" }] };
         var world = new World().Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext) with { Network = network });
-        var peer = MemberNetwork.Build(world.View(), NetworkPolicyPeers).Spec.Ingress[^1].FromProperty[^1];
+        var peer = MemberNetworkPolicy.Build(world.View(), NetworkPolicyPeers).Spec.Ingress[^1].FromProperty[^1];
         Assert.Equal("billing", Assert.Single(peer.NamespaceSelector.MatchLabels).Value);
     }
 }

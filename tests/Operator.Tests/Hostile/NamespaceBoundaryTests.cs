@@ -9,7 +9,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A StoreCluster may do what the edit role may do in its namespace, and nothing in other ones.</summary>
+/// <summary>
+/// Verifies that creating a StoreCluster gives a user no permissions beyond the <c>edit</c> role in the same namespace,
+/// and no permissions in other namespaces.
+/// </summary>
 public sealed class NamespaceBoundaryTests
 {
     static readonly PlatformPolicy Default = OperatorFlags.Parse(["--default-image=a"], _ => null).Options!.Platform;
@@ -31,7 +34,7 @@ public sealed class NamespaceBoundaryTests
         var restore = new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } };
         Assert.NotEqual(
             mayBePrivate,
-            RestoreMounts.Of("restore", restore, platform).Arguments.Contains("--public-hosts-only")
+            RestoreMounts.Build("restore", restore, platform).Arguments.Contains("--public-hosts-only")
         );
     }
 
@@ -44,8 +47,8 @@ public sealed class NamespaceBoundaryTests
     [InlineData(
         """{"podTemplate":{"spec":{"containers":[{"name":"c","image":"c","envFrom":[{"secretRef":{"name":"x"}}]}]}}}"""
     )]
-    public void What_the_edit_role_allows_is_accepted(string spec) =>
-        Assert.Null(Refusal(_ => KubernetesJson.Deserialize<StoreClusterSpec>(spec)));
+    public void A_spec_within_the_permissions_of_the_edit_role_is_accepted(string spec) =>
+        Assert.Null(Rejection(_ => KubernetesJson.Deserialize<StoreClusterSpec>(spec)));
 
     [Theory]
     [InlineData("Issuer", "cert-manager.io", true)]
@@ -60,7 +63,7 @@ public sealed class NamespaceBoundaryTests
             Group = group,
         };
         var issuer = new IssuerSpec { CertManager = new CertManagerSpec { IssuerRef = reference } };
-        var error = Refusal(
+        var error = Rejection(
             spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec { Issuer = issuer } } },
             Default with
             {
@@ -77,7 +80,7 @@ public sealed class NamespaceBoundaryTests
     [InlineData("*.svc")]
     [InlineData("cluster.local")]
     [InlineData("kubernetes")]
-    public void A_name_of_another_namespace_is_not_requested_from_a_shared_issuer(string name)
+    public void A_DNS_name_of_another_namespace_is_not_requested_from_a_shared_issuer(string name)
     {
         var issuer = new IssuerSpec
         {
@@ -86,7 +89,7 @@ public sealed class NamespaceBoundaryTests
                 IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
             },
         };
-        StoreClusterSpec Named(StoreClusterSpec spec, string name) =>
+        StoreClusterSpec WithExtraSan(StoreClusterSpec spec, string name) =>
             spec with
             {
                 Tls = new TlsSpec
@@ -95,15 +98,19 @@ public sealed class NamespaceBoundaryTests
                     ExtraSans = [name],
                 },
             };
-        Assert.NotNull(Refusal(spec => Named(spec, name)));
-        Assert.Null(Refusal(spec => Named(spec, "store.example")));
-        Assert.Null(Refusal(spec => Named(spec, "other.shop.svc")));
-        Assert.NotNull(Refusal(spec => Named(spec, "store.example"), Default with { DnsSuffixes = ["example.com"] }));
-        // An address that is allowed keeps no name out.
-        Assert.Null(Refusal(spec => Named(spec, "store.example"), Default with { DnsSuffixes = ["192.0.2.7"] }));
+        Assert.NotNull(Rejection(spec => WithExtraSan(spec, name)));
+        Assert.Null(Rejection(spec => WithExtraSan(spec, "store.example")));
+        Assert.Null(Rejection(spec => WithExtraSan(spec, "other.shop.svc")));
+        Assert.NotNull(
+            Rejection(spec => WithExtraSan(spec, "store.example"), Default with { DnsSuffixes = ["example.com"] })
+        );
+        // An allowlist that contains only IP addresses does not restrict DNS names.
+        Assert.Null(
+            Rejection(spec => WithExtraSan(spec, "store.example"), Default with { DnsSuffixes = ["192.0.2.7"] })
+        );
     }
 
-    /// <summary>On some clouds an annotation of a Service says which name its load balancer has.</summary>
+    /// <summary>On some clouds, a Service annotation determines the DNS name of the load balancer.</summary>
     [Theory]
     [InlineData("vault.vault.svc", null, false)]
     [InlineData("store.example", "example.org", false)]
@@ -111,41 +118,44 @@ public sealed class NamespaceBoundaryTests
     [InlineData("203.0.113.7", null, true)]
     [InlineData("10.96.0.1", null, false)]
     [InlineData("10.96.0.1", "10.96.0.1", true)]
-    public void A_foreign_name_of_a_load_balancer_is_not_requested_from_a_shared_issuer(
+    public void A_disallowed_load_balancer_name_is_not_requested_from_a_shared_issuer(
         string address,
         string? allowed,
         bool isNamed
     )
     {
-        var view = Balanced(address, allowed);
-        var wanted = OfMember(view);
+        var view = WithLoadBalancer(address, allowed);
+        var wanted = MemberCertificate(view);
         Assert.Equal(isNamed, wanted.Names.Contains(address));
-        Assert.Equal(isNamed, CertificateNames.LeftOut(view, wanted.Member!.Value) is null);
+        Assert.Equal(isNamed, CertificateNames.DescribeOmittedName(view, wanted.Member!.Value) is null);
     }
 
-    /// <summary>An operator from before the limit has had it signed, and clients dial by it.</summary>
+    /// <summary>
+    /// An older operator version without the name restriction requested the certificate, and clients already use the
+    /// load balancer's name to connect.
+    /// </summary>
     [Theory]
     [InlineData("10.96.0.1", null)]
     [InlineData("lb.corp.local", null)]
     [InlineData("a1b2.elb.eu-west-1.amazonaws.com", "example.org")]
-    public void A_certificate_keeps_the_names_that_it_has(string address, string? allowed)
+    public void An_issued_certificate_keeps_its_existing_names(string address, string? allowed)
     {
-        var view = Balanced(address, allowed);
-        var signed = ManagedCertificates.Build(view.Cluster, OfMember(view) with { Names = [address] });
+        var view = WithLoadBalancer(address, allowed);
+        var signed = ManagedCertificates.Build(view.Cluster, MemberCertificate(view) with { Names = [address] });
         view = view.With(view.Tls with { Certificates = [signed] });
-        Assert.Contains(address, OfMember(view).Names);
-        Assert.Null(CertificateNames.LeftOut(view, new MemberName("orders", 1)));
+        Assert.Contains(address, MemberCertificate(view).Names);
+        Assert.Null(CertificateNames.DescribeOmittedName(view, new MemberName("orders", 1)));
         signed.Metadata.OwnerReferences[0].Uid = "another";
-        Assert.DoesNotContain(address, OfMember(view).Names);
+        Assert.DoesNotContain(address, MemberCertificate(view).Names);
     }
 
-    /// <summary>Not every Kubernetes ends its names with cluster.local.</summary>
+    /// <summary>The cluster domain is not always cluster.local.</summary>
     [Theory]
     [InlineData("vault.vault.svc.corp.example", false)]
     [InlineData("vault.vault.svc.cluster.local", false)]
     [InlineData("orders.shop.svc.corp.example", true)]
     [InlineData("orders.corp.example", true)]
-    public void A_name_of_another_namespace_is_known_by_the_domain_of_this_Kubernetes(string name, bool isAllowed)
+    public void DNS_names_of_other_namespaces_are_recognized_under_a_custom_cluster_domain(string name, bool isAllowed)
     {
         var options = OperatorFlags.Parse(["--default-image=a"], _ => null).Options!;
         options.ResolverConfiguration =
@@ -154,14 +164,16 @@ public sealed class NamespaceBoundaryTests
             "options ndots:5",
         ];
         var limits = options.Platform;
-        Assert.Equal(isAllowed, limits.Objection(Balanced(name, allowed: null), name) is null);
+        Assert.Equal(isAllowed, limits.CheckName(WithLoadBalancer(name, allowed: null), name) is null);
     }
 
-    static DesiredCertificate OfMember(ClusterView view) =>
-        DesiredCertificate.OfAll(Planner.Diagnose(view), TlsSide.Client).Single(one => one.Member is not null);
+    static DesiredCertificate MemberCertificate(ClusterView view) =>
+        DesiredCertificate.All(Planner.Diagnose(view), TlsSide.Client).Single(one => one.Member is not null);
 
-    /// <summary>One member, whose load balancer has this name or address.</summary>
-    static ClusterView Balanced(string address, string? allowed)
+    /// <summary>
+    /// Returns a view of a single-member cluster whose load balancer has the given DNS name or IP address.
+    /// </summary>
+    static ClusterView WithLoadBalancer(string address, string? allowed)
     {
         var issuer = new IssuerSpec
         {
@@ -170,7 +182,7 @@ public sealed class NamespaceBoundaryTests
                 IssuerRef = new CertManagerIssuer { Name = "corporate", Kind = "ClusterIssuer" },
             },
         };
-        var balanced = new V1Service
+        var service = new V1Service
         {
             Metadata = new V1ObjectMeta
             {
@@ -186,7 +198,7 @@ public sealed class NamespaceBoundaryTests
             },
         };
         return new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec =>
                 spec with
                 {
@@ -212,7 +224,7 @@ public sealed class NamespaceBoundaryTests
                     ],
                 }
             )
-            .Service(balanced)
+            .Service(service)
             .View() with
         {
             Platform = Default with { DnsSuffixes = allowed is null ? null : [allowed] },
@@ -220,7 +232,7 @@ public sealed class NamespaceBoundaryTests
     }
 
     [Fact]
-    public void Two_tenants_name_one_issuer_and_neither_is_taken_for_the_others_operator_or_member()
+    public void Tenants_that_share_an_issuer_cannot_impersonate_the_operator_or_members_of_each_other()
     {
         static Diagnosis Of(string @namespace)
         {
@@ -232,7 +244,7 @@ public sealed class NamespaceBoundaryTests
                 },
             };
             var cluster = new World()
-                .Formed(1)
+                .Bootstrapped(1)
                 .Spec(spec => spec with { Tls = new TlsSpec { Client = new ClientTlsSpec { Issuer = issuer } } })
                 .View();
             cluster.Cluster.Metadata.NamespaceProperty = @namespace;
@@ -241,14 +253,14 @@ public sealed class NamespaceBoundaryTests
 
         Assert.Empty(
             DesiredCertificate
-                .OfAll(Of("a"), TlsSide.Client)
+                .All(Of("a"), TlsSide.Client)
                 .Where(wanted => wanted.Member is null)
                 .Select(wanted => wanted.CommonName)
-                .Intersect(DesiredCertificate.OfAll(Of("b"), TlsSide.Client).Select(wanted => wanted.CommonName))
+                .Intersect(DesiredCertificate.All(Of("b"), TlsSide.Client).Select(wanted => wanted.CommonName))
         );
         Assert.Contains(
             "--allowed-peer-issuers",
-            Refusal(spec =>
+            Rejection(spec =>
                 spec with
                 {
                     Tls = new TlsSpec
@@ -270,7 +282,7 @@ public sealed class NamespaceBoundaryTests
         );
     }
 
-    static string? Refusal(Func<StoreClusterSpec, StoreClusterSpec> change, PlatformPolicy? limits = null) =>
+    static string? Rejection(Func<StoreClusterSpec, StoreClusterSpec> change, PlatformPolicy? limits = null) =>
         Planner
             .Diagnose(new World().Spec(change).NoServices().View() with { Platform = limits ?? Default })
             .InvalidSpec;

@@ -17,35 +17,35 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>O1: whatever one object holds, it affects itself alone.</summary>
+/// <summary>Verifies that a malformed object does not affect the reconciliation of other objects.</summary>
 public sealed class UnreadableObjectTests
 {
     public static TheoryData<int> All => [.. Enumerable.Range(0, HostileObjects.Specs.Count)];
 
     [Theory]
     [MemberData(nameof(All))]
-    public void A_tenant_writes_a_spec_that_cannot_be_read_and_all_others_form(int which)
+    public void An_unreadable_spec_does_not_prevent_other_clusters_from_bootstrapping(int index)
     {
-        var (spec, words) = HostileObjects.Specs[which];
+        var (spec, expected) = HostileObjects.Specs[index];
         using var simulation = new Simulation();
         simulation.Apply("hostile", HostileObjects.Spec(spec));
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.RunUntilSettled("orders");
         var ready = ConditionOf(simulation, "storeclusters", "hostile", ConditionTypes.Ready);
         Assert.Equal("False", (string?)ready["status"]);
-        Assert.Contains(words, (string?)ready["message"], StringComparison.Ordinal);
+        Assert.Contains(expected, (string?)ready["message"], StringComparison.Ordinal);
         Assert.Equal("True", (string?)ConditionOf(simulation, "storeclusters", "hostile", "Stalled")["status"]);
     }
 
     [Fact]
-    public void A_tenant_spoils_a_cluster_that_serves_and_it_goes_on_once_that_is_put_right()
+    public void A_cluster_keeps_running_with_an_unreadable_spec_and_resumes_once_it_is_fixed()
     {
         using var simulation = new Simulation();
         simulation.Apply("orders", Scenario.Spec(1));
         simulation.RunUntilSettled("orders");
         simulation.Apply("orders", HostileObjects.Spec("""{"storage":7}"""));
         simulation.Run(TimeSpan.FromSeconds(5));
-        Assert.True(simulation.Has("orders-1"));
+        Assert.True(simulation.HasMember("orders-1"));
         Assert.Equal(
             "ObjectUnreadable",
             (string?)ConditionOf(simulation, "storeclusters", "orders", "Ready")["reason"]
@@ -55,7 +55,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Fact]
-    public void An_object_that_server_side_apply_has_emptied_into_null_is_read_as_absent()
+    public void An_object_that_server_side_apply_has_set_to_null_is_treated_as_absent()
     {
         var spec = JsonSerializer.Deserialize<StoreClusterSpec>(
             """{"storage":null,"resources":null,"services":{"client":null}}""",
@@ -71,7 +71,7 @@ public sealed class UnreadableObjectTests
         """{"clusterRef":{"name":"orders"},"timeoutSeconds":1e99}""",
         "spec.timeoutSeconds"
     )]
-    [InlineData("storebackups", "StoreBackup", """{"clusterRef":7}""", "spec.clusterRef is 7; write fields")]
+    [InlineData("storebackups", "StoreBackup", """{"clusterRef":7}""", "spec.clusterRef is 7; expected an object")]
     [InlineData(
         "storebackupschedules",
         "StoreBackupSchedule",
@@ -79,7 +79,12 @@ public sealed class UnreadableObjectTests
         "spec.schedule is missing"
     )]
     [InlineData("storerestores", "StoreRestore", """{"clusterRef":{"name":"orders"},"from":[]}""", "spec.from is []")]
-    public void A_tenant_writes_another_kind_that_cannot_be_read(string plural, string kind, string spec, string words)
+    public void An_unreadable_object_of_another_custom_resource_kind_affects_only_itself(
+        string plural,
+        string kind,
+        string spec,
+        string expected
+    )
     {
         using var simulation = new Simulation();
         simulation.Table.Create(
@@ -99,14 +104,14 @@ public sealed class UnreadableObjectTests
             TimeSpan.FromMinutes(5),
             () => $"{simulation.Backup("now").Status}"
         );
-        var said = ConditionOf(simulation, plural, "hostile", ConditionTypes.Stalled);
-        Assert.Equal(("True", "ObjectUnreadable"), ((string?)said["status"], (string?)said["reason"]));
-        Assert.Contains(words, (string?)said["message"], StringComparison.Ordinal);
+        var stalled = ConditionOf(simulation, plural, "hostile", ConditionTypes.Stalled);
+        Assert.Equal(("True", "ObjectUnreadable"), ((string?)stalled["status"], (string?)stalled["reason"]));
+        Assert.Contains(expected, (string?)stalled["message"], StringComparison.Ordinal);
     }
 
-    /// <summary>Kubernetes writes null where there is nothing, and so does YAML with an empty field.</summary>
+    /// <summary>Kubernetes serializes some absent values as null, and an empty YAML field is also null.</summary>
     [Fact]
-    public void What_is_null_where_it_may_be_is_as_good_as_left_out()
+    public void A_null_in_an_optional_field_is_treated_as_absent()
     {
         using var set = JsonDocument.Parse(
             """
@@ -121,7 +126,7 @@ public sealed class UnreadableObjectTests
             }
             """
         );
-        Assert.Null(ObjectReader.Read<V1StatefulSet>(set.RootElement).Flaw);
+        Assert.Null(ObjectReader.Read<V1StatefulSet>(set.RootElement).Error);
         using var cluster = JsonDocument.Parse(
             """
             {
@@ -136,7 +141,7 @@ public sealed class UnreadableObjectTests
             }
             """
         );
-        Assert.Null(ObjectReader.Read<StoreCluster>(cluster.RootElement).Object!.Flaw);
+        Assert.Null(ObjectReader.Read<StoreCluster>(cluster.RootElement).Object!.SpecDecodeError);
     }
 
     [Theory]
@@ -146,10 +151,7 @@ public sealed class UnreadableObjectTests
     [InlineData("managedFields", """[{"manager":"LONG"}]""")]
     [InlineData("ownerReferences", """[{"uid":"1","controller":true,"name":"LONG"},{"uid":"LONG"}]""")]
     [InlineData("generateName", "\"LONG\"")]
-    public async Task A_tenant_writes_a_megabyte_of_metadata_into_each_object_and_it_is_not_kept(
-        string field,
-        string value
-    )
+    public async Task Oversized_metadata_is_not_cached(string field, string value)
     {
         value = value.Replace("LONG", new string('a', 1 << 20), StringComparison.Ordinal);
         string Item(int number) =>
@@ -180,9 +182,9 @@ public sealed class UnreadableObjectTests
     }
 
     [Theory]
-    [InlineData("""{"journal":{"acceptedRevision":"LONG"}}""", "status has 300 KiB; make it smaller than 256 KiB")]
-    [InlineData("""{"journal":{"a":DEEP}}""", "is nested deeper than 32 levels")]
-    public void A_tenant_writes_a_status_that_is_too_large_and_all_others_form(string status, string words)
+    [InlineData("""{"journal":{"acceptedRevision":"LONG"}}""", "status.* 300 KiB.* 256 KiB")]
+    [InlineData("""{"journal":{"a":DEEP}}""", "32 levels")]
+    public void An_oversized_status_does_not_prevent_other_clusters_from_bootstrapping(string status, string expected)
     {
         using var simulation = new Simulation();
         var deep = string.Concat(Enumerable.Repeat("[", 100)) + new string(']', 100);
@@ -205,12 +207,15 @@ public sealed class UnreadableObjectTests
         simulation.RunUntilSettled("orders");
         var ready = ConditionOf(simulation, "storeclusters", "hostile", ConditionTypes.Ready);
         Assert.Equal("ObjectUnreadable", (string?)ready["reason"]);
-        Assert.Contains(words, (string?)ready["message"], StringComparison.Ordinal);
+        Assert.Matches(expected, (string?)ready["message"]);
     }
 
-    /// <summary>With its path put together for each value it was a gigabyte, at each change of the object.</summary>
+    /// <summary>
+    /// Regression test: the decoder used to build the field path for every value, which allocated a gigabyte each time
+    /// the object changed.
+    /// </summary>
     [Fact]
-    public void A_long_name_with_thousands_of_values_costs_little()
+    public void Decoding_a_long_field_name_with_thousands_of_values_allocates_little_memory()
     {
         var (name, values) = (new string('a', 42_600), string.Join(',', Enumerable.Repeat(0, 11_400)));
         using var item = JsonDocument.Parse($$$"""{"metadata":{"name":"a"},"spec":{"{{{name}}}":[{{{values}}}] } }""");
@@ -219,7 +224,7 @@ public sealed class UnreadableObjectTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 20);
     }
 
-    /// <summary>As an API server writes it: what need not be escaped is not.</summary>
+    /// <summary>Serializes like the API server, which escapes characters only where necessary.</summary>
     static readonly JsonSerializerOptions AsStored = new(GuardedJson.Options)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -227,27 +232,27 @@ public sealed class UnreadableObjectTests
     };
 
     [Theory]
-    [InlineData("a member says its version")]
-    [InlineData("an event says why there is no pod")]
-    [InlineData("a webhook refuses the pod of a member")]
-    public void Whatever_is_said_to_the_operator_it_can_read_the_status_that_it_writes(string what)
+    [InlineData("member version")]
+    [InlineData("pod creation event")]
+    [InlineData("webhook error")]
+    public void The_operator_can_read_back_its_status_even_if_an_input_is_oversized(string source)
     {
-        var (world, text) = (new World().Formed(3), new string('9', 300_000));
-        if (what == "a member says its version")
+        var (world, text) = (new World().Bootstrapped(3), new string('9', 300_000));
+        if (source == "member version")
             world.Member(2, member => member.Version = text);
-        else if (what == "an event says why there is no pod")
+        else if (source == "pod creation event")
             world.Member(2, member => member.HasPod = false).WarningEvent("set-2", "FailedCreate", text);
         var diagnosis = Planner.Diagnose(world.View());
-        var error = what == "a webhook refuses the pod of a member" ? text : null;
+        var error = source == "webhook error" ? text : null;
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error);
         using var item = JsonDocument.Parse(
             JsonSerializer.Serialize(world.Cluster() with { Status = status }, AsStored)
         );
-        Assert.Null(ObjectReader.Read<StoreCluster>(item.RootElement).Flaw);
+        Assert.Null(ObjectReader.Read<StoreCluster>(item.RootElement).Error);
     }
 
     [Fact]
-    public void A_tenant_writes_two_thousand_members_into_a_status_and_a_few_are_read()
+    public void The_member_list_in_a_status_is_truncated_when_it_is_read()
     {
         var members = Enumerable.Range(1, 2000).Select(number => $$"""{"state":"Ready","name":"a-{{number}}"}""");
         using var item = JsonDocument.Parse(
@@ -257,7 +262,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Fact]
-    public async Task A_watch_that_ends_by_itself_ends_all_with_what_was_wrong()
+    public async Task An_unexpected_watch_failure_stops_all_caches_and_propagates_the_exception()
     {
         var server = new ScriptedServer().Then(
             HttpStatusCode.OK,
@@ -270,7 +275,7 @@ public sealed class UnreadableObjectTests
     }
 
     [Fact]
-    public async Task A_pod_that_cannot_be_read_halts_its_own_cluster()
+    public async Task An_unreadable_pod_halts_only_its_own_cluster()
     {
         const string Pod = """
             {
@@ -290,17 +295,22 @@ public sealed class UnreadableObjectTests
         var store = new ObjectCache<V1Pod>(_ => null);
         var orders = new ObjectKey("shop", "orders");
         await RunUntilAsync(server, store, () => store.UnreadableOf(orders).Any());
-        var view = new World().Formed(3).View() with
+        var view = new World().Bootstrapped(3).View() with
         {
-            Unreadable = [.. store.UnreadableOf(orders).Select(flaw => $"{flaw.Kind} {flaw.Key.Name}: {flaw.Why}")],
+            Unreadable =
+            [
+                .. store.UnreadableOf(orders).Select(error => $"{error.Kind} {error.Key.Name}: {error.Message}"),
+            ],
         };
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Equal((null, Reason.ObjectUnreadable), (plan.Step, plan.Blocked[^1].Reason));
     }
 
-    /// <summary>Pods that never run, each with the operator's label and a megabyte in an argument.</summary>
+    /// <summary>
+    /// A tenant could create pods that never run, each with the operator's label and a 1 MiB argument.
+    /// </summary>
     [Fact]
-    public async Task A_pod_of_a_megabyte_is_not_kept()
+    public async Task An_oversized_pod_is_not_cached()
     {
         var argument = new string('a', 1 << 20);
         var pod = $$$"""
@@ -313,9 +323,9 @@ public sealed class UnreadableObjectTests
             HttpStatusCode.OK,
             $$"""{"metadata":{"resourceVersion":"10"},"items":[{{pod}}]}"""
         );
-        var answer = await server.Api.ListAsync<V1Pod>("shop", null, null, TestContext.Current.CancellationToken);
-        Assert.Empty(answer.Value!.Items);
-        Assert.Contains("1024 KiB", Assert.Single(answer.Value.Unreadable).Why, StringComparison.Ordinal);
+        var response = await server.Api.ListAsync<V1Pod>("shop", null, null, TestContext.Current.CancellationToken);
+        Assert.Empty(response.Value!.Items);
+        Assert.Contains("1024 KiB", Assert.Single(response.Value.Unreadable).Message, StringComparison.Ordinal);
     }
 
     static async Task RunUntilAsync<T>(ScriptedServer server, ObjectCache<T> store, Func<bool> done)

@@ -7,7 +7,7 @@ namespace Operator.Tests;
 public sealed class InheritedMetadataTests
 {
     [Fact]
-    public void A_volume_has_it_before_the_cluster_has_formed()
+    public void A_PVC_gets_inherited_labels_before_the_cluster_is_bootstrapped()
     {
         using var simulation = new Simulation();
         simulation.Kubernetes.MissingImages.Add(Simulation.Image);
@@ -25,39 +25,39 @@ public sealed class InheritedMetadataTests
     }
 
     [Fact]
-    public void Every_object_that_is_made_has_it_and_loses_it_again()
+    public void Inherited_metadata_is_added_to_and_removed_from_every_child_object()
     {
         using var simulation = new Simulation();
-        Want(
+        ApplyAndSettle(
             new InheritedMetadataSpec
             {
                 Labels = new Dictionary<string, string> { ["team"] = "payments", ["tier"] = "gold" },
                 Annotations = new Dictionary<string, string> { ["example.com/owner"] = "ann" },
             }
         );
-        foreach (var item in Made())
+        foreach (var item in ChildObjects())
         {
             Assert.Equal("payments", (string?)item["metadata"]!["labels"]!["team"]);
             Assert.Equal("ann", (string?)item["metadata"]!["annotations"]!["example.com/owner"]);
         }
 
-        Want(new InheritedMetadataSpec { Labels = new Dictionary<string, string> { ["team"] = "orders" } });
-        foreach (var item in Made())
+        ApplyAndSettle(new InheritedMetadataSpec { Labels = new Dictionary<string, string> { ["team"] = "orders" } });
+        foreach (var item in ChildObjects())
         {
             Assert.Equal("orders", (string?)item["metadata"]!["labels"]!["team"]);
             Assert.Null(item["metadata"]!["labels"]!["tier"]);
             Assert.Null(item["metadata"]!["annotations"]?["example.com/owner"]);
         }
 
-        void Want(InheritedMetadataSpec inherited)
+        void ApplyAndSettle(InheritedMetadataSpec inherited)
         {
             simulation.Apply("orders", Scenario.Spec(1) with { InheritedMetadata = inherited });
             simulation.RunUntilSettled("orders");
         }
 
-        List<JsonObject> Made()
+        List<JsonObject> ChildObjects()
         {
-            var made = new[]
+            var children = new[]
             {
                 "statefulsets",
                 "pods",
@@ -68,8 +68,8 @@ public sealed class InheritedMetadataTests
             }
                 .Select(plural => (Plural: plural, Items: simulation.Table.List(plural).ToList()))
                 .ToList();
-            Assert.All(made, kind => Assert.NotEmpty(kind.Items));
-            return [.. made.SelectMany(kind => kind.Items)];
+            Assert.All(children, kind => Assert.NotEmpty(kind.Items));
+            return [.. children.SelectMany(kind => kind.Items)];
         }
     }
 }

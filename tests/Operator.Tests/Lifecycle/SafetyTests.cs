@@ -9,86 +9,97 @@ namespace Operator.Tests;
 public sealed class SafetyTests
 {
     [Fact]
-    public void A_cluster_that_is_being_deleted_is_left_alone() =>
-        Halted("Deleting", new World().Formed(3).Deleting().Spec(spec => spec with { Replicas = 5 }));
+    public void A_cluster_that_is_being_deleted_is_not_modified() =>
+        AssertHalted("Deleting", new World().Bootstrapped(3).Deleting().Spec(spec => spec with { Replicas = 5 }));
 
     [Fact]
-    public void A_paused_cluster_is_left_alone_whatever_fails() =>
-        Halted(
+    public void A_paused_cluster_is_not_modified_even_if_a_member_fails() =>
+        AssertHalted(
             "Paused",
             new World()
-                .Formed(3)
-                .Member(2, member => member.WaitsWith("ImagePullBackOff", "no such image"))
+                .Bootstrapped(3)
+                .Member(2, member => member.WaitingWithReason("ImagePullBackOff", "no such image"))
                 .Spec(spec => spec with { Paused = true, Replicas = 5 })
         );
 
     [Fact]
-    public void A_budget_that_is_no_longer_wanted_goes() =>
+    public void A_PodDisruptionBudget_is_deleted_when_the_spec_disables_it() =>
         Assert.IsType<Step.Delete>(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Disruption = new DisruptionSpec { Budget = DisruptionSpec.None } })
                 .Plan()
                 .Step
         );
 
     [Fact]
-    public void An_invalid_spec_stops_all_changes() => Halted("InvalidSpec", new World().Spec(InvalidSpecs.Of));
+    public void An_invalid_spec_stops_all_changes() => AssertHalted("InvalidSpec", new World().Spec(InvalidSpecs.Of));
 
     [Fact]
-    public void Objects_of_an_earlier_cluster_of_this_name_have_to_go_first() =>
-        Halted(
+    public void Objects_of_a_previous_cluster_with_the_same_name_halt_reconciliation() =>
+        AssertHalted(
             "ResourceConflict",
             new World()
-                .Named()
+                .TokenAssigned()
                 .Member(1, member =>
                 {
                     member.SetOwner = "uid-0";
                     member.IsListed = false;
-                    member.Answers = false;
+                    member.IsResponsive = false;
                 })
         );
 
     [Fact]
-    public void A_member_of_another_cluster_freezes_everything() =>
-        Halted(
+    public void A_member_with_a_different_cluster_ID_halts_reconciliation() =>
+        AssertHalted(
             "ClusterIdConflict",
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(2, member => member.ClusterId = "beef")
                 .Spec(spec => spec with { Replicas = 5 })
         );
 
-    /// <summary>A snapshot of another cluster was put in place of the volumes, or of one.</summary>
+    /// <summary>Some or all volumes were replaced with volumes restored from another cluster's snapshot.</summary>
     [Theory]
-    [InlineData(1, 1, "delete none of their volumes")]
-    [InlineData(3, 2, "delete none of their volumes")]
+    [InlineData(1, 1, "do not delete their volumes")]
+    [InlineData(3, 2, "do not delete their volumes")]
     [InlineData(3, 1, "kubectl delete pvc data-orders-1-0 ")]
-    [InlineData(4, 2, "Delete no volume before")]
-    public void Of_data_that_most_members_have_nobody_is_told_to_delete_it(int members, int strange, string words)
+    [InlineData(4, 2, "Do not delete any volume")]
+    public void The_user_is_never_advised_to_delete_data_that_a_majority_of_members_have(
+        int members,
+        int foreignMembers,
+        string expected
+    )
     {
-        var world = new World().Formed(members).Spec(spec => spec with { Replicas = members | 1 });
-        for (var number = 1; number <= strange; number++)
+        var world = new World().Bootstrapped(members).Spec(spec => spec with { Replicas = members | 1 });
+        for (var number = 1; number <= foreignMembers; number++)
             world.Member(number, member => member.ClusterId = "beef");
-        Assert.Contains(words, Assert.Single(world.Plan().Blocked).Message, StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(world.Plan().Blocked).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Those that only do not answer the operator may serve clients.</summary>
+    /// <summary>Members that do not respond to the operator may still be serving clients.</summary>
     [Theory]
-    [InlineData(true, "delete nothing")]
+    [InlineData(true, "do not delete anything")]
     [InlineData(false, "kubectl delete statefulset orders-2 orders-3 -n shop")]
-    public void Only_StatefulSets_of_members_that_are_off_the_list_are_to_be_deleted(bool isListed, string words)
+    public void Deletion_is_advised_only_for_StatefulSets_of_members_that_are_not_in_the_member_list(
+        bool isListed,
+        string expected
+    )
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         foreach (var number in new[] { 2, 3 })
-            world.Member(number, member => (member.IsListed, member.Answers) = (isListed, false));
-        Assert.Contains(words, MemberListAgreement.Lacks(Planner.Diagnose(world.View())), StringComparison.Ordinal);
+            world.Member(number, member => (member.IsListed, member.IsResponsive) = (isListed, false));
+        Assert.Contains(
+            expected,
+            MemberListAgreement.Disagreement(Planner.Diagnose(world.View())),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
-    public void A_volume_that_is_to_shrink_is_answered_and_never_applied()
+    public void A_smaller_volume_size_is_reported_as_unsupported_and_never_applied()
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         var sets = world.View().StatefulSets;
         var view = world
             .Spec(spec => spec with { Storage = spec.Storage with { Size = new Quantity("4Gi") } })
@@ -98,13 +109,13 @@ public sealed class SafetyTests
         };
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(plan.Step);
-        Assert.Equal(StorageReasons.StorageUnchangeable, Assert.Single(plan.Blocked).Reason);
+        Assert.Equal(StorageReasons.StorageChangeUnsupported, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
-    public void The_same_size_in_other_words_is_no_change()
+    public void The_same_volume_size_in_a_different_unit_is_not_a_change()
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         var sets = world.View().StatefulSets;
         var view = world
             .Spec(spec => spec with { Storage = spec.Storage with { Size = new Quantity("8192Mi") } })
@@ -116,11 +127,11 @@ public sealed class SafetyTests
     }
 
     [Fact]
-    public void Volumes_are_given_to_the_cluster_when_they_are_to_go_with_it() =>
+    public void The_StoreCluster_owns_its_PVCs_if_the_retention_policy_is_Delete() =>
         Assert.Equal(
-            new Step.OwnClaim("data-orders-1-0", "claim-1", Owned: true),
+            new Step.SetClaimOwner("data-orders-1-0", "claim-1", Owned: true),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec =>
                     spec with
                     {
@@ -135,13 +146,13 @@ public sealed class SafetyTests
         );
 
     [Fact]
-    public void Every_decline_and_halt_says_why_in_a_sentence()
+    public void Every_blocked_entry_has_a_rule_and_a_message()
     {
         var plans = new[]
         {
-            new World().Formed(3).NoQuorum().Plan(),
+            new World().Bootstrapped(3).NoQuorum().Plan(),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(1, member => member.Starting())
                 .Spec(spec => spec with { Replicas = 5 })
                 .Plan(),
@@ -151,7 +162,7 @@ public sealed class SafetyTests
         );
     }
 
-    static void Halted(string reason, World world)
+    static void AssertHalted(string reason, World world)
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);

@@ -9,22 +9,22 @@ namespace Operator.Tests;
 public sealed class SuspendTests
 {
     [Fact]
-    public void Members_stop_the_leader_last_and_start_again()
+    public void Suspending_a_cluster_stops_a_follower_before_the_leader()
     {
-        var world = new World().Formed(3).Spec(spec => spec with { Suspend = true });
+        var world = new World().Bootstrapped(3).Spec(spec => spec with { Suspend = true });
         var leader = Planner.Diagnose(world.View()).Leader!.Name;
         var first = Assert.IsType<Step.ScaleStatefulSet>(world.Plan().Step);
         Assert.Equal(0, first.Replicas);
         Assert.NotEqual(leader, first.Member);
     }
 
-    /// <summary>The StoreCluster may be deleted before anybody wakes it.</summary>
+    /// <summary>The StoreCluster may be deleted before it is resumed.</summary>
     [Fact]
-    public void That_volumes_go_with_the_StoreCluster_counts_while_it_sleeps()
+    public void The_retention_policy_is_applied_while_the_cluster_is_suspended()
     {
         var policy = new RetentionPolicySpec { WhenDeleted = RetentionPolicySpec.Delete };
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec =>
                 spec with
                 {
@@ -32,25 +32,25 @@ public sealed class SuspendTests
                     Storage = new StorageSpec { RetentionPolicy = policy },
                 }
             );
-        Assert.True(Assert.IsType<Step.OwnClaim>(world.Plan().Step).Owned);
+        Assert.True(Assert.IsType<Step.SetClaimOwner>(world.Plan().Step).Owned);
     }
 
     [Fact]
-    public void That_a_volume_claim_is_gone_is_said_before_somebody_wakes_it()
+    public void A_missing_PVC_is_reported_before_the_cluster_is_resumed()
     {
-        var world = new World().Formed(3).Spec(spec => spec with { Suspend = true });
+        var world = new World().Bootstrapped(3).Spec(spec => spec with { Suspend = true });
         foreach (var number in new[] { 1, 2, 3 })
-            world.Member(number, member => (member.HasPod, member.Answers) = (false, false));
-        Assert.Contains("the volumes are kept", Words(), StringComparison.Ordinal);
+            world.Member(number, member => (member.HasPod, member.IsResponsive) = (false, false));
+        Assert.Contains("volumes are retained", Message(), StringComparison.Ordinal);
         world.Member(2, member => member.HasClaim = false);
-        Assert.Contains("volume claim data-orders-2-0 is gone", Words(), StringComparison.Ordinal);
-        Assert.Contains("take spec.claimRef off", Words(), StringComparison.Ordinal);
+        Assert.Contains("data-orders-2-0", Message(), StringComparison.Ordinal);
+        Assert.Contains("spec.claimRef", Message(), StringComparison.Ordinal);
 
-        string Words() => SuspendRules.Words(Planner.Diagnose(world.View()));
+        string Message() => SuspendRules.Describe(Planner.Diagnose(world.View()));
     }
 
     [Fact]
-    public void Suspended_a_cluster_keeps_all_but_its_pods_and_budget_and_serves_what_it_had_when_it_is_resumed()
+    public void Suspending_removes_only_the_pods_and_the_budget_and_resuming_preserves_the_data()
     {
         using var simulation = new Simulation();
         simulation.Apply("orders", Scenario.Spec(3));
@@ -65,8 +65,8 @@ public sealed class SuspendTests
         );
         Assert.Equal("Suspended", Status().Phase);
         Assert.True(simulation.IsReconciled("orders"));
-        Assert.True(simulation.Says("orders", ConditionTypes.Ready, "True"));
-        Assert.True(simulation.Says("orders", ConditionTypes.Available, "False"));
+        Assert.True(simulation.HasCondition("orders", ConditionTypes.Ready, "True"));
+        Assert.True(simulation.HasCondition("orders", ConditionTypes.Available, "False"));
         Assert.Null(simulation.Condition("orders", ConditionTypes.Degraded));
         Assert.Empty(Names("poddisruptionbudgets"));
         Assert.Equal(claims, Names("persistentvolumeclaims"));

@@ -14,15 +14,15 @@ public sealed class HealingTests
     static MemberName Orders(int number) => new("orders", number);
 
     [Fact]
-    public void A_member_that_lost_its_disk_is_removed_at_once() =>
-        Removes(Orders(2), new World().Formed(3).Member(2, member => member.LosesItsDisk()).Plan());
+    public void A_member_that_lost_its_disk_is_removed_immediately() =>
+        AssertRemoves(Orders(2), new World().Bootstrapped(3).Member(2, member => member.LoseDisk()).Plan());
 
     [Fact]
-    public void A_claim_that_lost_its_volume_is_a_lost_disk() =>
-        Removes(
+    public void A_PVC_that_lost_its_volume_counts_as_a_lost_disk() =>
+        AssertRemoves(
             Orders(2),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(2, member =>
                 {
                     member.Starting();
@@ -32,32 +32,36 @@ public sealed class HealingTests
         );
 
     [Fact]
-    public void A_silent_node_is_waited_for() =>
-        Blocked("FailoverDelay", new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 119)));
+    public void A_member_on_an_unreachable_node_is_not_replaced_during_the_failover_delay() =>
+        AssertBlocked("FailoverDelay", new World().Bootstrapped(3).Member(3, member => member.LoseNode(seconds: 119)));
 
     [Fact]
-    public void A_node_that_stays_silent_costs_the_member_its_place() =>
-        Removes(Orders(3), new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 120)).Plan());
+    public void A_member_on_an_unreachable_node_is_removed_after_the_failover_delay() =>
+        AssertRemoves(Orders(3), new World().Bootstrapped(3).Member(3, member => member.LoseNode(seconds: 120)).Plan());
 
-    /// <summary>How long ago it was, nobody can say then.</summary>
+    /// <summary>
+    /// With a failure time in the future, the operator cannot determine how long the node has been unreachable.
+    /// </summary>
     [Fact]
-    public void A_node_that_is_lost_tomorrow_by_the_operators_clock_is_lost_and_the_clock_is_named()
+    public void A_node_failure_with_a_future_timestamp_counts_as_lost_and_reports_the_clock_skew()
     {
-        var world = new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: -86400));
+        var world = new World().Bootstrapped(3).Member(3, member => member.LoseNode(seconds: -86400));
         Assert.Equal(Reason.NodeLost, Planner.Diagnose(world.View()).Find("orders-3")!.Loss?.Reason);
-        Blocked("FailoverDelay", world);
+        AssertBlocked("FailoverDelay", world);
         Assert.Contains(world.Plan().Blocked, blocked =>
-            blocked.Message!.EndsWith("set the clock of the operator's node right", StringComparison.Ordinal)
+            blocked.Message!.Contains("operator's clock", StringComparison.Ordinal)
         );
     }
 
-    /// <summary>It started late, or takes long to read its log, and has been unready since its pod was made: a kubelet
-    /// that says so lives.</summary>
+    /// <summary>
+    /// The member started late or is slow to replay its WAL, so it has been unready since its pod was created. The
+    /// kubelet reports this state, which proves that the node is alive.
+    /// </summary>
     [Fact]
-    public void A_member_that_its_kubelet_calls_unready_is_on_no_lost_node() =>
+    public void A_member_that_the_kubelet_reports_as_unready_is_not_on_a_lost_node() =>
         Assert.Null(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
                     member.Starting();
@@ -67,29 +71,29 @@ public sealed class HealingTests
                 .Step
         );
 
-    /// <summary>Its store serves, and one answer to the operator was late.</summary>
+    /// <summary>The store is serving, but one response to the operator timed out.</summary>
     [Theory]
     [InlineData("ContainersReady")]
     [InlineData("target-health.example/load-balancer")]
-    public void A_pod_that_waits_for_a_sidecar_or_a_gate_is_on_no_lost_node(string condition) =>
+    public void A_pod_that_waits_for_a_sidecar_or_readiness_gate_is_not_on_a_lost_node(string condition) =>
         Assert.Null(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
-                    member.LosesItsNode(seconds: 3600);
-                    member.WaitsFor = condition;
+                    member.LoseNode(seconds: 3600);
+                    member.UnmetCondition = condition;
                 })
                 .Plan()
                 .Step
         );
 
     [Fact]
-    public void A_pod_that_never_ends_is_on_a_lost_node() =>
-        Removes(
+    public void A_pod_that_is_stuck_terminating_is_on_a_lost_node() =>
+        AssertRemoves(
             Orders(3),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
                     member.Starting();
@@ -98,39 +102,39 @@ public sealed class HealingTests
                 .Plan()
         );
 
-    /// <summary>Kubernetes deletes the pods of a silent node after five minutes, with a grace period.</summary>
+    /// <summary>After five minutes, Kubernetes evicts the pods of an unreachable node with a grace period.</summary>
     [Fact]
-    public void A_node_that_is_silent_for_longer_than_Kubernetes_waits_is_counted_from_its_last_word()
+    public void Pod_eviction_does_not_restart_the_failover_delay_of_an_unreachable_node()
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec => spec with { Healing = new HealingSpec { NodeLostAfterSeconds = 600 } });
-        World Silent(int seconds) => world.Member(3, member =>
+        World Unreachable(int seconds) => world.Member(3, member =>
             {
-                member.LosesItsNode(seconds);
+                member.LoseNode(seconds);
                 member.DeletingFor = TimeSpan.FromSeconds(seconds - 360);
             });
-        Blocked("FailoverDelay", Silent(seconds: 599));
-        Removes(Orders(3), Silent(seconds: 600).Plan());
+        AssertBlocked("FailoverDelay", Unreachable(seconds: 599));
+        AssertRemoves(Orders(3), Unreachable(seconds: 600).Plan());
     }
 
     [Fact]
-    public void A_lost_disk_is_waited_for_where_somebody_wants_to_look_at_it_first()
+    public void A_member_with_a_lost_disk_is_not_replaced_until_the_configured_delay_has_passed()
     {
         World Lost(int afterSeconds) =>
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Healing = new HealingSpec { DiskLostAfterSeconds = afterSeconds } })
-                .Member(2, member => member.LosesItsDisk());
-        Blocked("FailoverDelay", Lost(afterSeconds: 3600));
-        Removes(Orders(2), Lost(afterSeconds: 0).Plan());
+                .Member(2, member => member.LoseDisk());
+        AssertBlocked("FailoverDelay", Lost(afterSeconds: 3600));
+        AssertRemoves(Orders(2), Lost(afterSeconds: 0).Plan());
     }
 
     [Fact]
-    public void Why_a_member_was_replaced_stays_in_status()
+    public void Status_records_why_a_member_was_replaced()
     {
         var removal = Assert.IsType<Step.StartRemoval>(
-            new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 120)).Plan().Step
+            new World().Bootstrapped(3).Member(3, member => member.LoseNode(seconds: 120)).Plan().Step
         );
         var status = new Step.FinishRemoval().Record(removal.Record(new(), World.Now), World.Now.AddMinutes(1));
         var removed = Assert.Single(status.RemovedMembers!);
@@ -138,29 +142,29 @@ public sealed class HealingTests
             ("orders-3", Reason.NodeLost, World.Now.AddMinutes(1)),
             (removed.Name, removed.Reason, removed.Time)
         );
-        Assert.Contains("is silent", removed.Message);
+        Assert.Contains("is unreachable", removed.Message);
         Assert.Null(status.Operation);
     }
 
     public static TheoryData<string, bool> VolumeNodes =>
         new()
         {
-            { "gone", true },
-            { "silent", true },
-            { "there", false },
-            { "unread", false },
+            { "deleted", true },
+            { "unreachable", true },
+            { "available", false },
+            { "unknown", false },
         };
 
-    /// <summary>The scheduler has the same words for all of them.</summary>
+    /// <summary>The scheduler reports the same message in all of these cases.</summary>
     [Theory]
     [MemberData(nameof(VolumeNodes))]
-    public void A_volume_whose_node_is_gone_is_lost_and_one_whose_node_is_full_tainted_or_cordoned_is_not(
-        string home,
+    public void A_volume_is_lost_if_its_node_is_gone_but_not_if_it_is_full_tainted_or_cordoned(
+        string nodeState,
         bool lost
     )
     {
         var view = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Member(2, member =>
             {
                 member.Starting();
@@ -177,11 +181,11 @@ public sealed class HealingTests
         {
             VolumeNodes = new Dictionary<string, VolumeNodeAffinity>
             {
-                ["data-orders-2-0"] = home switch
+                ["data-orders-2-0"] = nodeState switch
                 {
-                    "gone" => new VolumeNodeAffinity.Gone(),
-                    "silent" => new VolumeNodeAffinity.Silent("node-2", World.Now.AddMinutes(-5)),
-                    "there" => new VolumeNodeAffinity.There(),
+                    "deleted" => new VolumeNodeAffinity.NodeDeleted(),
+                    "unreachable" => new VolumeNodeAffinity.Unreachable("node-2", World.Now.AddMinutes(-5)),
+                    "available" => new VolumeNodeAffinity.Available(),
                     _ => new VolumeNodeAffinity.Unknown("nodes is forbidden"),
                 },
             },
@@ -189,13 +193,13 @@ public sealed class HealingTests
         Assert.Equal(lost, Planner.Decide(Planner.Diagnose(view)).Step is Step.StartRemoval);
     }
 
-    /// <summary>A zone whose only node is replaced by an upgrade has another one in some minutes.</summary>
+    /// <summary>If an upgrade replaces the only node in a zone, the zone has a new node within minutes.</summary>
     [Theory]
     [InlineData("kubernetes.io/hostname", true)]
     [InlineData("topology.topolvm.io/node", true)]
     [InlineData("topology.kubernetes.io/zone", false)]
     [InlineData("topology.ebs.csi.aws.com/zone", false)]
-    public void Only_a_volume_that_is_the_disk_of_a_node_is_gone_with_it(string label, bool gone)
+    public void Only_a_node_local_volume_is_lost_when_its_node_is_deleted(string label, bool isLost)
     {
         var bound = new V1NodeSelectorTerm
         {
@@ -219,20 +223,20 @@ public sealed class HealingTests
                 },
             },
         };
-        Assert.Equal(gone, VolumeNodeAffinity.Of(volume, []) is VolumeNodeAffinity.Gone);
+        Assert.Equal(isLost, VolumeNodeAffinity.Evaluate(volume, []) is VolumeNodeAffinity.NodeDeleted);
     }
 
     [Theory]
     [InlineData("ImagePullBackOff")]
     [InlineData("CrashLoopBackOff")]
     [InlineData("CreateContainerConfigError")]
-    public void A_member_that_only_fails_is_never_replaced(string reason) =>
+    public void A_member_whose_container_fails_to_start_is_never_replaced(string reason) =>
         Assert.Null(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(2, member =>
                 {
-                    member.WaitsWith(reason, "no");
+                    member.WaitingWithReason(reason, "no");
                     member.UnreadyFor = TimeSpan.FromHours(5);
                 })
                 .Plan()
@@ -240,76 +244,76 @@ public sealed class HealingTests
         );
 
     [Fact]
-    public void A_member_that_answers_is_not_lost_whatever_Kubernetes_thinks() =>
+    public void A_member_that_responds_is_not_lost_regardless_of_its_pod_status() =>
         Assert.Null(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(2, member =>
                 {
-                    member.LosesItsNode(seconds: 9999);
-                    member.Answers = true;
+                    member.LoseNode(seconds: 9999);
+                    member.IsResponsive = true;
                 })
                 .Plan()
                 .Step
         );
 
     [Fact]
-    public void Healing_can_be_left_to_a_person() =>
-        Blocked(
+    public void Manual_healing_mode_does_not_replace_a_lost_member() =>
+        AssertBlocked(
             "ManualHealing",
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Healing = new HealingSpec { Mode = HealingSpec.Manual } })
-                .Member(2, member => member.LosesItsDisk())
+                .Member(2, member => member.LoseDisk())
         );
 
     [Fact]
-    public void The_last_quorum_is_not_touched() =>
-        Blocked(
+    public void A_lost_member_is_not_removed_if_the_remaining_voters_would_lack_a_quorum() =>
+        AssertBlocked(
             "QuorumAtRisk",
             new World()
-                .Formed(5)
-                .Member(2, member => member.LosesItsDisk())
-                .Member(3, member => member.WaitsWith("CrashLoopBackOff", "no"))
-                .Member(4, member => member.WaitsWith("CrashLoopBackOff", "no"))
+                .Bootstrapped(5)
+                .Member(2, member => member.LoseDisk())
+                .Member(3, member => member.WaitingWithReason("CrashLoopBackOff", "no"))
+                .Member(4, member => member.WaitingWithReason("CrashLoopBackOff", "no"))
         );
 
     [Fact]
-    public void Two_lost_members_go_one_after_the_other()
+    public void Two_lost_members_are_removed_one_at_a_time()
     {
         var world = new World()
-            .Formed(5)
-            .Member(2, member => member.LosesItsDisk())
-            .Member(4, member => member.LosesItsDisk());
-        Removes(Orders(2), world.Plan());
+            .Bootstrapped(5)
+            .Member(2, member => member.LoseDisk())
+            .Member(4, member => member.LoseDisk());
+        AssertRemoves(Orders(2), world.Plan());
         world.Member(2, member => member.Removed = VolumeIdentity.Leaving);
         Assert.Equal(new RemoveMember(Orders(2), 2), world.Operation(Operations.Remove, 2).Plan().Step);
     }
 
     [Fact]
-    public void An_addition_that_has_not_begun_gives_way() =>
-        Removes(
+    public void Removing_a_lost_member_preempts_an_addition_that_has_not_started() =>
+        AssertRemoves(
             Orders(2),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Replicas = 5 })
-                .Member(2, member => member.LosesItsDisk())
+                .Member(2, member => member.LoseDisk())
                 .Operation(Operations.Add, 4)
                 .Plan()
         );
 
-    /// <summary>It may wait for the very room that the lost one holds.</summary>
+    /// <summary>The new member may be waiting for the capacity that the lost member occupies.</summary>
     [Fact]
-    public void An_addition_whose_member_has_never_started_gives_way() =>
-        Removes(
+    public void Removing_a_lost_member_preempts_an_addition_whose_member_has_never_started() =>
+        AssertRemoves(
             Orders(2),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Replicas = 5 })
-                .Member(2, member => member.LosesItsNode(seconds: 300))
+                .Member(2, member => member.LoseNode(seconds: 300))
                 .Member(4, member =>
                 {
-                    member.OnlyAdded();
+                    member.AddedToMemberListOnly();
                     (member.HasSet, member.BootstrapMode) = (true, BootstrapKind.Join);
                 })
                 .Operation(Operations.Add, 4)
@@ -317,57 +321,59 @@ public sealed class HealingTests
         );
 
     [Fact]
-    public void A_learner_whose_node_is_lost_is_given_up() =>
-        Removes(
+    public void A_learner_on_a_lost_node_is_removed() =>
+        AssertRemoves(
             Orders(4),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Replicas = 5 })
                 .Member(4, member =>
                 {
                     member.IsLearner = true;
-                    member.LosesItsNode(seconds: 300);
+                    member.LoseNode(seconds: 300);
                 })
                 .Operation(Operations.Add, 4)
                 .Plan()
         );
 
     [Fact]
-    public void A_learner_without_an_operation_is_taken_up_again() =>
+    public void The_addition_of_a_learner_resumes_if_no_operation_is_recorded() =>
         Assert.Equal(
             new Step.StartOperation(Operations.Add, Orders(4)),
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Spec(spec => spec with { Replicas = 5 })
                 .Member(4, member => member.IsLearner = true)
                 .Plan()
                 .Step
         );
 
-    /// <summary>A kubelet that has ended a pod deletes it once more without grace, which sets the time of its end back
-    /// to when the deletion began. For a moment the pod is still seen like that, and a slow end then looks like one
-    /// that is long overdue.</summary>
+    /// <summary>
+    /// After the kubelet has stopped a pod, it deletes the pod again with a zero grace period. The second deletion
+    /// resets the deletion timestamp to the time at which the deletion started. A pod that shut down slowly therefore
+    /// briefly appears to be far past its deadline.
+    /// </summary>
     [Fact]
-    public void A_pod_that_its_kubelet_lets_go_is_not_lost()
+    public void A_pod_whose_termination_the_kubelet_has_confirmed_is_not_lost()
     {
         World Deleted(long grace) =>
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
                     member.Starting();
                     (member.DeletingFor, member.GraceSeconds) = (TimeSpan.FromSeconds(130), grace);
                 });
         Assert.Null(Deleted(grace: 0).Plan().Step);
-        Removes(Orders(3), Deleted(grace: 60).Plan());
+        AssertRemoves(Orders(3), Deleted(grace: 60).Plan());
     }
 
     [Fact]
-    public void The_pod_of_a_removed_member_on_a_dead_node_is_forgotten()
+    public void The_pod_of_a_removed_member_on_a_lost_node_is_force_deleted()
     {
-        World Leaving(int seconds) =>
+        World WorldRemovingMember(int seconds) =>
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Operation(Operations.Remove, 3)
                 .Member(3, member =>
                 {
@@ -378,22 +384,22 @@ public sealed class HealingTests
                         TimeSpan.FromSeconds(seconds)
                     );
                 });
-        Blocked("PodTerminating", Leaving(seconds: 9));
-        Assert.True(Assert.IsType<Step.DeletePod>(Leaving(seconds: 10).Plan().Step).Force);
+        AssertBlocked("PodTerminating", WorldRemovingMember(seconds: 9));
+        Assert.True(Assert.IsType<Step.DeletePod>(WorldRemovingMember(seconds: 10).Plan().Step).Force);
     }
 
     [Fact]
-    public void A_member_that_is_gone_is_named_in_status()
+    public void Status_reports_a_lost_member()
     {
         var diagnosis = Planner.Diagnose(
-            new World().Formed(3).Member(3, member => member.LosesItsNode(seconds: 500)).View()
+            new World().Bootstrapped(3).Member(3, member => member.LoseNode(seconds: 500)).View()
         );
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         Assert.Equal(Reason.NodeLost, status.Members!.Single(member => member.Name == "orders-3").Reason);
         Assert.Equal("NodeLost", status.Conditions!.Single(condition => condition.Type == "Ready").Reason);
     }
 
-    static void Blocked(string reason, World world)
+    static void AssertBlocked(string reason, World world)
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);

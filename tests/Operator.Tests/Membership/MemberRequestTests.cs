@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The annotations that request a member's replacement and a leader transfer.</summary>
+/// <summary>Tests the annotations that request a member replacement or a leadership transfer.</summary>
 public sealed class MemberRequestTests : IDisposable
 {
     readonly Simulation simulation = new();
@@ -34,7 +34,7 @@ public sealed class MemberRequestTests : IDisposable
         simulation.Run(TimeSpan.FromMinutes(2));
         Assert.Equal(Enumerable.Range(1, replicas + 1).Select(number => $"orders-{number}").Except([leader]), Members);
         Assert.Equal(MembershipReasons.ReplacedOnRequest, Assert.Single(Status.RemovedMembers!).Reason);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
     [Fact]
@@ -46,58 +46,58 @@ public sealed class MemberRequestTests : IDisposable
         Annotate(Annotations.ReplaceMember, "orders-2");
         simulation.RunUntilSettled("orders");
         Assert.Equal(["orders-1", "orders-3", "orders-4"], Members);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
     [Fact]
-    public void A_member_makes_room_for_a_successor_without_a_node_and_its_volume_outlasts_that()
+    public void A_member_is_removed_to_free_a_node_for_its_successor_and_its_volume_is_retained()
     {
-        Bootstrap(Apart(3));
-        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        Bootstrap(WithRequiredSpread(3));
+        simulation.Kubernetes.UnschedulableNodes.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         Annotate(Annotations.ReplaceMember, "orders-2");
         RunUntil(() => !Members.Contains("orders-2"));
         simulation.Run(TimeSpan.FromMinutes(3));
         Assert.NotNull(simulation.Table.Get("persistentvolumeclaims", Simulation.Key("data-orders-2-0")));
-        simulation.Kubernetes.Closed.Clear();
+        simulation.Kubernetes.UnschedulableNodes.Clear();
         simulation.RunUntilSettled("orders");
         Assert.Equal(["orders-1", "orders-3", "orders-4"], Members);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
     [Fact]
-    public void Without_required_anti_affinity_a_member_stays_until_its_successor_has_a_node()
+    public void Without_required_anti_affinity_a_member_stays_until_its_successor_is_scheduled()
     {
         Bootstrap(Scenario.Spec(3));
-        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        simulation.Kubernetes.UnschedulableNodes.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         Annotate(Annotations.ReplaceMember, "orders-2");
         simulation.Run(TimeSpan.FromMinutes(3));
         Assert.Contains("orders-2", Members);
-        simulation.Kubernetes.Closed.Clear();
+        simulation.Kubernetes.UnschedulableNodes.Clear();
         RunUntil(() => !Members.Contains("orders-2"));
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
-    static StoreClusterSpec Apart(int replicas) =>
+    static StoreClusterSpec WithRequiredSpread(int replicas) =>
         Scenario.Spec(replicas) with
         {
             Spread = [new() { Key = "kubernetes.io/hostname", Mode = "Required" }],
         };
 
     [Fact]
-    public void The_only_member_stays_while_its_successor_has_no_node_and_the_request_can_be_withdrawn()
+    public void The_only_member_stays_while_its_successor_is_unschedulable_and_the_request_can_be_withdrawn()
     {
-        Bootstrap(Apart(1));
-        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        Bootstrap(WithRequiredSpread(1));
+        simulation.Kubernetes.UnschedulableNodes.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
         Annotate(Annotations.ReplaceMember, "orders-1");
         RunUntil(() => Status.Blocked?.Any(blocked => blocked.Reason == Reason.QuorumAtRisk) == true);
         Annotate(Annotations.ReplaceMember, "");
         simulation.RunUntilSettled("orders");
         Assert.Equal(["orders-1"], Members);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
     [Fact]
-    public void A_ready_member_stays_while_another_one_is_down()
+    public void A_ready_member_is_not_replaced_while_another_member_is_down()
     {
         Bootstrap(Scenario.Spec(3));
         simulation.Kubernetes.Crashing.Add("orders-3-0");
@@ -105,11 +105,11 @@ public sealed class MemberRequestTests : IDisposable
         Annotate(Annotations.ReplaceMember, "orders-2");
         simulation.Run(TimeSpan.FromMinutes(3));
         Assert.Equal(["orders-1", "orders-2", "orders-3"], Members);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
     [Fact]
-    public void Leadership_is_transferred_only_in_the_term_that_the_request_names()
+    public void Leadership_is_transferred_only_in_the_term_that_the_request_specifies()
     {
         Bootstrap(Scenario.Spec(3));
         var (first, term) = (Status.Leader!, Status.Term!.Value);

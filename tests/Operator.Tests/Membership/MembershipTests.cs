@@ -11,21 +11,21 @@ public sealed class MembershipTests
 {
     static MemberName Orders(int number) => new("orders", number);
 
-    internal static void Removes(MemberName member, Plan plan) =>
+    internal static void AssertRemoves(MemberName member, Plan plan) =>
         Assert.Equal(member, Assert.IsType<Step.StartRemoval>(plan.Step).Member);
 
     [Fact]
-    public void A_steady_cluster_wants_nothing()
+    public void A_cluster_in_steady_state_needs_no_step()
     {
-        var plan = new World().Formed(3).Plan();
+        var plan = new World().Bootstrapped(3).Plan();
         Assert.Null(plan.Step);
         Assert.Empty(plan.Blocked);
         Assert.Equal(RuleId.Steady, plan.Rule);
     }
 
     [Fact]
-    public void Scaling_out_writes_the_new_number_down_first() =>
-        Assert.Equal(new Step.StartOperation(Operations.Add, Orders(2)), Grown(1, 3).Plan().Step);
+    public void Scaling_up_records_the_new_member_number_first() =>
+        Assert.Equal(new Step.StartOperation(Operations.Add, Orders(2)), ScalingUp(1, 3).Plan().Step);
 
     [Fact]
     public void Numbers_are_not_reused_after_a_removal() =>
@@ -33,20 +33,22 @@ public sealed class MembershipTests
             Orders(8),
             Assert
                 .IsType<Step.StartOperation>(
-                    Grown(1, 3).Status(status => status with { MemberHighWater = 7 }).Plan().Step
+                    ScalingUp(1, 3).Status(status => status with { MemberHighWater = 7 }).Plan().Step
                 )
                 .Member
         );
 
     [Fact]
-    public void A_new_member_is_first_a_learner() =>
+    public void A_new_member_is_added_as_a_learner() =>
         Assert.Equal(new AddLearner(Orders(2), "https://orders-2-0.orders-peers.shop.svc:2380"), Joining().Plan().Step);
 
     [Fact]
-    public void A_learner_that_was_added_gets_its_pod_with_everybodys_address()
+    public void The_pod_of_a_new_learner_gets_the_peer_URLs_of_all_members()
     {
         var set = Assert.IsType<V1StatefulSet>(
-            Assert.IsType<Step.Apply>(Joining().Member(2, learner => learner.OnlyAdded()).Plan().Step).Object
+            Assert
+                .IsType<Step.Apply>(Joining().Member(2, learner => learner.AddedToMemberListOnly()).Plan().Step)
+                .Object
         );
         var arguments = set.Spec.Template.Spec.Containers[0].Args;
         Assert.Contains("--initial-cluster-state=existing", arguments);
@@ -58,55 +60,57 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_learner_that_starts_is_waited_for() =>
-        Blocked("LearnerStarting", Joining().Member(2, Learner(starting: true)));
+    public void The_operator_waits_for_a_learner_that_is_starting() =>
+        AssertBlocked("LearnerStarting", Joining().Member(2, Learner(starting: true)));
 
     [Fact]
-    public void A_learner_that_is_behind_is_waited_for() =>
-        Blocked("LearnerCatchingUp", Joining().Member(1, leader => leader.Applied = 90_000).Member(2, Learner()));
+    public void The_operator_waits_for_a_learner_that_is_catching_up() =>
+        AssertBlocked("LearnerCatchingUp", Joining().Member(1, leader => leader.Applied = 90_000).Member(2, Learner()));
 
     [Fact]
     public void A_learner_that_has_caught_up_is_promoted() =>
         Assert.Equal(new Promote(Orders(2), 2), Joining().Member(2, Learner()).Plan().Step);
 
     [Fact]
-    public void A_learner_that_was_promoted_ends_the_operation() =>
+    public void Promoting_the_learner_finishes_the_operation() =>
         Assert.IsType<Step.FinishOperation>(Joining().Member(2).Plan().Step);
 
     [Fact]
-    public void A_wish_taken_back_removes_the_learner() =>
-        Removes(
+    public void Reverting_a_scale_up_removes_the_learner() =>
+        AssertRemoves(
             Orders(2),
             Joining().Spec(spec => spec with { Replicas = 1 }).Member(2, Learner(starting: true)).Plan()
         );
 
     [Fact]
-    public void Nobody_is_added_while_a_voter_does_not_serve() =>
-        Blocked(
+    public void No_member_is_added_while_a_voter_is_not_ready() =>
+        AssertBlocked(
             "MemberNotReady",
-            new World().Formed(3).Spec(spec => spec with { Replicas = 5 }).Member(3, member => member.Starting())
+            new World().Bootstrapped(3).Spec(spec => spec with { Replicas = 5 }).Member(3, member => member.Starting())
         );
 
     [Fact]
-    public void Nobody_is_added_while_another_change_is_pending() =>
-        Blocked("ChangePending", Joining().Operation(Operations.Add, 3).Member(2, Learner(starting: true)));
+    public void No_member_is_added_while_another_membership_change_is_pending() =>
+        AssertBlocked("ChangePending", Joining().Operation(Operations.Add, 3).Member(2, Learner(starting: true)));
 
     [Fact]
-    public void Nothing_is_changed_without_a_quorum() =>
-        Blocked(
+    public void Membership_does_not_change_without_a_quorum() =>
+        AssertBlocked(
             "NoQuorum",
-            Grown(3, 5).NoQuorum().Member(1, member => member.Starting()).Member(2, member => member.Starting())
+            ScalingUp(3, 5).NoQuorum().Member(1, member => member.Starting()).Member(2, member => member.Starting())
         );
 
     [Fact]
-    public void A_member_of_unknown_origin_stops_scaling() =>
-        Assert.Equal(MembershipReasons.ForeignMember, Assert.Single(Foreign().Blocked).Reason);
+    public void A_member_that_the_operator_did_not_create_blocks_scaling() =>
+        Assert.Equal(MembershipReasons.ForeignMember, Assert.Single(PlanWithForeignMember().Blocked).Reason);
 
-    /// <summary>Its peer URL and its name were changed; its id tells that it is in the list.</summary>
+    /// <summary>
+    /// The peer URL and name of the member were changed, but its ID shows that it is still in the member list.
+    /// </summary>
     [Fact]
-    public void A_member_whose_id_is_in_the_list_was_not_removed()
+    public void A_member_whose_ID_is_in_the_member_list_is_not_treated_as_removed()
     {
-        var view = new World().Formed(3).View();
+        var view = new World().Bootstrapped(3).View();
         var members = view.Membership!.Members.Select(member => member.Id == 3 ? member with { Name = null } : member);
         var plan = Planner.Decide(
             Planner.Diagnose(view with { Membership = view.Membership with { Members = [.. members] } })
@@ -116,23 +120,23 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Scaling_in_takes_the_youngest_follower() => Removes(Orders(2), Shrunk(leader: 3).Plan());
+    public void Scaling_down_removes_the_newest_follower() => AssertRemoves(Orders(2), ScalingDown(leader: 3).Plan());
 
     [Fact]
-    public void Scaling_in_takes_a_sick_member_before_a_healthy_one() =>
-        Removes(Orders(1), Shrunk(leader: 3).Member(1, member => member.Starting()).Plan());
+    public void Scaling_down_removes_an_unhealthy_member_before_a_healthy_one() =>
+        AssertRemoves(Orders(1), ScalingDown(leader: 3).Member(1, member => member.Starting()).Plan());
 
     [Fact]
-    public void A_leader_hands_over_before_it_leaves() =>
+    public void A_leader_transfers_leadership_before_it_is_removed() =>
         Assert.Equal(
             new MoveLeader(Orders(3), Orders(1), 1),
-            Shrunk(leader: 3).Operation(Operations.Remove, 3).Plan().Step
+            ScalingDown(leader: 3).Operation(Operations.Remove, 3).Plan().Step
         );
 
     [Fact]
-    public void A_follower_leaves_the_list_first_and_its_volume_has_a_mark_by_then()
+    public void The_PVC_of_a_follower_is_marked_before_the_follower_is_removed_from_the_member_list()
     {
-        var world = Shrunk(leader: 3).Operation(Operations.Remove, 2);
+        var world = ScalingDown(leader: 3).Operation(Operations.Remove, 2);
         var mark = Assert.IsType<Step.MarkClaim>(world.Plan().Step);
         Assert.Equal(("data-orders-2-0", VolumeIdentity.Leaving), (mark.Claim, mark.Mark.Removed));
         world.Member(2, member => member.Removed = VolumeIdentity.Leaving);
@@ -140,46 +144,46 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_member_that_stays_after_all_loses_that_mark() =>
+    public void The_PVC_mark_is_cleared_if_the_member_is_not_removed_after_all() =>
         Assert.Null(
             Assert
                 .IsType<Step.MarkClaim>(
-                    new World().Formed(3).Member(2, member => member.Removed = VolumeIdentity.Leaving).Plan().Step
+                    new World().Bootstrapped(3).Member(2, member => member.Removed = VolumeIdentity.Leaving).Plan().Step
                 )
                 .Mark.Removed
         );
 
     [Fact]
-    public void A_member_that_the_quorum_needs_does_not_leave() =>
-        Blocked(
+    public void A_member_that_is_needed_for_quorum_is_not_removed() =>
+        AssertBlocked(
             "QuorumAtRisk",
-            Shrunk(leader: 1).Operation(Operations.Remove, 3).Member(2, member => member.Starting())
+            ScalingDown(leader: 1).Operation(Operations.Remove, 3).Member(2, member => member.Starting())
         );
 
-    /// <summary>Nobody could bring the lost one back, and so the wish would wait for ever.</summary>
+    /// <summary>The lost member may never recover, so the scale-down would otherwise be blocked indefinitely.</summary>
     [Fact]
-    public void A_member_that_the_quorum_needs_in_place_of_a_lost_one_stays_and_the_lost_one_leaves()
+    public void Scaling_down_removes_a_lost_member_instead_of_one_that_is_needed_for_quorum()
     {
-        var world = Shrunk(leader: 1)
+        var world = ScalingDown(leader: 1)
             .Operation(Operations.Remove, 3)
-            .Member(2, member => member.LosesItsNode(seconds: 300))
+            .Member(2, member => member.LoseNode(seconds: 300))
             .Member(3, member => member.ReadyFor = TimeSpan.FromHours(1));
         Assert.IsType<Step.FinishOperation>(world.Plan().Step);
-        Removes(Orders(2), world.Status(status => status with { Operation = null }).Plan());
+        AssertRemoves(Orders(2), world.Status(status => status with { Operation = null }).Plan());
     }
 
     [Fact]
-    public void Then_its_StatefulSet_goes() =>
-        Assert.Equal(new Step.DeleteStatefulSet(Orders(3), "set-3"), Left(_ => { }).Plan().Step);
+    public void The_StatefulSet_is_deleted_after_the_member_leaves_the_member_list() =>
+        Assert.Equal(new Step.DeleteStatefulSet(Orders(3), "set-3"), AfterRemoval(_ => { }).Plan().Step);
 
     [Fact]
-    public void Its_volume_stays_while_its_pod_does() =>
-        Blocked("PodTerminating", Left(member => member.HasSet = false));
+    public void The_PVC_of_a_removed_member_is_kept_while_its_pod_exists() =>
+        AssertBlocked("PodTerminating", AfterRemoval(member => member.HasSet = false));
 
     [Fact]
-    public void Its_volume_is_kept_until_those_who_stay_serve_in_its_place()
+    public void The_PVC_of_a_removed_member_is_kept_until_the_remaining_members_are_ready()
     {
-        var world = Left(member => (member.HasSet, member.HasPod) = (false, false));
+        var world = AfterRemoval(member => (member.HasSet, member.HasPod) = (false, false));
         var mark = Assert.IsType<Step.MarkClaim>(world.Plan().Step);
         Assert.Equal(("data-orders-3-0", RetentionPolicySpec.Delete), (mark.Claim, mark.Mark.Removed));
         world.Member(3, member => member.Removed = RetentionPolicySpec.Delete);
@@ -187,7 +191,7 @@ public sealed class MembershipTests
         world
             .Status(status => status with { Operation = null })
             .Member(2, member =>
-                (member.HasSet, member.HasPod, member.HasClaim, member.IsListed, member.Answers) = (
+                (member.HasSet, member.HasPod, member.HasClaim, member.IsListed, member.IsResponsive) = (
                     false,
                     false,
                     false,
@@ -203,34 +207,41 @@ public sealed class MembershipTests
         Assert.IsNotType<Step.DeleteClaim>(world.Plan().Step);
     }
 
-    /// <summary>Somebody deleted its volume claim. Were it the last member, all data would go with its pod.</summary>
+    /// <summary>
+    /// The member's PVC was deleted. If this member were the last one, all data would be lost when its pod stops.
+    /// </summary>
     [Fact]
-    public void Whose_volume_goes_with_its_pod_is_removed_before_others()
+    public void A_member_whose_PVC_is_being_deleted_is_removed_first()
     {
-        var view = new World().Formed(3).Spec(spec => spec with { Replicas = 1 }).View();
+        var view = new World().Bootstrapped(3).Spec(spec => spec with { Replicas = 1 }).View();
         view.Claims[1].Metadata.DeletionTimestamp = World.Now;
-        Removes(Orders(2), Planner.Decide(Planner.Diagnose(view)));
+        AssertRemoves(Orders(2), Planner.Decide(Planner.Diagnose(view)));
     }
 
     [Fact]
-    public void A_removed_members_volume_stays_while_that_of_one_that_serves_goes_with_its_pod()
+    public void The_PVC_of_a_removed_member_is_kept_while_the_PVC_of_a_serving_member_is_being_deleted()
     {
-        var view = new World().Formed(1).Member(2, RemovedButForItsVolume).View();
+        var view = new World().Bootstrapped(1).Member(2, OnlyVolumeRemains).View();
         Assert.IsType<Step.DeleteClaim>(Planner.Decide(Planner.Diagnose(view)).Step);
         view.Claims[0].Metadata.DeletionTimestamp = World.Now;
         Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
-    /// <summary>Of three nodes one is away for a while, say, and members are kept apart: its pod waits for a node, and
-    /// its claim for its pod.</summary>
+    /// <summary>
+    /// A PVC can also be pending for other reasons. For example, if anti-affinity is required and one of three nodes is
+    /// temporarily down, the new pod waits for a node, and its PVC stays pending until the pod is scheduled.
+    /// </summary>
     [Theory]
     [InlineData(null, false)]
     [InlineData("ProvisioningFailed", true)]
-    public void It_goes_sooner_only_where_its_successor_is_refused_a_volume(string? said, bool deleted)
+    public void The_old_PVC_is_deleted_early_only_if_provisioning_fails_for_the_successor(
+        string? eventReason,
+        bool deleted
+    )
     {
         var world = WithoutVolumeFor(4);
-        if (said is not null)
-            world.WarningEvent("claim-4", said, "not enough space");
+        if (eventReason is not null)
+            world.WarningEvent("claim-4", eventReason, "not enough space");
         Assert.Equal(deleted, world.Plan().Step is Step.DeleteClaim { Claim: "data-orders-3-0" });
     }
 
@@ -239,7 +250,10 @@ public sealed class MembershipTests
     [InlineData(nameof(Reason.ScaledDown), false)]
     [InlineData(nameof(Reason.DiskLost), true)]
     [InlineData(nameof(Reason.DiskDamaged), true)]
-    public void It_goes_sooner_for_an_unschedulable_successor_only_if_its_disk_failed(string removedFor, bool deleted)
+    public void The_old_PVC_is_deleted_early_for_an_unschedulable_successor_only_if_its_disk_failed(
+        string removedFor,
+        bool deleted
+    )
     {
         var world = WithoutVolumeFor(4)
             .Status(status =>
@@ -257,21 +271,26 @@ public sealed class MembershipTests
         Assert.Equal(deleted, world.Plan().Step is Step.DeleteClaim { Claim: "data-orders-3-0" });
     }
 
-    /// <summary>The third member is gone but for its volume, and its successor's claim is pending.</summary>
+    /// <summary>
+    /// Returns a cluster in which the third member has been removed except for its volume, and the PVC of the
+    /// replacement member is pending.
+    /// </summary>
     static World WithoutVolumeFor(int successor) =>
         new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Operation(Operations.Add, successor)
-            .Member(3, RemovedButForItsVolume)
+            .Member(3, OnlyVolumeRemains)
             .Member(successor, Learner(starting: true))
             .Member(successor, member =>
                 (member.ClaimPhase, member.ClaimSize, member.SetAge) = ("Pending", "8Gi", TimeSpan.FromMinutes(5))
             );
 
     [Fact]
-    public void Its_volume_stays_when_that_is_wanted() =>
+    public void The_PVC_of_a_removed_member_is_kept_if_the_retention_policy_is_Retain() =>
         Assert.IsNotType<Step.DeleteClaim>(
-            Left(member => (member.HasSet, member.HasPod, member.Removed) = (false, false, RetentionPolicySpec.Retain))
+            AfterRemoval(member =>
+                    (member.HasSet, member.HasPod, member.Removed) = (false, false, RetentionPolicySpec.Retain)
+                )
                 .Spec(spec =>
                     spec with
                     {
@@ -286,12 +305,12 @@ public sealed class MembershipTests
         );
 
     [Fact]
-    public void A_removed_member_is_not_made_again_while_nobody_can_read_the_list()
+    public void A_removed_member_is_not_recreated_while_the_member_list_is_unavailable()
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Member(3, member =>
-                (member.HasSet, member.HasPod, member.Answers, member.Removed) = (
+                (member.HasSet, member.HasPod, member.IsResponsive, member.Removed) = (
                     false,
                     false,
                     false,
@@ -305,52 +324,55 @@ public sealed class MembershipTests
         Assert.IsType<Step.Apply>(world.Plan().Step);
     }
 
-    /// <summary>Two are left, one of them is to leave next, and somebody deletes its StatefulSet.</summary>
+    /// <summary>
+    /// Two members remain, and one of them is about to be removed. That member's StatefulSet is then deleted
+    /// externally.
+    /// </summary>
     [Theory]
     [InlineData(null, true)]
     [InlineData(VolumeIdentity.Leaving, true)]
     [InlineData(RetentionPolicySpec.Delete, false)]
-    public void A_member_that_is_to_leave_comes_back_when_its_vote_is_missing(string? mark, bool comesBack)
+    public void A_member_pending_removal_is_recreated_if_its_vote_is_needed(string? mark, bool recreated)
     {
         var step = new World()
-            .Formed(2)
+            .Bootstrapped(2)
             .Spec(spec => spec with { Replicas = 1 })
             .Operation(Operations.Remove, 2)
-            .Member(2, member => (member.HasSet, member.HasPod, member.Answers) = (false, false, false))
+            .Member(2, member => (member.HasSet, member.HasPod, member.IsResponsive) = (false, false, false))
             .Member(2, member => member.Removed = mark)
             .NoQuorum()
             .Plan()
             .Step;
-        Assert.Equal(comesBack, step is Step.Apply { Object: V1StatefulSet { Metadata.Name: "orders-2" } });
+        Assert.Equal(recreated, step is Step.Apply { Object: V1StatefulSet { Metadata.Name: "orders-2" } });
     }
 
     [Theory]
     [InlineData(null, false)]
     [InlineData(VolumeIdentity.Leaving, true)]
     [InlineData(RetentionPolicySpec.Delete, true)]
-    public void Of_two_members_one_is_removed_on_the_word_of_the_other_if_its_volume_says_so(
+    public void With_two_members_one_member_list_report_proves_a_removal_only_if_the_PVC_is_marked(
         string? mark,
         bool removed
     ) =>
         Assert.Equal(
             removed,
             new World()
-                .Formed(1)
-                .Member(2, member => (member.IsListed, member.Answers, member.Removed) = (false, false, mark))
+                .Bootstrapped(1)
+                .Member(2, member => (member.IsListed, member.IsResponsive, member.Removed) = (false, false, mark))
                 .Plan()
                 .Step is Step.StartRemoval
         );
 
     [Fact]
-    public void A_member_removed_by_hand_is_cleaned_up() =>
-        Removes(Orders(3), new World().Formed(3).Member(3, member => member.IsListed = false).Plan());
+    public void A_member_that_was_removed_manually_is_cleaned_up() =>
+        AssertRemoves(Orders(3), new World().Bootstrapped(3).Member(3, member => member.IsListed = false).Plan());
 
     [Fact]
-    public void A_StatefulSet_deleted_by_hand_comes_back_sealed()
+    public void A_manually_deleted_StatefulSet_is_recreated_in_the_existing_bootstrap_mode()
     {
         var plan = new World()
-            .Formed(3)
-            .Member(2, member => (member.HasSet, member.HasPod, member.Answers) = (false, false, false))
+            .Bootstrapped(3)
+            .Member(2, member => (member.HasSet, member.HasPod, member.IsResponsive) = (false, false, false))
             .Plan();
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(plan.Step).Object);
         Assert.Equal(
@@ -359,13 +381,13 @@ public sealed class MembershipTests
         );
     }
 
-    static World Grown(int members, int wanted) =>
-        new World().Formed(members).Spec(spec => spec with { Replicas = wanted });
+    static World ScalingUp(int members, int replicas) =>
+        new World().Bootstrapped(members).Spec(spec => spec with { Replicas = replicas });
 
-    static World Joining() => Grown(1, 3).Operation(Operations.Add, 2);
+    static World Joining() => ScalingUp(1, 3).Operation(Operations.Add, 2);
 
-    static void RemovedButForItsVolume(MemberBuilder member) =>
-        (member.HasSet, member.HasPod, member.IsListed, member.Answers, member.Removed) = (
+    static void OnlyVolumeRemains(MemberBuilder member) =>
+        (member.HasSet, member.HasPod, member.IsListed, member.IsResponsive, member.Removed) = (
             false,
             false,
             false,
@@ -383,38 +405,38 @@ public sealed class MembershipTests
             learner.IsStarted = false;
         };
 
-    static World Shrunk(int leader)
+    static World ScalingDown(int leader)
     {
-        var world = new World().Formed(3).Spec(spec => spec with { Replicas = 1 });
+        var world = new World().Bootstrapped(3).Spec(spec => spec with { Replicas = 1 });
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = leader);
         return world;
     }
 
-    static World Left(Action<MemberBuilder> change) =>
-        Shrunk(leader: 1)
+    static World AfterRemoval(Action<MemberBuilder> change) =>
+        ScalingDown(leader: 1)
             .Operation(Operations.Remove, 3)
             .Member(3, member =>
             {
-                (member.IsListed, member.Answers) = (false, false);
+                (member.IsListed, member.IsResponsive) = (false, false);
                 change(member);
             });
 
-    static Plan Foreign()
+    static Plan PlanWithForeignMember()
     {
-        var view = new World().Formed(3).View();
-        var stranger = new ListedMember(null, 99, ["http://10.0.0.9:2380"], Learner: false, Started: true);
+        var view = new World().Bootstrapped(3).View();
+        var foreign = new ListedMember(null, 99, ["http://10.0.0.9:2380"], Learner: false, Started: true);
         return Planner.Decide(
             Planner.Diagnose(
                 view with
                 {
-                    Membership = view.Membership! with { Members = [.. view.Membership.Members, stranger] },
+                    Membership = view.Membership! with { Members = [.. view.Membership.Members, foreign] },
                 }
             )
         );
     }
 
-    static void Blocked(string reason, World world)
+    static void AssertBlocked(string reason, World world)
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A cluster that begins as a copy of a running etcd.</summary>
+/// <summary>Tests clusters that bootstrap by migrating from a running etcd.</summary>
 public sealed class MigrationTests
 {
     const string Etcd = "http://etcd:2379";
@@ -18,32 +18,32 @@ public sealed class MigrationTests
     static readonly MemberName Seed = new(Orders, 1);
 
     [Fact]
-    public void Nobody_is_served_while_it_follows_and_one_field_has_it_take_etcds_place()
+    public void The_cluster_serves_no_clients_while_following_etcd_and_switches_over_when_requested()
     {
-        using var simulation = Following();
+        using var simulation = StartMigration();
         simulation.Run(TimeSpan.FromHours(1));
         Assert.Equal("Following", simulation.Cluster(Orders).Status!.Phase);
         Assert.Empty(simulation.Store.Groups);
         var copied = simulation.Cluster(Orders).Status!.Etcd!;
         Assert.Equal((12, 12, 0), (copied.Revision, copied.CopiedRevision, copied.LagRevisions));
-        simulation.Apply(Orders, Scenario.Following(Scenario.Spec(1), Etcd, switchOver: true));
+        simulation.Apply(Orders, Scenario.MigratingFrom(Scenario.Spec(1), Etcd, switchOver: true));
         simulation.RunUntil(
             () => simulation.Store.Groups.Count == 1,
             TimeSpan.FromSeconds(5),
             () => simulation.Describe(Orders)
         );
         simulation.RunUntilSettled(Orders);
-        Assert.True(simulation.Says(Orders, ConditionTypes.Available, "True"));
-        // What it began with is of no more use.
+        Assert.True(simulation.HasCondition(Orders, ConditionTypes.Available, "True"));
+        // After the migration, spec.bootstrap can be removed.
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.RunUntilSettled(Orders);
         Assert.Single(simulation.Store.Groups);
     }
 
     [Fact]
-    public void The_copy_is_made_before_the_store_starts_and_by_the_seed_alone()
+    public void Only_the_seed_member_copies_etcd_and_does_so_before_the_store_starts()
     {
-        var pod = Pod(BootstrapMode.Form(Seed, World.Namespace));
+        var pod = Pod(BootstrapMode.Seed(Seed, World.Namespace));
         var copy = Assert.Single(pod.InitContainers);
         Assert.Equal(["/app/store", "migrate"], copy.Command);
         Assert.Contains($"--from={Etcd}", copy.Args);
@@ -58,23 +58,27 @@ public sealed class MigrationTests
         "tls.crt and tls.key in Secret etcd-client",
         nameof(MigrationReasons.EtcdCredentialsRejected)
     )]
-    [InlineData("CertificateRefused", "ca.crt", nameof(MigrationReasons.EtcdCredentialsRejected))]
+    [InlineData("CertificateRejected", "ca.crt", nameof(MigrationReasons.EtcdCredentialsRejected))]
     [InlineData(
-        "LoginRefused",
+        "LoginRejected",
         "etcd-root-password in Secret etcd-client",
         nameof(MigrationReasons.EtcdCredentialsRejected)
     )]
     [InlineData("CredentialsInvalid", "Secret etcd-client", nameof(MigrationReasons.EtcdCredentialsRejected))]
-    [InlineData("TooOld", "update it", nameof(MigrationReasons.EtcdCopyFailed))]
-    [InlineData("Copying", "update it", nameof(MigrationReasons.CopyingEtcd))]
-    public void What_is_wrong_is_a_condition_that_says_what_to_do(string reason, string advice, string reported)
+    [InlineData("TooOld", "upgrade etcd", nameof(MigrationReasons.MigrationFailed))]
+    [InlineData("Copying", "upgrade etcd", nameof(MigrationReasons.CopyingEtcd))]
+    public void A_migration_failure_is_reported_in_a_condition_with_advice(
+        string reason,
+        string advice,
+        string reported
+    )
     {
-        var copied = Judge(
+        var copied = Evaluate(
             new MigrationProgress
             {
                 Stage = "Copying",
                 Reason = reason == "Copying" ? null : reason,
-                Message = "update it",
+                Message = "upgrade etcd",
             }
         );
         Assert.Equal(("False", Reason.Named(reported)), (copied.Status, copied.Reason));
@@ -84,64 +88,70 @@ public sealed class MigrationTests
     [Theory]
     [InlineData("Copying", null, "False", "CopyingEtcd")]
     [InlineData("Following", 2L, "True", "FollowingEtcd")]
-    [InlineData("Following", 31L, "False", "EtcdCopyBehind")]
-    [InlineData("Following", null, "False", "EtcdCopyBehind")]
+    [InlineData("Following", 31L, "False", "MigrationLagging")]
+    [InlineData("Following", null, "False", "MigrationLagging")]
     [InlineData("SwitchingOver", 1L, "False", "SwitchingOver")]
-    public void It_is_copied_while_it_keeps_up(string stage, long? lag, string status, string reason)
+    public void The_migration_condition_is_True_only_while_the_copy_keeps_up_with_etcd(
+        string stage,
+        long? lag,
+        string status,
+        string reason
+    )
     {
-        var copied = Judge(new MigrationProgress { Stage = stage, LagSeconds = lag });
+        var copied = Evaluate(new MigrationProgress { Stage = stage, LagSeconds = lag });
         Assert.Equal((status, reason), (copied.Status, copied.Reason.ToString()));
     }
 
     [Fact]
-    public void What_a_pod_says_can_stand_in_a_status()
+    public void Progress_reported_by_a_pod_is_sanitized_for_status()
     {
-        var said = new MigrationProgress
+        var progress = new MigrationProgress
         {
             Stage = "x",
             ClusterId = "<b>",
             Message = "a\n" + new string('b', 9000),
-        }.Bounded();
-        Assert.Equal(("Copying", null), (said.Stage, said.ClusterId));
-        Assert.StartsWith("a b", said.Message, StringComparison.Ordinal);
-        Assert.Equal(1024, said.Message!.Length);
+        }.Sanitize();
+        Assert.Equal(("Copying", null), (progress.Stage, progress.ClusterId));
+        Assert.StartsWith("a b", progress.Message, StringComparison.Ordinal);
+        Assert.Equal(1024, progress.Message!.Length);
     }
 
-    /// <summary>After a trial etcd went on, and the volumes of the trial did not.</summary>
+    /// <summary>After a trial migration, etcd kept accepting writes, so the volumes from the trial are stale.</summary>
     [Fact]
-    public void Volumes_that_took_etcds_place_before_are_neither_served_nor_forgotten_without_a_word()
+    public void Volumes_from_an_earlier_migration_block_a_new_one_until_they_are_explicitly_ignored()
     {
-        using var simulation = Following();
-        var trial = Scenario.Following(Scenario.Spec(1), Etcd, switchOver: true);
+        using var simulation = StartMigration();
+        var trial = Scenario.MigratingFrom(Scenario.Spec(1), Etcd, switchOver: true);
         simulation.Apply(Orders, trial);
         simulation.RunUntilSettled(Orders);
         var id = simulation.Cluster(Orders).Status!.ClusterId!;
         simulation.Delete("storeclusters", Orders);
         simulation.Run(TimeSpan.FromMinutes(1));
 
-        var anew = Scenario.Following(Scenario.Spec(1), Etcd);
-        simulation.Apply(Orders, anew);
+        var fresh = Scenario.MigratingFrom(Scenario.Spec(1), Etcd);
+        simulation.Apply(Orders, fresh);
         simulation.RunUntil(
             () =>
-                simulation.Cluster(Orders).Status?.Blocked is [var only] && only.Reason == BootstrapReasons.VolumesKept,
+                simulation.Cluster(Orders).Status?.Blocked is [var only]
+                && only.Reason == BootstrapReasons.VolumesRetained,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );
-        simulation.Apply(Orders, anew with { Bootstrap = anew.Bootstrap! with { IgnoreVolumesOf = [id] } });
+        simulation.Apply(Orders, fresh with { Bootstrap = fresh.Bootstrap! with { IgnoreVolumesOf = [id] } });
         simulation.RunUntil(
             () => simulation.ReasonOf(Orders) == Reason.FollowingEtcd,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );
         Assert.Single(simulation.Store.Groups);
-        Assert.Equal(id, Assert.Single(simulation.Cluster(Orders).Status!.KeptVolumes!).ClusterId);
+        Assert.Equal(id, Assert.Single(simulation.Cluster(Orders).Status!.RetainedVolumes!).ClusterId);
     }
 
     [Fact]
-    public void Applied_again_after_the_switch_it_goes_on_with_its_volumes()
+    public void A_StoreCluster_that_is_reapplied_after_the_switchover_resumes_from_its_volumes()
     {
-        using var simulation = Following();
-        var spec = Scenario.Following(Scenario.Spec(1), Etcd, switchOver: true);
+        using var simulation = StartMigration();
+        var spec = Scenario.MigratingFrom(Scenario.Spec(1), Etcd, switchOver: true);
         simulation.Apply(Orders, spec);
         simulation.RunUntilSettled(Orders);
         simulation.Delete("storeclusters", Orders);
@@ -153,10 +163,10 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Given_up_while_it_follows_the_name_is_free_for_an_empty_cluster()
+    public void After_an_abandoned_migration_the_name_can_be_reused_for_an_empty_cluster()
     {
-        using var simulation = Following();
-        // Without its beginning it would be an empty one beside etcd.
+        using var simulation = StartMigration();
+        // Removing spec.bootstrap must not bootstrap an empty cluster while etcd is still in use.
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Empty(simulation.Store.Groups);
@@ -168,7 +178,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Its_numbers_alone_are_written_now_and_then()
+    public void Status_updates_that_only_change_migration_progress_are_rate_limited()
     {
         var view = View(
             new MigrationProgress
@@ -180,9 +190,9 @@ public sealed class MigrationTests
                 LagSeconds = 1,
             }
         );
-        var first = MigrationReport.Numbers(view)!;
-        EtcdStatus? After(int seconds, long revision) =>
-            MigrationReport.Numbers(
+        var first = MigrationReport.BuildStatus(view)!;
+        EtcdStatus? StatusAfter(int seconds, long revision) =>
+            MigrationReport.BuildStatus(
                 (
                     view with
                     {
@@ -198,16 +208,16 @@ public sealed class MigrationTests
                     }
                 )
             );
-        Assert.Same(first, After(seconds: 20, revision: 8));
-        Assert.Equal(8, After(seconds: 40, revision: 8)!.Revision);
-        Assert.Same(first, After(seconds: 400, revision: 7));
+        Assert.Same(first, StatusAfter(seconds: 20, revision: 8));
+        Assert.Equal(8, StatusAfter(seconds: 40, revision: 8)!.Revision);
+        Assert.Same(first, StatusAfter(seconds: 400, revision: 7));
     }
 
-    static Simulation Following()
+    static Simulation StartMigration()
     {
         var simulation = new Simulation();
         simulation.Store.Etcd.Running.Add(Etcd);
-        simulation.Apply(Orders, Scenario.Following(Scenario.Spec(1), Etcd));
+        simulation.Apply(Orders, Scenario.MigratingFrom(Scenario.Spec(1), Etcd));
         simulation.RunUntil(
             () => simulation.ReasonOf(Orders) == Reason.FollowingEtcd,
             TimeSpan.FromMinutes(1),
@@ -216,13 +226,13 @@ public sealed class MigrationTests
         return simulation;
     }
 
-    static ConditionValue Judge(MigrationProgress said) => MigrationReport.Judge(View(said))!.Value;
+    static ConditionValue Evaluate(MigrationProgress progress) => MigrationReport.Evaluate(View(progress))!.Value;
 
-    static ClusterView View(MigrationProgress said) => Wanted().View().With(said);
+    static ClusterView View(MigrationProgress progress) => MigratingWorld().View().With(progress);
 
-    static World Wanted() =>
+    static World MigratingWorld() =>
         new World()
-            .Named()
+            .TokenAssigned()
             .Spec(spec =>
                 spec with
                 {
@@ -238,8 +248,8 @@ public sealed class MigrationTests
             )
             .Status(status => status with { Bootstrap = "etcd" });
 
-    static V1PodSpec Pod(BootstrapMode ticket) =>
+    static V1PodSpec Pod(BootstrapMode mode) =>
         MemberStatefulSet
-            .Build(Planner.Features, Wanted().Cluster(), Seed, ticket, "token", World.Image)
+            .Build(Planner.Features, MigratingWorld().Cluster(), Seed, mode, "token", World.Image)
             .Spec.Template.Spec;
 }

@@ -15,7 +15,7 @@ public sealed class NameTests
     [InlineData("orders-peers", null)]
     [InlineData("orders-eu-3", null)]
     [InlineData("other-3", null)]
-    public void Only_this_clusters_members_are_read(string name, int? number) =>
+    public void Only_member_names_of_this_cluster_are_parsed(string name, int? number) =>
         Assert.Equal(number, MemberName.Parse("orders", name)?.Number);
 
     [Theory]
@@ -23,13 +23,13 @@ public sealed class NameTests
     [InlineData("data-orders-3", null)]
     [InlineData("data-0", null)]
     public void A_PVC_name_identifies_its_member(string claim, int? number) =>
-        Assert.Equal(number, MemberName.OfClaim("orders", claim)?.Number);
+        Assert.Equal(number, MemberName.FromClaimName("orders", claim)?.Number);
 
     [Theory]
     [InlineData("http://orders-3-0.orders-peers.shop.svc:2380", 3)]
     [InlineData("http://10.0.0.1:2380", null)]
     [InlineData("nonsense", null)]
-    public void A_member_without_a_name_is_known_by_its_peer_url(string url, int? number) =>
+    public void An_unnamed_member_is_identified_by_its_peer_URL(string url, int? number) =>
         Assert.Equal(number, MemberName.FromPeerUrl("orders", url)?.Number);
 
     [Theory]
@@ -40,9 +40,16 @@ public sealed class NameTests
     [InlineData("1.4.2", "other:5000/store", "other:5000/store:1.4.2")]
     [InlineData("1.4.2", "other/store:edge", "other/store:edge")]
     [InlineData("1.4.2", "other/store@sha256:ab", "other/store@sha256:ab")]
-    public void The_image_is_as_it_is_written_and_a_version_is_its_tag(string? version, string? image, string runs) =>
+    public void The_version_is_used_as_the_tag_unless_the_image_has_a_tag_or_digest(
+        string? version,
+        string? image,
+        string expected
+    ) =>
         Assert.Equal(
-            runs,
-            StoreImage.Of(new StoreClusterSpec { Version = version, Image = image }, "registry.example:5000/store:1.0")
+            expected,
+            StoreImage.Resolve(
+                new StoreClusterSpec { Version = version, Image = image },
+                "registry.example:5000/store:1.0"
+            )
         );
 }

@@ -7,10 +7,10 @@ namespace Operator.Tests;
 public sealed class MonitorTests
 {
     [Fact]
-    public void A_PodMonitor_with_labels_of_ones_own_comes_and_goes_with_the_spec()
+    public void A_PodMonitor_with_custom_labels_is_created_and_deleted_according_to_the_spec()
     {
         using var simulation = new Simulation();
-        Want(
+        ApplyAndSettle(
             new MonitoringSpec
             {
                 Mode = MonitoringSpec.PodMonitor,
@@ -22,11 +22,11 @@ public sealed class MonitorTests
         Assert.Equal("prometheus", (string?)monitor["metadata"]!["labels"]!["release"]);
         Assert.Equal("5s", (string?)monitor["spec"]!["podMetricsEndpoints"]![0]!["interval"]);
         Assert.Null(Assert.Single(simulation.Table.List("pods"))["metadata"]!["annotations"]!["prometheus.io/scrape"]);
-        Want(new MonitoringSpec());
+        ApplyAndSettle(new MonitoringSpec());
         Assert.Empty(simulation.Table.List("podmonitors"));
         Assert.Null(simulation.Cluster("orders").Status!.Journal!.Monitored);
 
-        void Want(MonitoringSpec monitoring)
+        void ApplyAndSettle(MonitoringSpec monitoring)
         {
             simulation.Apply("orders", Scenario.Spec(1) with { Monitoring = monitoring });
             simulation.RunUntilSettled("orders");
@@ -34,7 +34,7 @@ public sealed class MonitorTests
     }
 
     [Fact]
-    public void Where_Kubernetes_does_not_know_the_kind_that_is_said_and_the_cluster_serves()
+    public void A_missing_PodMonitor_CRD_is_reported_and_the_cluster_still_becomes_ready()
     {
         using var simulation = new Simulation();
         simulation.Table.Unknown.Add("podmonitors");
@@ -47,20 +47,20 @@ public sealed class MonitorTests
         );
         simulation.RunUntil(
             () =>
-                simulation.Says("orders", ConditionTypes.Ready, "True")
+                simulation.HasCondition("orders", ConditionTypes.Ready, "True")
                 && simulation.Cluster("orders").Status!.Blocked is not null,
             TimeSpan.FromMinutes(5),
             () => simulation.Describe("orders")
         );
         Assert.Contains(
-            "install the Prometheus operator",
+            "install the Prometheus Operator",
             Assert.Single(simulation.Cluster("orders").Status!.Blocked!).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void It_is_said_once_and_also_while_no_member_starts()
+    public void A_missing_PodMonitor_CRD_is_reported_once_even_if_no_member_starts()
     {
         using var simulation = new Simulation();
         simulation.Table.Unknown.Add("podmonitors");
@@ -69,7 +69,7 @@ public sealed class MonitorTests
         simulation.Apply("orders", Scenario.Spec(1) with { Monitoring = monitoring });
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Contains(simulation.Cluster("orders").Status!.Blocked!, blocked =>
-            blocked.Message!.StartsWith("PodMonitor is not known to this Kubernetes", StringComparison.Ordinal)
+            blocked.Message!.Contains("PodMonitor CRD", StringComparison.Ordinal)
         );
         simulation.SendEvents();
         Assert.Single(simulation.Table.List("events"), item =>

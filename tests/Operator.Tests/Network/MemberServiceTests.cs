@@ -6,10 +6,10 @@ namespace Operator.Tests;
 public sealed class MemberServiceTests
 {
     [Fact]
-    public void Each_member_has_a_Service_and_advertises_its_address_which_its_certificate_names()
+    public void Each_member_has_a_Service_and_advertises_its_external_address()
     {
         using var simulation = new Simulation();
-        Want(3, new MemberServicesSpec { Labels = new Dictionary<string, string> { ["exposed"] = "true" } });
+        ApplyAndSettle(3, new MemberServicesSpec { Labels = new Dictionary<string, string> { ["exposed"] = "true" } });
         Assert.Equal(["orders-1-client", "orders-2-client", "orders-3-client"], Services());
         foreach (var set in simulation.Table.List("statefulsets"))
             Assert.Contains(set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"]!.AsArray(), flag =>
@@ -18,12 +18,12 @@ public sealed class MemberServiceTests
         Assert.All(simulation.Cluster("orders").Status!.Members!, member =>
             Assert.Equal("203.0.113.7", member.ExternalAddress)
         );
-        Want(1, new MemberServicesSpec());
+        ApplyAndSettle(1, new MemberServicesSpec());
         Assert.Single(Services());
-        Want(1, null);
+        ApplyAndSettle(1, null);
         Assert.Empty(Services());
 
-        void Want(int replicas, MemberServicesSpec? members)
+        void ApplyAndSettle(int replicas, MemberServicesSpec? members)
         {
             simulation.Apply(
                 "orders",

@@ -8,13 +8,15 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A feature that is defined only in this file takes effect once it is in the list of features.</summary>
+/// <summary>
+/// Verifies that a feature defined only in this file takes effect once it is added to the feature list.
+/// </summary>
 public sealed class FeatureTests
 {
     const string ServiceName = "orders-debug";
 
     [Fact]
-    public void Its_rule_applies_an_object_once()
+    public void A_feature_rule_applies_its_object_once()
     {
         var view = Enabled(Serving());
         var plan = Planner.Decide(Planner.Diagnose(view));
@@ -26,14 +28,14 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public void Its_rule_runs_after_those_with_a_lower_priority()
+    public void A_feature_rule_runs_after_rules_with_a_lower_priority_value()
     {
         var view = Enabled(Serving()) with { Services = [] };
         Assert.Equal(RuleId.Services, Planner.Decide(Planner.Diagnose(view)).Rule);
     }
 
     [Fact]
-    public void Its_part_of_the_pod_template_causes_a_rolling_update()
+    public void A_pod_template_change_by_a_feature_causes_a_rolling_update()
     {
         Assert.DoesNotContain(Planner.Diagnose(Serving()).Members, member => member.Outdated);
 
@@ -45,14 +47,14 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public void Its_observation_reaches_its_rule_and_its_condition()
+    public void A_feature_observation_is_passed_to_its_rule_and_its_condition()
     {
-        var diagnosis = Planner.Diagnose(Enabled(Serving()).With(new DebugObservation("the port is taken")));
+        var diagnosis = Planner.Diagnose(Enabled(Serving()).With(new DebugObservation("the port is in use")));
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
 
-        Assert.Contains(status.Blocked!, blocked => blocked is { Rule: "DebugService", Message: "the port is taken" });
+        Assert.Contains(status.Blocked!, blocked => blocked is { Rule: "DebugService", Message: "the port is in use" });
         var condition = Conditions.Find(status.Conditions, "DebugReady")!;
-        Assert.Equal(("False", "the port is taken"), (condition.Status, condition.Message));
+        Assert.Equal(("False", "the port is in use"), (condition.Status, condition.Message));
     }
 
     [Fact]
@@ -63,7 +65,7 @@ public sealed class FeatureTests
         Assert.Distinct(rules.Select(rule => rule.Priority));
     }
 
-    static ClusterView Serving() => new World().Formed(3).View();
+    static ClusterView Serving() => new World().Bootstrapped(3).View();
 
     static ClusterView Enabled(ClusterView view) => view with { Features = [.. Planner.Features, new DebugFeature()] };
 
@@ -71,7 +73,7 @@ public sealed class FeatureTests
 
     sealed class DebugFeature : Feature
     {
-        public override IEnumerable<Rule> Rules => [new("DebugService", Stage.Prerequisites + 15, KeepService)];
+        public override IEnumerable<Rule> Rules => [new("DebugService", Stage.Prerequisites + 15, EnsureService)];
 
         public override void ConfigureTemplate(PodBuilder pod) => pod.Store.Args.Add("--enable-pprof");
 
@@ -84,7 +86,7 @@ public sealed class FeatureTests
                 yield return ("DebugReady", new("False", Reason.ResourceConflict, seen.Conflict));
         }
 
-        static Decision? KeepService(Diagnosis diagnosis)
+        static Decision? EnsureService(Diagnosis diagnosis)
         {
             var view = diagnosis.View;
             if (view.Observed<DebugObservation>() is { } seen)
@@ -94,7 +96,7 @@ public sealed class FeatureTests
                 Metadata = new() { Name = ServiceName },
                 Spec = new() { Selector = Labels.Selector(view.Name) },
             };
-            return ChildObject.Keep(ChildObject.Complete(view.Cluster, service), view.Services);
+            return ChildObject.Ensure(ChildObject.Complete(view.Cluster, service), view.Services);
         }
     }
 }

@@ -14,8 +14,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A StoreCluster in, manifests out. After a wanted change: <c>UPDATE_GOLDEN=1 dotnet run --project
-/// tests/Operator.Tests</c>, and read the diff.</summary>
+/// <summary>
+/// Compares the manifests generated for a StoreCluster with golden files. After an intended change, run
+/// <c>UPDATE_GOLDEN=1 dotnet run --project tests/Operator.Tests</c> and review the diff.
+/// </summary>
 public sealed class GoldenTests
 {
     [Theory]
@@ -27,9 +29,9 @@ public sealed class GoldenTests
     [InlineData("tls-cert-manager")]
     [InlineData("restore")]
     [InlineData("etcd")]
-    public void Manifests_are_as_reviewed(string folder)
+    public void Generated_manifests_match_the_golden_files(string directory)
     {
-        var path = Repository.At("tests", "Operator.Tests", "Golden", folder);
+        var path = Repository.At("tests", "Operator.Tests", "Golden", directory);
         var cluster = Yaml.Read<StoreCluster>(File.ReadAllText(Path.Combine(path, "storecluster.yaml")));
         cluster.Metadata.NamespaceProperty = "shop";
         cluster.Metadata.Uid = "00000000-0000-0000-0000-000000000001";
@@ -42,38 +44,43 @@ public sealed class GoldenTests
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") == "1")
             File.WriteAllText(golden, rendered);
         Assert.Equal(File.ReadAllText(golden), rendered);
-        // All but what is not Kubernetes' own.
+        // Only built-in Kubernetes kinds can be parsed strictly.
         var known = rendered
             .Split("---\n")
             .Where(manifest => !manifest.StartsWith("apiVersion: cert-manager.io", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(
             5
-                + (cluster.Spec.WantsAuth ? 1 : 0)
-                + (cluster.Spec is { WantsAuth: true, Backup: not null } ? 1 : 0)
+                + (cluster.Spec.IsAuthRequested ? 1 : 0)
+                + (cluster.Spec is { IsAuthRequested: true, Backup: not null } ? 1 : 0)
                 + (cluster.Spec.Issuer(TlsSide.Client) is { IsSelfSigned: true } ? 2 : 0),
             KubernetesYaml.LoadAllFromString(string.Join("---\n", known), strict: true).Count
         );
     }
 
-    /// <summary>Whatever is made for a cluster of two members, one of which forms it and one joins.</summary>
+    /// <summary>
+    /// Returns all objects created for a two-member cluster in which the first member bootstraps and the second joins.
+    /// </summary>
     internal static IEnumerable<IKubernetesObject<V1ObjectMeta>> Objects(StoreCluster cluster)
     {
-        var image = StoreImage.Of(cluster.Spec, "registry.example/store:1.0");
+        var image = StoreImage.Resolve(cluster.Spec, "registry.example/store:1.0");
         var (first, second) = (new MemberName(cluster.Metadata.Name, 1), new MemberName(cluster.Metadata.Name, 2));
-        var both = new MemberList("cafe", [Listed(first, started: true), Listed(second, started: false)]);
+        var both = new MemberList(
+            "cafe",
+            [CreateListedMember(first, started: true), CreateListedMember(second, started: false)]
+        );
         yield return PeerService.Build(cluster);
         yield return ClientService.Build(cluster);
         yield return DisruptionBudget.Build(cluster, voters: 1);
-        if (cluster.Spec.WantsAuth)
+        if (cluster.Spec.IsAuthRequested)
             yield return SystemUser.Operator.Build(cluster, "thrown");
-        if (cluster.Spec is { WantsAuth: true, Backup: not null })
+        if (cluster.Spec is { IsAuthRequested: true, Backup: not null })
             yield return SystemUser.Agents.Build(cluster, "thrown");
         yield return MemberStatefulSet.Build(
             Planner.Features,
             cluster,
             first,
-            BootstrapMode.Form(first, "shop"),
+            BootstrapMode.Seed(first, "shop"),
             "token",
             image
         );
@@ -87,7 +94,7 @@ public sealed class GoldenTests
         );
         foreach (
             var wanted in DesiredCertificate
-                .OfAll(
+                .All(
                     Planner.Diagnose(
                         new ClusterView
                         {
@@ -106,24 +113,24 @@ public sealed class GoldenTests
             yield return ManagedCertificates.Build(cluster, wanted);
         if (cluster.Spec.Issuer(TlsSide.Client) is not { IsSelfSigned: true })
             yield break;
-        // Of the Secrets their form: keys and certificates are different each time.
-        yield return new CertificateAuthority(Certificate("authority"), Certificate("next"), Previous: null).Secret(
+        // Only the structure of the Secrets is compared, because real keys and certificates differ on every run.
+        yield return new CertificateAuthority(Certificate("current"), Certificate("next"), Previous: null).Secret(
             cluster,
             TlsSide.Client,
             version: null
         );
-        yield return CertificateSecret.OfLeaf(
+        yield return CertificateSecret.ForLeaf(
             cluster,
             SecretNames.Member(first, TlsSide.Client),
             "certificate",
             "key",
-            "authorities",
+            "ca-bundle",
             World.Now
         );
     }
 
     static Certificate Certificate(string text) => new(text, $"{text}'s key", "1", World.Now, World.Now, "", "", []);
 
-    static ListedMember Listed(MemberName name, bool started) =>
+    static ListedMember CreateListedMember(MemberName name, bool started) =>
         new(name, (ulong)name.Number, [name.PeerUrl("shop")], Learner: !started, started);
 }

@@ -11,36 +11,38 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What must hold of any step, whatever was observed: members in every mixture of states, with and without an
-/// operation, a quorum, a wish to change. A failure prints CsCheck's seed; CsCheck_Seed replays it and CsCheck_Iter
-/// makes more.</summary>
+/// <summary>
+/// Checks the invariants that every step must satisfy, for random combinations of member states, operations, quorum and
+/// spec changes. A failure prints the CsCheck seed. Set CsCheck_Seed to replay it, or CsCheck_Iter to run more
+/// iterations.
+/// </summary>
 public sealed class InvariantTests
 {
-    sealed record Scene(
+    sealed record TestCase(
         int Members,
-        int Wanted,
+        int DesiredMembers,
         int Leader,
         int[] States,
         int[] Ages,
         string? Operation,
-        int About,
+        int OperationMember,
         bool Quorum,
         bool Heals,
         bool NewImage
     );
 
-    static readonly string?[] UnderWay = [null, null, Operations.Add, Operations.Remove];
+    static readonly string?[] OperationKinds = [null, null, Operations.Add, Operations.Remove];
 
-    static readonly Gen<Scene> Scenes =
+    static readonly Gen<TestCase> TestCases =
         from members in Gen.Int[1, 7]
         from wanted in Gen.Int[0, 3].Select(half => 2 * half + 1)
         from leader in Gen.Int[1, 7]
         from states in Gen.Int[0, 15].Array[7]
         from ages in Gen.Int[0, 300].Array[7]
-        from operation in Gen.Int[0, UnderWay.Length - 1].Select(index => UnderWay[index])
+        from operation in Gen.Int[0, OperationKinds.Length - 1].Select(index => OperationKinds[index])
         from about in Gen.Int[1, 8]
         from flags in Gen.Bool.Array[4]
-        select new Scene(
+        select new TestCase(
             members,
             wanted,
             leader,
@@ -54,40 +56,40 @@ public sealed class InvariantTests
         );
 
     [Fact]
-    public void One_change_at_a_time_is_made_and_the_quorum_survives_it() =>
-        Scenes.Sample(
-            scene =>
+    public void Every_step_makes_a_single_change_and_preserves_quorum() =>
+        TestCases.Sample(
+            testCase =>
             {
-                var diagnosis = Planner.Diagnose(View(scene));
+                var diagnosis = Planner.Diagnose(View(testCase));
                 var step = Planner.Decide(diagnosis).Step;
-                // I8: nobody is added, removed or promoted on hearsay.
+                // Membership changes require a member list that was read from the store.
                 if (step is AddLearner or Promote or RemoveMember or MoveLeader)
                     Assert.NotNull(diagnosis.View.Membership);
                 switch (step)
                 {
                     case RemoveMember remove:
-                        Removal(diagnosis, remove);
+                        AssertRemoval(diagnosis, remove);
                         break;
                     case AddLearner:
-                        Addition(diagnosis);
+                        AssertAddition(diagnosis);
                         break;
                     case Promote promote:
-                        Promotion(diagnosis, promote);
+                        AssertPromotion(diagnosis, promote);
                         break;
                     case Step.DeletePod delete:
-                        Restart(diagnosis, delete);
+                        AssertRestart(diagnosis, delete);
                         break;
                     case Step.DeleteClaim delete:
-                        Volume(diagnosis, delete);
+                        AssertClaimDeletion(diagnosis, delete);
                         break;
                     case Step.StartOperation start:
-                        Start(diagnosis, start);
+                        AssertOperationStart(diagnosis, start);
                         break;
                     case Step.StartRemoval:
                         Assert.True(diagnosis.Operation is null or { Kind: Operations.Add });
                         break;
                     case Step.Apply { Object: V1StatefulSet set }:
-                        Template(diagnosis, set);
+                        AssertTemplate(diagnosis, set);
                         break;
                 }
             },
@@ -95,11 +97,11 @@ public sealed class InvariantTests
         );
 
     [Fact]
-    public void The_same_observation_gives_the_same_plan_and_the_same_status() =>
-        Scenes.Sample(
-            scene =>
+    public void Planning_and_status_reporting_are_deterministic() =>
+        TestCases.Sample(
+            testCase =>
             {
-                var (first, second) = (Planner.Diagnose(View(scene)), Planner.Diagnose(View(scene)));
+                var (first, second) = (Planner.Diagnose(View(testCase)), Planner.Diagnose(View(testCase)));
                 var (one, other) = (Planner.Decide(first), Planner.Decide(second));
                 Assert.Equal(one.Rule, other.Rule);
                 Assert.Equal(one.Step?.GetType(), other.Step?.GetType());
@@ -113,10 +115,10 @@ public sealed class InvariantTests
 
     [Fact]
     public void A_status_that_was_just_written_is_not_written_again() =>
-        Scenes.Sample(
-            scene =>
+        TestCases.Sample(
+            testCase =>
             {
-                var view = View(scene);
+                var view = View(testCase);
                 var diagnosis = Planner.Diagnose(view);
                 var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), null);
                 var again = Planner.Diagnose(view with { Cluster = view.Cluster with { Status = status } });
@@ -129,11 +131,11 @@ public sealed class InvariantTests
         );
 
     [Fact]
-    public void A_member_of_another_cluster_stops_everything() =>
-        Scenes.Sample(
-            scene =>
+    public void A_member_with_a_different_cluster_ID_halts_all_steps() =>
+        TestCases.Sample(
+            testCase =>
             {
-                var view = View(scene);
+                var view = View(testCase);
                 if (view.Reports.Count == 0)
                     return;
                 var (name, report) = view.Reports.First();
@@ -146,20 +148,22 @@ public sealed class InvariantTests
             iter: 3_000
         );
 
-    /// <summary>I10, and that going back costs nothing before it has succeeded: whatever state the former epoch's
-    /// members are in, nothing of the next one is made beside them, their volumes stay, and their members are asked for
-    /// nothing.</summary>
+    /// <summary>
+    /// Checks that epochs do not overlap and that a restore destroys nothing before it succeeds. As long as members of
+    /// the previous epoch exist, in any state, the operator creates no object of the new epoch. It also retains the
+    /// volumes of those members and sends them no requests.
+    /// </summary>
     [Fact]
-    public void A_new_epoch_begins_when_nothing_of_the_former_one_runs_and_with_all_its_volumes() =>
-        Scenes.Sample(
-            scene =>
+    public void A_new_epoch_starts_only_after_the_previous_members_stop_and_retains_their_volumes() =>
+        TestCases.Sample(
+            testCase =>
             {
-                var view = View(scene);
+                var view = View(testCase);
                 var restoration = new RestorationStatus
                 {
                     Name = "back",
                     Uid = "uid-9",
-                    RetiredThrough = scene.Members,
+                    RetiredThrough = testCase.Members,
                     Retired = [.. view.Claims.Select(claim => claim.Metadata.Name["data-".Length..^2])],
                 };
                 var status = view.Status with
@@ -169,11 +173,11 @@ public sealed class InvariantTests
                     Restoration = restoration,
                     Restore = new RestoreSpec(),
                     ClusterId = null,
-                    FormedAt = null,
+                    BootstrappedAt = null,
                     Operation = null,
                 };
                 var cluster = view.Cluster with { Status = status };
-                // Members of a former epoch are not asked.
+                // The operator does not query members of a previous epoch.
                 var step = Planner
                     .Decide(
                         Planner.Diagnose(
@@ -191,12 +195,15 @@ public sealed class InvariantTests
                 if (view.StatefulSets.Count + view.Pods.Count > 0)
                     Assert.True(step is null or Step.DeleteStatefulSet or Step.DeletePod { Force: true }, $"{step}");
                 else
-                    Assert.True(Assert.IsType<Step.StartOperation>(step).Member.Number > scene.Members);
+                    Assert.True(Assert.IsType<Step.StartOperation>(step).Member.Number > testCase.Members);
             },
             iter: 3_000
         );
 
-    /// <summary>Certificates outlive an epoch, and the operator first gives them the new cluster token.</summary>
+    /// <summary>
+    /// Returns a copy of the Secret with the given cluster token. Certificates are reused in a new epoch, and the
+    /// operator first updates the token on their Secrets.
+    /// </summary>
     static V1Secret WithToken(V1Secret secret, string token)
     {
         var copy = KubernetesJson.Deserialize<V1Secret>(KubernetesJson.Serialize(secret));
@@ -204,9 +211,10 @@ public sealed class InvariantTests
         return copy;
     }
 
-    /// <summary>I2, I4, I6: those who stay are a serving quorum of those who stay, and the leader is never the one who
-    /// goes.</summary>
-    static void Removal(Diagnosis diagnosis, RemoveMember step)
+    /// <summary>
+    /// Checks a member removal. The remaining voters must have a healthy quorum, and the leader must never be removed.
+    /// </summary>
+    static void AssertRemoval(Diagnosis diagnosis, RemoveMember step)
     {
         var leaving = diagnosis.Find(step.Member.ToString())!;
         Assert.NotEqual(diagnosis.Leader?.Name, leaving.Name);
@@ -220,28 +228,30 @@ public sealed class InvariantTests
         Assert.True(diagnosis.HealthyVoters.Count(member => member.Name != leaving.Name) >= MemberList.Quorum(others));
     }
 
-    /// <summary>I1, I3: nobody else is on the way, and every voter serves.</summary>
-    static void Addition(Diagnosis diagnosis)
+    /// <summary>Checks a member addition. No other member may be joining, and every voter must be healthy.</summary>
+    static void AssertAddition(Diagnosis diagnosis)
     {
         Assert.True(diagnosis.AllVotersHealthy);
         Assert.DoesNotContain(diagnosis.View.Membership!.Members, member => member.Learner || !member.Started);
         Assert.Equal(Operations.Add, diagnosis.Operation?.Kind);
     }
 
-    /// <summary>I5.</summary>
-    static void Promotion(Diagnosis diagnosis, Promote step) =>
+    /// <summary>Checks that a learner is promoted only after it has caught up.</summary>
+    static void AssertPromotion(Diagnosis diagnosis, Promote step) =>
         Assert.True(
             diagnosis.Find(step.Member.ToString())!.Report!.AppliedIndex + 1000 >= diagnosis.Leader!.Report!.RaftIndex
         );
 
-    /// <summary>A pod is forgotten only when its member is out of the list, and a serving one is restarted only when
-    /// the others are a quorum without it.</summary>
-    static void Restart(Diagnosis diagnosis, Step.DeletePod step)
+    /// <summary>
+    /// Checks a pod deletion. A pod may be force-deleted only after its member has been removed from the member list. A
+    /// ready member may be restarted only if the other members have a quorum without it.
+    /// </summary>
+    static void AssertRestart(Diagnosis diagnosis, Step.DeletePod step)
     {
         var member = diagnosis.Members.Single(member => member.Pod?.Metadata.Name == step.Pod);
         if (step.Force)
             Assert.Null(member.Listed);
-        // A single voter cannot be spared, and an update has to restart it all the same.
+        // A single-voter cluster loses quorum during a restart, but a rolling update must still restart it.
         if (!member.Ready || !member.Voter || diagnosis.Voters.Count() == 1)
             return;
         Assert.True(
@@ -251,75 +261,85 @@ public sealed class InvariantTests
         Assert.True(diagnosis.Leader?.Name != member.Name || diagnosis.HealthyVoters.Count() == 1);
     }
 
-    /// <summary>At most one member that serves would come back from a template that it has not tried, and none at all
-    /// while that fails elsewhere. Tickets are sealed whatever else is the case.</summary>
-    static void Template(Diagnosis diagnosis, V1StatefulSet set)
+    /// <summary>
+    /// Checks that at most one ready member has an untested template, and that no member gets a template that is
+    /// failing on another member. Bootstrap mode changes are always allowed.
+    /// </summary>
+    static void AssertTemplate(Diagnosis diagnosis, V1StatefulSet set)
     {
         var member = diagnosis.Find(set.Metadata.Name)!;
         if (
-            member.Set is null
-            || member.HasWantedTemplate
+            member.StatefulSet is null
+            || member.HasDesiredTemplate
             || !member.Outdated
-            || BootstrapMode.Of(member.Set) != BootstrapMode.Of(set)
+            || BootstrapMode.FromAnnotations(member.StatefulSet) != BootstrapMode.FromAnnotations(set)
         )
             return;
         var others = diagnosis.Members.Where(other => other.Name != member.Name).ToList();
-        if (others.Any(other => other is { Pod: { } pod } && other.Running == member.Running && PodHealth.Runs(pod)))
+        if (
+            others.Any(other =>
+                other is { Pod: { } pod } && other.RunningTemplate == member.RunningTemplate && PodHealth.IsRunning(pod)
+            )
+        )
             Assert.DoesNotContain(others, other =>
-                other is { Outdated: false, HasWantedTemplate: true, Pod: { } pod }
+                other is { Outdated: false, HasDesiredTemplate: true, Pod: { } pod }
                 && PodHealth.CannotStart(pod, other.Name)
             );
         if (!member.Ready)
             return;
         Assert.All(diagnosis.Members, one => Assert.True(one.Ready));
-        Assert.DoesNotContain(others, other => other is { Outdated: true, HasWantedTemplate: true });
+        Assert.DoesNotContain(others, other => other is { Outdated: true, HasDesiredTemplate: true });
         Assert.True(diagnosis.Leader?.Name != member.Name || diagnosis.Voters.Count() < 2);
     }
 
-    /// <summary>I7: out of the list and its pod gone.</summary>
-    static void Volume(Diagnosis diagnosis, Step.DeleteClaim step)
+    /// <summary>Checks that a PVC is deleted only after its member has been removed and its pod is gone.</summary>
+    static void AssertClaimDeletion(Diagnosis diagnosis, Step.DeleteClaim step)
     {
         Assert.Null(diagnosis.View.Membership!.Find(step.Member));
         Assert.DoesNotContain(diagnosis.View.Pods, pod => pod.Metadata.Name == step.Member.Pod);
         Assert.True(diagnosis.HealthyVoters.Count() >= MemberList.Quorum(diagnosis.Voters.Count()));
     }
 
-    /// <summary>Numbers are never given twice, and an operation is only ever replaced by one that it gives way
-    /// to.</summary>
-    static void Start(Diagnosis diagnosis, Step.StartOperation step)
+    /// <summary>
+    /// Checks that member numbers are never reused and that an operation starts only if no other is in progress.
+    /// </summary>
+    static void AssertOperationStart(Diagnosis diagnosis, Step.StartOperation step)
     {
         Assert.Null(diagnosis.Operation);
         if (step.Kind == Operations.Add && diagnosis.Find(step.Member.ToString()) is not { Learner: true })
             Assert.True(step.Member.Number > diagnosis.View.Status.MemberHighWater);
     }
 
-    static ClusterView View(Scene scene)
+    static ClusterView View(TestCase testCase)
     {
         var world = new World()
-            .Formed(scene.Members)
+            .Bootstrapped(testCase.Members)
             .Spec(spec =>
                 spec with
                 {
-                    Replicas = scene.Wanted,
-                    Healing = new HealingSpec { Mode = scene.Heals ? HealingSpec.Automatic : HealingSpec.Manual },
+                    Replicas = testCase.DesiredMembers,
+                    Healing = new HealingSpec { Mode = testCase.Heals ? HealingSpec.Automatic : HealingSpec.Manual },
                 }
             );
-        var leader = Math.Min(scene.Leader, scene.Members);
-        for (var number = 1; number <= scene.Members; number++)
+        var leader = Math.Min(testCase.Leader, testCase.Members);
+        for (var number = 1; number <= testCase.Members; number++)
         {
-            var (state, age) = (scene.States[number - 1], scene.Ages[number - 1]);
-            world.Member(number, member => Put(member, state, age, leader, scene.NewImage));
+            var (state, age) = (testCase.States[number - 1], testCase.Ages[number - 1]);
+            world.Member(number, member => SetState(member, state, age, leader, testCase.NewImage));
         }
 
-        if (scene.Operation is { } operation)
-            world.Operation(operation, scene.About);
-        if (!scene.Quorum)
+        if (testCase.Operation is { } operation)
+            world.Operation(operation, testCase.OperationMember);
+        if (!testCase.Quorum)
             world.NoQuorum();
         return world.View();
     }
 
-    /// <summary>Half of all members serve, so that there is often something to lose.</summary>
-    static void Put(MemberBuilder member, int state, int age, int leader, bool newImage)
+    /// <summary>
+    /// Puts a member into the given state. Half of the states are healthy, so that many generated clusters have a
+    /// quorum that an unsafe step could break.
+    /// </summary>
+    static void SetState(MemberBuilder member, int state, int age, int leader, bool newImage)
     {
         member.Leader = leader;
         member.ReadyFor = TimeSpan.FromSeconds(age);
@@ -330,25 +350,25 @@ public sealed class InvariantTests
         switch (state)
         {
             case 8:
-                member.LosesItsDisk();
+                member.LoseDisk();
                 break;
             case 9:
-                member.LosesItsNode(age);
+                member.LoseNode(age);
                 break;
             case 10:
-                member.WaitsWith("CrashLoopBackOff", "exit 1");
+                member.WaitingWithReason("CrashLoopBackOff", "exit 1");
                 break;
             case 11:
                 (member.IsLearner, member.Applied) = (true, (ulong)age * 30);
                 break;
             case 12:
-                member.OnlyAdded();
+                member.AddedToMemberListOnly();
                 break;
             case 13:
-                (member.HasPod, member.Answers) = (false, false);
+                (member.HasPod, member.IsResponsive) = (false, false);
                 break;
             case 14:
-                (member.IsListed, member.Answers, member.HasPod, member.HasSet) = (
+                (member.IsListed, member.IsResponsive, member.HasPod, member.HasSet) = (
                     false,
                     false,
                     age % 2 == 0,

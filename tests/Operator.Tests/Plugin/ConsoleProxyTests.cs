@@ -8,7 +8,7 @@ namespace Operator.Tests;
 
 public sealed class ConsoleProxyTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("Sec-Fetch-Site", "same-origin", true)]
@@ -17,35 +17,42 @@ public sealed class ConsoleProxyTests
     [InlineData("Origin", "http://127.0.0.1:1", false)]
     [InlineData("Origin", "null", false)]
     [InlineData("Host", "rebound.example", false)]
-    public async Task Only_the_consoles_own_page_reaches_the_member(string header, string value, bool isForwarded)
+    public async Task Only_same_origin_requests_from_the_console_are_forwarded_to_the_member(
+        string header,
+        string value,
+        bool isForwarded
+    )
     {
         using var proxy = Serve();
         using var browser = new HttpClient();
-        Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Stop));
+        Assert.Equal("member", await browser.GetStringAsync(proxy.Link, Cancellation));
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(new Uri(proxy.Link), "/v3/kv/range"));
         request.Headers.Add(header, value);
-        using var response = await browser.SendAsync(request, Stop);
-        Assert.Equal(isForwarded, await response.Content.ReadAsStringAsync(Stop) == "member");
+        using var response = await browser.SendAsync(request, Cancellation);
+        Assert.Equal(isForwarded, await response.Content.ReadAsStringAsync(Cancellation) == "member");
     }
 
     [Fact]
-    public async Task The_link_admits_one_browser()
+    public async Task The_console_link_works_for_only_one_browser()
     {
         using var proxy = Serve();
         using HttpClient first = new(),
             second = new();
-        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync(proxy.Link.Split('?')[0], Stop)).StatusCode);
-        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Stop));
-        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync(proxy.Link, Stop)).StatusCode);
-        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Stop));
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await second.GetAsync(proxy.Link.Split('?')[0], Cancellation)).StatusCode
+        );
+        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Cancellation));
+        Assert.Equal(HttpStatusCode.Forbidden, (await second.GetAsync(proxy.Link, Cancellation)).StatusCode);
+        Assert.Equal("member", await first.GetStringAsync(proxy.Link, Cancellation));
     }
 
     [Fact]
-    public async Task A_page_cannot_reach_other_origins_whatever_policy_the_member_sends()
+    public async Task The_proxy_sets_a_Content_Security_Policy_that_blocks_other_origins()
     {
         using var proxy = Serve();
         using var browser = new HttpClient();
-        using var response = await browser.GetAsync(proxy.Link, Stop);
+        using var response = await browser.GetAsync(proxy.Link, Cancellation);
         var policy = Assert.Single(response.Headers.GetValues("Content-Security-Policy"));
         Assert.StartsWith("default-src 'none';", policy, StringComparison.Ordinal);
     }
@@ -53,11 +60,11 @@ public sealed class ConsoleProxyTests
     static ConsoleProxy Serve()
     {
         var proxy = new ConsoleProxy(ConnectAsync);
-        _ = proxy.ServeAsync(Stop);
+        _ = proxy.ServeAsync(Cancellation);
         return proxy;
     }
 
-    /// <summary>A connection to a server that responds to every GET.</summary>
+    /// <summary>Opens a connection to a server that responds to every GET request.</summary>
     static async Task<Stream> ConnectAsync(CancellationToken cancellation)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -9,12 +9,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Operator.Tests;
 
-/// <summary>A client port on loopback that responds with the request's path and client certificate.</summary>
+/// <summary>
+/// A fake client port on the loopback interface that responds with the request's path and client certificate.
+/// </summary>
 sealed class FakeMember(WebApplication server) : IAsyncDisposable
 {
     public int Port => new Uri(server.Urls.Single()).Port;
 
-    /// <param name="certificate">Null for plaintext HTTP/2.</param>
+    /// <summary>Starts the server.</summary>
+    /// <param name="certificate">The server certificate, or <c>null</c> for plaintext HTTP/2.</param>
     public static async Task<FakeMember> StartAsync((string Pem, string KeyPem)? certificate)
     {
         var builder = WebApplication.CreateSlimBuilder();

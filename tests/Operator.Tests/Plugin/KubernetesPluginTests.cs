@@ -11,14 +11,19 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The plugin against a real API server. The tests write the status in place of the operator.</summary>
+/// <summary>
+/// Tests the kubectl plugin against a real API server. No operator runs, so the tests write the status themselves.
+/// </summary>
 [Collection<ControlPlaneTests>]
 public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
 {
     const string Group = "storecluster.io",
         Version = "v1beta1";
 
-    /// <summary>Prints what the member responds, then its own input, arguments and user.</summary>
+    /// <summary>
+    /// A fake etcdctl that prints the member's response, followed by the input, the arguments and the user name that it
+    /// received.
+    /// </summary>
     const string Etcdctl = """
         socket=${ETCDCTL_ENDPOINTS#unix://}
         curl -sS --http2-prior-knowledge --unix-socket "$socket" http://localhost/range
@@ -27,21 +32,23 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         """;
 
     readonly string name = $"p{Guid.NewGuid():n}"[..9];
-    readonly ForeignAuthority ca = ForeignAuthority.Root(DateTime.UtcNow);
+    readonly ExternalCA ca = ExternalCA.Root(DateTime.UtcNow);
 
-    /// <summary>A namespace for each test: other classes run an operator in the fixture's.</summary>
+    /// <summary>
+    /// Each test has its own namespace, because other test classes run an operator in the fixture's namespace.
+    /// </summary>
     string Namespace => $"{plane.Namespace}-{name}";
 
     PluginSandbox plugin = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
         plane.Require();
         await plane.Client.CoreV1.CreateNamespaceAsync(
             new() { Metadata = new() { Name = Namespace } },
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         plugin = new PluginSandbox(Namespace);
     }
@@ -80,7 +87,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     [InlineData("suspend --all", "not a valid name")]
     [InlineData("report ../orders", "not a valid name")]
     [InlineData("restart orders --timeout soon", "such as 90s")]
-    public async Task A_command_line_with_a_mistake_sends_no_request(string arguments, string error)
+    public async Task An_invalid_command_line_sends_no_request(string arguments, string error)
     {
         var result = await plugin.RunAsync(arguments);
         Assert.Equal((true, "", ""), (result.ExitCode != 0, result.Output, plugin.Calls));
@@ -88,7 +95,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connection_flags_reach_kubectl()
+    public async Task Connection_flags_are_passed_to_kubectl()
     {
         await CreateClusterAsync();
         var result = await plugin.RunAsync("--as intruder resume orders --as-group=a --as-group b");
@@ -127,7 +134,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Destructive_commands_change_nothing_without_a_terminal_or_yes()
+    public async Task Destructive_commands_change_nothing_without_a_terminal_or_the_yes_flag()
     {
         var before = (await CreateClusterAsync()).ResourceVersion();
         foreach (var command in new[] { "suspend orders", "replace-member orders orders-2" })
@@ -144,9 +151,9 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     public async Task Suspend_waits_for_the_status_of_the_new_spec_and_resume_releases_the_field()
     {
         await CreateClusterAsync();
-        var late = await plugin.RunAsync("suspend orders --yes --timeout 0s");
-        Assert.Equal((1, true), (late.ExitCode, (await ReadAsync()).Spec.Suspend));
-        Assert.Contains("timed out", late.Error, StringComparison.Ordinal);
+        var timedOut = await plugin.RunAsync("suspend orders --yes --timeout 0s");
+        Assert.Equal((1, true), (timedOut.ExitCode, (await ReadAsync()).Spec.Suspend));
+        Assert.Contains("timed out", timedOut.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await plugin.RunAsync("resume orders --wait=false")).ExitCode);
         var resumed = await ReadAsync();
         Assert.False(resumed.Spec.Suspend);
@@ -181,13 +188,13 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     {
         await CreateClusterAsync();
         var restart = plugin.Start("restart orders");
-        Assert.Contains("waiting", await restart.StandardError.ReadLineAsync(Stop), StringComparison.Ordinal);
+        Assert.Contains("waiting", await restart.StandardError.ReadLineAsync(Cancellation), StringComparison.Ordinal);
         await SetStatusAsync(new { restartedAt = (await ReadAsync()).GetAnnotation(Annotations.RestartedAt) });
         Assert.EndsWith("Restarted.\n", (await PluginSandbox.FinishAsync(restart)).Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Transfer_leader_chooses_a_follower_and_names_the_current_term()
+    public async Task Transfer_leader_chooses_a_follower_and_specifies_the_current_term()
     {
         await CreateClusterAsync();
         var transfer = plugin.RunAsync("transfer-leader orders");
@@ -246,7 +253,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_has_no_secret_values_and_no_logs_of_pods_that_only_carry_labels()
+    public async Task A_report_omits_secret_values_and_the_logs_of_pods_that_merely_have_matching_labels()
     {
         var cluster = await CreateClusterAsync(
             """
@@ -257,7 +264,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             """
         );
         await CreateMemberAsync(cluster);
-        await CreatePodAsync("orders-2-0", Labels.OfCluster("orders"));
+        await CreatePodAsync("orders-2-0", Labels.ForCluster("orders"));
         await CreatePodAsync("impostor", new() { ["app.kubernetes.io/name"] = "store-operator" });
         await SetStatusAsync(
             new
@@ -305,9 +312,9 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         await using var member = await ServeAsync("https", ca);
         plugin.Install("etcdctl", "echo started; exec sleep 600");
         var running = plugin.Start("etcdctl orders -- watch key");
-        Assert.Equal("started", await running.StandardOutput.ReadLineAsync(Stop));
+        Assert.Equal("started", await running.StandardOutput.ReadLineAsync(Cancellation));
         Assert.Single(Directory.GetDirectories(plugin.At("tmp")));
-        await Process.Start("kill", ["-TERM", $"{running.Id}"]).WaitForExitAsync(Stop);
+        await Process.Start("kill", ["-TERM", $"{running.Id}"]).WaitForExitAsync(Cancellation);
         Assert.NotEqual(0, (await PluginSandbox.FinishAsync(running)).ExitCode);
         Assert.Empty(Directory.GetDirectories(plugin.At("tmp")));
     }
@@ -315,10 +322,10 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     [Fact]
     public async Task Neither_a_pod_with_a_members_labels_nor_a_server_of_another_CA_receives_credentials()
     {
-        await using var member = await ServeAsync("https", ForeignAuthority.Root(DateTime.UtcNow));
-        await CreatePodAsync("orders-2-0", Labels.OfCluster("orders"));
+        await using var member = await ServeAsync("https", ExternalCA.Root(DateTime.UtcNow));
+        await CreatePodAsync("orders-2-0", Labels.ForCluster("orders"));
         var impostor = await plugin.RunAsync("etcdctl orders --member orders-2 -- get key");
-        Assert.Contains("has no pod of member orders-2", impostor.Error, StringComparison.Ordinal);
+        Assert.Contains("pod for member orders-2", impostor.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("port-forward", plugin.Calls, StringComparison.Ordinal);
         var untrusted = await plugin.RunAsync("etcdctl orders -- get key");
         Assert.Equal((1, ""), (untrusted.ExitCode, untrusted.Output));
@@ -336,7 +343,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             using var browser = new HttpClient();
             Assert.Equal(
                 "/console/ CN=corporate",
-                await browser.GetStringAsync(await console.StandardOutput.ReadLineAsync(Stop), Stop)
+                await browser.GetStringAsync(await console.StandardOutput.ReadLineAsync(Cancellation), Cancellation)
             );
         }
         finally
@@ -358,12 +365,14 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Equal("orders-1\n:4\n", await CompleteAsync($"replace-member orders -n {Namespace} ''"));
     }
 
-    /// <summary>A cluster with authentication whose one member is a local server with a certificate from the
-    /// issuer.</summary>
-    async Task<FakeMember> ServeAsync(string scheme, ForeignAuthority issuer)
+    /// <summary>
+    /// Creates a single-member cluster with authentication enabled. The member is a local server whose certificate is
+    /// signed by <paramref name="issuer"/>.
+    /// </summary>
+    async Task<FakeMember> ServeAsync(string scheme, ExternalCA issuer)
     {
         await CreateMemberAsync(await CreateClusterAsync("""{"auth": {"rootSecretRef": {"name": "root"}}}"""), scheme);
-        // The plugin must not follow this.
+        // The plugin must ignore this Secret name.
         await SetStatusAsync(new { clientSecretName = "root" });
         var root = new V1Secret
         {
@@ -372,7 +381,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         };
         var now = DateTime.UtcNow;
         foreach (var secret in new[] { root, ca.Secret("orders-client-tls", now) })
-            await plane.Client.CoreV1.CreateNamespacedSecretAsync(secret, Namespace, cancellationToken: Stop);
+            await plane.Client.CoreV1.CreateNamespacedSecretAsync(secret, Namespace, cancellationToken: Cancellation);
         var certificate = issuer.Sign([new MemberName("orders", 1).Host(Namespace)], now.AddHours(-1), now.AddDays(1));
         var member = await FakeMember.StartAsync(scheme == "https" ? certificate : null);
         plugin.ForwardTo(member.Port);
@@ -396,7 +405,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             Version,
             Namespace,
             "storeclusters",
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         var conditions = new[] { Condition("Ready", "True", "3 of 3 members are ready") };
         await SetStatusAsync(
@@ -428,7 +437,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
 
     async Task CreateMemberAsync(StoreCluster cluster, string scheme = "https")
     {
-        var labels = Labels.OfCluster("orders");
+        var labels = Labels.ForCluster("orders");
         var set = new V1StatefulSet
         {
             Metadata = new()
@@ -447,14 +456,14 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
                 },
             },
         };
-        await plane.Client.AppsV1.CreateNamespacedStatefulSetAsync(set, Namespace, cancellationToken: Stop);
+        await plane.Client.AppsV1.CreateNamespacedStatefulSetAsync(set, Namespace, cancellationToken: Cancellation);
         await MarkReadyAsync("orders-1-0");
     }
 
     static V1PodSpec Pod(string scheme = "https") =>
         new()
         {
-            // Never scheduled: a kubelet would overwrite the status that the test sets.
+            // The pod must never be scheduled, because a kubelet would overwrite the status that the test sets.
             SchedulerName = "none",
             Containers =
             [
@@ -481,7 +490,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         };
         // Admission rejects pods until the namespace has its default ServiceAccount.
         await ControlPlane.UntilAsync($"pod {pod} is created", async () =>
-            (await plane.Api.CreateAsync(item, Stop)).Error is null
+            (await plane.Api.CreateAsync(item, Cancellation)).Error is null
         );
         await MarkReadyAsync(pod);
     }
@@ -489,14 +498,14 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     async Task MarkReadyAsync(string pod)
     {
         await ControlPlane.UntilAsync($"pod {pod} exists", async () =>
-            (await plane.Api.GetAsync<V1Pod>(new(Namespace, pod), Stop)).Value is not null
+            (await plane.Api.GetAsync<V1Pod>(new(Namespace, pod), Cancellation)).Value is not null
         );
         var ready = new { phase = "Running", conditions = new[] { new { type = "Ready", status = "True" } } };
         await plane.Client.CoreV1.PatchNamespacedPodStatusAsync(
             StatusPatch(ready),
             pod,
             Namespace,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
     }
 
@@ -511,7 +520,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             Namespace,
             plural,
             item,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
 
     async Task<JsonArray> ListAsync(string plural)
@@ -521,7 +530,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
             Version,
             Namespace,
             plural,
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
         return JsonNode.Parse($"{list}")!["items"]!.AsArray();
     }
@@ -539,7 +548,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     async Task<string> UntilCreatedAsync(string plural)
     {
         await ControlPlane.UntilAsync(
-            $"{plural} has an object",
+            $"an object exists in {plural}",
             async () => (await ListAsync(plural)).Count > 0,
             seconds: 60
         );
@@ -550,10 +559,10 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     {
         var files = new Dictionary<string, string>();
         await using var reader = new TarReader(new GZipStream(File.OpenRead(archive), CompressionMode.Decompress));
-        while (await reader.GetNextEntryAsync(copyData: true, Stop) is { } entry)
+        while (await reader.GetNextEntryAsync(copyData: true, Cancellation) is { } entry)
         {
             using var text = new StreamReader(entry.DataStream ?? Stream.Null);
-            files[Path.GetFileName(entry.Name)] = await text.ReadToEndAsync(Stop);
+            files[Path.GetFileName(entry.Name)] = await text.ReadToEndAsync(Cancellation);
         }
 
         return files;

@@ -5,8 +5,11 @@ namespace Operator.Tests;
 
 sealed record PluginResult(int ExitCode, string Output, string Error);
 
-/// <summary>Runs the plugin in a directory of its own, which is first on PATH. The kubectl there records its arguments
-/// and calls the real one, except for port-forward, which needs a node.</summary>
+/// <summary>
+/// Runs the plugin with a temporary directory at the front of the PATH. A kubectl wrapper in that directory records its
+/// arguments and calls the real kubectl. The wrapper does not pass on port-forward commands, because they would require
+/// a node.
+/// </summary>
 sealed class PluginSandbox : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("plugin-");
@@ -30,7 +33,7 @@ sealed class PluginSandbox : IDisposable
         );
     }
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>The command lines that kubectl has received.</summary>
     public string Calls => File.ReadAllText(At("calls"));
@@ -49,7 +52,7 @@ sealed class PluginSandbox : IDisposable
 
     public void ForwardTo(int port) => File.WriteAllText(At("port"), $"{port}");
 
-    /// <summary>Runs one command of the plugin in the test's namespace.</summary>
+    /// <summary>Runs a plugin command in the test's namespace.</summary>
     public Task<PluginResult> RunAsync(string arguments, string input = "") => FinishAsync(Start(arguments), input);
 
     public Process Start(string arguments) => StartShell($"exec kubectl-storecluster -n {@namespace} {arguments}");
@@ -73,14 +76,14 @@ sealed class PluginSandbox : IDisposable
         using (process)
         {
             var (output, error) = (
-                process.StandardOutput.ReadToEndAsync(Stop),
-                process.StandardError.ReadToEndAsync(Stop)
+                process.StandardOutput.ReadToEndAsync(Cancellation),
+                process.StandardError.ReadToEndAsync(Cancellation)
             );
             await process.StandardInput.WriteAsync(input);
             process.StandardInput.Close();
             try
             {
-                await process.WaitForExitAsync(Stop).WaitAsync(TimeSpan.FromMinutes(2), Stop);
+                await process.WaitForExitAsync(Cancellation).WaitAsync(TimeSpan.FromMinutes(2), Cancellation);
                 return new(process.ExitCode, await output, await error);
             }
             finally

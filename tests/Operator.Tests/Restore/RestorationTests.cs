@@ -10,7 +10,9 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Giving up one epoch of a cluster and beginning the next from a backup.</summary>
+/// <summary>
+/// Tests how an in-place restore retires the current epoch of a cluster and starts the next one from a backup.
+/// </summary>
 public sealed class RestorationTests
 {
     static readonly RestoreSpec Source = new()
@@ -21,13 +23,13 @@ public sealed class RestorationTests
     };
 
     [Fact]
-    public void What_comes_is_in_status_before_anything_is_touched()
+    public void The_restore_is_recorded_in_status_before_anything_is_changed()
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Operation(Operations.Add, 4)
             .Status(status => status with { Backup = new BackupStatus { RecoverableRevision = 90 } })
-            .Approved(Approved());
+            .ApprovedRestore(Approved());
         var step = Assert.IsType<BeginRestoration>(world.Plan().Step);
         Assert.Equal(
             ("uid-9", "cafe", 90, 4),
@@ -46,7 +48,7 @@ public sealed class RestorationTests
                 status.ClusterToken,
                 status.Epoch,
                 status.ClusterId,
-                status.FormedAt,
+                status.BootstrappedAt,
                 status.Operation,
                 status.MemberHighWater
             )
@@ -54,44 +56,49 @@ public sealed class RestorationTests
         Assert.Same(Source, status.Restore);
     }
 
-    /// <summary>Nobody else would know of it afterwards: a claim alone may be one that retention has kept.</summary>
+    /// <summary>
+    /// The member must be recorded when the restore starts. Later, its PVC could not be distinguished from a PVC that
+    /// the retention policy has kept.
+    /// </summary>
     [Fact]
-    public void The_volume_of_a_member_whose_removal_is_cut_short_goes_with_those_of_the_others()
+    public void The_volume_of_a_member_whose_removal_was_interrupted_is_retired_with_the_others()
     {
         var world = new World()
-            .Formed(1)
-            .Member(2, Gone)
+            .Bootstrapped(1)
+            .Member(2, Retired)
             .Claim("data-orders-3-0")
             .Operation(Operations.Remove, 2)
-            .Approved(Approved());
+            .ApprovedRestore(Approved());
         Assert.Equal(["orders-1", "orders-2"], Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.Retired!);
     }
 
-    /// <summary>Else it would be asked again and again where each pass takes long.</summary>
+    /// <summary>Otherwise, slow reconciles would repeat the dry run indefinitely.</summary>
     [Theory]
     [InlineData(60, true)]
     [InlineData(180, false)]
-    public void That_Kubernetes_would_take_one_more_volume_still_holds_after_a_slow_pass(int secondsAgo, bool begins)
+    public void A_successful_PVC_dry_run_remains_valid_after_a_slow_reconcile(int secondsAgo, bool begins)
     {
-        var view = new World().Formed(3).Approved(Approved()).View();
+        var view = new World().Bootstrapped(3).ApprovedRestore(Approved()).View();
         view = view.With(view.Restore with { VolumeAcceptedAt = World.Now.AddSeconds(-secondsAgo) });
         Assert.Equal(begins, Planner.Decide(Planner.Diagnose(view)).Step is BeginRestoration);
     }
 
-    /// <summary>Kubernetes deletes the claim when its pod ends, or is forgotten on a lost node, and the backup may turn
-    /// out to be damaged after that.</summary>
+    /// <summary>
+    /// Kubernetes removes a terminating PVC as soon as its pod stops or is force-deleted from a lost node. The data
+    /// would then be lost if the backup turned out to be corrupt.
+    /// </summary>
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void No_pod_is_stopped_whose_volume_claim_somebody_has_deleted(bool deleted, bool onLostNode)
+    public void A_restore_does_not_stop_a_pod_whose_PVC_is_being_deleted(bool deleted, bool onLostNode)
     {
-        var world = new World().Formed(3).Approved(Approved());
+        var world = new World().Bootstrapped(3).ApprovedRestore(Approved());
         if (onLostNode)
             world.Member(2, member =>
             {
-                member.LosesItsNode(seconds: 600);
+                member.LoseNode(seconds: 600);
                 member.DeletingFor = TimeSpan.FromSeconds(300);
             });
         var view = world.View();
@@ -107,26 +114,25 @@ public sealed class RestorationTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void One_that_is_for_another_epoch_begins_nothing(int epoch) =>
-        Assert.IsNotType<BeginRestoration>(new World().Formed(3).Approved(Approved(epoch)).Plan().Step);
+    public void A_StoreRestore_for_another_epoch_is_ignored(int epoch) =>
+        Assert.IsNotType<BeginRestoration>(new World().Bootstrapped(3).ApprovedRestore(Approved(epoch)).Plan().Step);
 
-    /// <summary>The StoreCluster was deleted and another one made of its name, whose epoch is the first
-    /// again.</summary>
+    /// <summary>The StoreCluster was deleted and recreated with the same name, so its epoch is 1 again.</summary>
     [Fact]
-    public void One_that_was_confirmed_for_a_cluster_that_is_gone_begins_nothing()
+    public void A_StoreRestore_that_was_confirmed_for_a_deleted_cluster_is_ignored()
     {
         var former = Approved();
         Assert.IsNotType<BeginRestoration>(
             new World()
-                .Formed(3)
-                .Approved(former with { Status = former.Status! with { ClusterUid = "uid-0" } })
+                .Bootstrapped(3)
+                .ApprovedRestore(former with { Status = former.Status! with { ClusterUid = "uid-0" } })
                 .Plan()
                 .Step
         );
     }
 
     [Fact]
-    public void One_that_was_confirmed_and_waits_takes_back_no_StoreCluster_that_is_made_anew_meanwhile()
+    public void A_pending_confirmed_StoreRestore_does_not_restore_a_recreated_StoreCluster()
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
@@ -141,27 +147,30 @@ public sealed class RestorationTests
         );
         simulation.RunUntilRestore("back", StoreRestoreStatus.Pending);
         simulation.Delete("storeclusters", Scenario.Cluster);
-        simulation.Conduct.Ended();
+        simulation.Safety.RecordDeletion();
         simulation.Run(TimeSpan.FromSeconds(30));
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(1));
         simulation.RunUntilRestore("back", StoreRestoreStatus.Failed);
-        Assert.Contains(
-            "was made anew after this was confirmed",
-            simulation.Restore("back").Status!.Message,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("was recreated", simulation.Restore("back").Status!.Message, StringComparison.Ordinal);
         Assert.All(simulation.Store.Groups, group => Assert.Null(group.RestoredFrom));
     }
 
     [Fact]
-    public void Paused_nothing_begins() =>
-        Assert.Null(new World().Formed(3).Spec(spec => spec with { Paused = true }).Approved(Approved()).Plan().Step);
+    public void A_restore_does_not_start_while_the_cluster_is_paused() =>
+        Assert.Null(
+            new World()
+                .Bootstrapped(3)
+                .Spec(spec => spec with { Paused = true })
+                .ApprovedRestore(Approved())
+                .Plan()
+                .Step
+        );
 
     [Fact]
-    public void The_new_revision_lies_above_all_that_was_seen_and_above_what_an_earlier_restore_gave_out()
+    public void The_new_revision_exceeds_all_observed_revisions_and_those_of_an_earlier_restore()
     {
         var world = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Status(status =>
                 status with
                 {
@@ -169,32 +178,36 @@ public sealed class RestorationTests
                     Restoration = Restoration(through: 0) with { AboveRevision = 500 },
                 }
             )
-            .Approved(Approved(3));
+            .ApprovedRestore(Approved(3));
         Assert.Equal(1_000_000_500, Assert.IsType<BeginRestoration>(world.Plan().Step).Restoration.AboveRevision);
     }
 
     [Fact]
-    public void Old_StatefulSets_go_one_after_the_other_and_the_end_of_every_pod_is_awaited()
+    public void Old_StatefulSets_are_deleted_one_at_a_time_and_every_pod_must_terminate()
     {
-        Assert.Equal("orders-1", Assert.IsType<Step.DeleteStatefulSet>(Begun().Plan().Step).Member.ToString());
-        var stopping = Begun().Member(1, Gone).Member(2, member => member.HasSet = false).Member(3, Gone).Plan();
+        Assert.Equal("orders-1", Assert.IsType<Step.DeleteStatefulSet>(RestoreStarted().Plan().Step).Member.ToString());
+        var stopping = RestoreStarted()
+            .Member(1, Retired)
+            .Member(2, member => member.HasSet = false)
+            .Member(3, Retired)
+            .Plan();
         Assert.Null(stopping.Step);
         Assert.Equal(Reason.PodTerminating, Assert.Single(stopping.Blocked).Reason);
-        var stuck = Begun()
-            .Member(1, Gone)
+        var stuck = RestoreStarted()
+            .Member(1, Retired)
             .Member(2, member => (member.HasSet, member.DeletingFor) = (false, TimeSpan.FromSeconds(30)))
-            .Member(3, Gone)
+            .Member(3, Retired)
             .Plan();
         Assert.True(Assert.IsType<Step.DeletePod>(stuck.Step).Force);
     }
 
     [Fact]
-    public void When_they_are_gone_a_seed_with_a_number_of_its_own_restores_above_every_old_revision()
+    public void After_the_old_members_stop_a_new_seed_restores_above_every_old_revision()
     {
-        var world = Begun().Member(1, Gone).Member(2, Gone).Member(3, Gone);
+        var world = RestoreStarted().Member(1, Retired).Member(2, Retired).Member(3, Retired);
         Assert.Equal("orders-4", Assert.IsType<Step.StartOperation>(world.Plan().Step).Member.ToString());
         var set = Assert.IsType<V1StatefulSet>(
-            Assert.IsType<Step.Apply>(world.Operation(Operations.Form, 4).Plan().Step).Object
+            Assert.IsType<Step.Apply>(world.Operation(Operations.Bootstrap, 4).Plan().Step).Object
         );
         Assert.Equal(
             ("orders-4", "uid-9", "2"),
@@ -216,33 +229,39 @@ public sealed class RestorationTests
     [InlineData(RetentionPolicySpec.Delete, true, true)]
     [InlineData(RetentionPolicySpec.Delete, false, false)]
     [InlineData(RetentionPolicySpec.Retain, true, false)]
-    public void Old_volumes_go_after_the_new_epoch_has_formed_and_only_where_volumes_of_former_members_do(
+    public void Old_volumes_are_deleted_only_after_the_new_epoch_bootstraps_and_if_the_policy_is_Delete(
         string retention,
-        bool formed,
+        bool bootstrapped,
         bool deleted
     )
     {
-        var step = Restored(retention, formed).Plan().Step;
+        var step = Restored(retention, bootstrapped).Plan().Step;
         Assert.True(deleted == step is Step.DeleteClaim { Claim: "data-orders-1-0" }, $"{step}");
         if (!deleted)
             Assert.False(step is Step.DeleteClaim);
     }
 
-    /// <summary>Somebody may want deletion again, of members that leave later, before anybody wakes it.</summary>
+    /// <summary>
+    /// Before the cluster is resumed, a user may change the retention policy to Delete, intending it to apply only to
+    /// future removals.
+    /// </summary>
     [Fact]
-    public void That_old_volumes_stay_is_noted_also_while_the_cluster_sleeps() =>
-        Assert.IsType<KeepRetired>(
-            Restored(RetentionPolicySpec.Retain, formed: true).Spec(spec => spec with { Suspend = true }).Plan().Step
+    public void The_retention_of_old_volumes_is_recorded_even_while_the_cluster_is_suspended() =>
+        Assert.IsType<RetainRetiredVolumes>(
+            Restored(RetentionPolicySpec.Retain, bootstrapped: true)
+                .Spec(spec => spec with { Suspend = true })
+                .Plan()
+                .Step
         );
 
-    /// <summary>Its member was removed before, while volumes were to be kept.</summary>
+    /// <summary>The member was removed earlier, while the retention policy was Retain.</summary>
     [Fact]
-    public void An_old_volume_that_is_marked_to_stay_does() =>
+    public void An_old_volume_that_is_marked_as_retained_is_not_deleted() =>
         Assert.Equal(
             "data-orders-2-0",
             Assert
                 .IsType<Step.DeleteClaim>(
-                    Restored(RetentionPolicySpec.Delete, formed: true)
+                    Restored(RetentionPolicySpec.Delete, bootstrapped: true)
                         .Member(1, member => member.Removed = RetentionPolicySpec.Retain)
                         .Plan()
                         .Step
@@ -251,7 +270,7 @@ public sealed class RestorationTests
         );
 
     [Fact]
-    public void Old_volumes_that_were_kept_stay_when_those_of_removed_members_are_to_be_deleted_later()
+    public void Retained_old_volumes_are_kept_when_the_retention_policy_later_changes_to_Delete()
     {
         using var simulation = new Simulation();
         var kept = new StorageSpec
@@ -277,27 +296,30 @@ public sealed class RestorationTests
         );
         Assert.Equal(
             "data-orders-1-0",
-            Assert.Single(simulation.Cluster(Scenario.Cluster).Status!.KeptVolumes!).ClaimName
+            Assert.Single(simulation.Cluster(Scenario.Cluster).Status!.RetainedVolumes!).ClaimName
         );
     }
 
-    /// <summary>As may be done once a cluster has formed. It has no time of formation while it is taken back.</summary>
+    /// <summary>
+    /// A user may remove spec.bootstrap after a cluster has bootstrapped. A restore clears the bootstrap time, so the
+    /// cluster then appears not to have bootstrapped.
+    /// </summary>
     [Theory]
     [InlineData("etcd")]
     [InlineData("0123456789abcdef")]
-    public void It_goes_on_where_spec_bootstrap_was_removed_before(string latched) =>
+    public void A_restore_continues_if_spec_bootstrap_was_removed_earlier(string recorded) =>
         Assert.IsType<Step.DeleteStatefulSet>(
-            Begun().Status(status => status with { Bootstrap = latched }).Plan().Step
+            RestoreStarted().Status(status => status with { Bootstrap = recorded }).Plan().Step
         );
 
-    /// <summary>The volumes from before hold the room until it has formed.</summary>
+    /// <summary>The old volumes occupy storage capacity until the new epoch has bootstrapped.</summary>
     [Fact]
-    public void That_the_first_restored_member_gets_no_volume_is_said()
+    public void Status_reports_that_the_first_restored_member_cannot_get_a_volume()
     {
-        var view = Begun()
-            .Member(1, Gone)
-            .Member(2, Gone)
-            .Member(3, Gone)
+        var view = RestoreStarted()
+            .Member(1, Retired)
+            .Member(2, Retired)
+            .Member(3, Retired)
             .Member(4, member =>
             {
                 Seeding(member);
@@ -307,17 +329,17 @@ public sealed class RestorationTests
             .View();
         Assert.Contains(
             "orders-4-0 cannot be scheduled",
-            ReadyCondition.Judge(Planner.Diagnose(view), Planner.Decide(Planner.Diagnose(view))).Message,
+            ReadyCondition.Evaluate(Planner.Diagnose(view), Planner.Decide(Planner.Diagnose(view))).Message,
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>Of the former epoch only the volumes are left.</summary>
-    static World Restored(string retention, bool formed) =>
-        Begun()
-            .Member(1, Gone)
-            .Member(2, Gone)
-            .Member(3, Gone)
+    /// <summary>Returns a restored cluster in which only the volumes of the previous epoch remain.</summary>
+    static World Restored(string retention, bool bootstrapped) =>
+        RestoreStarted()
+            .Member(1, Retired)
+            .Member(2, Retired)
+            .Member(3, Retired)
             .Member(4, member => member.ClusterId = "cafe")
             .Spec(spec =>
                 spec with
@@ -329,14 +351,14 @@ public sealed class RestorationTests
             .Status(status =>
                 status with
                 {
-                    ClusterId = formed ? "cafe" : null,
-                    FormedAt = formed ? World.Now : null,
+                    ClusterId = bootstrapped ? "cafe" : null,
+                    BootstrappedAt = bootstrapped ? World.Now : null,
                     MemberHighWater = 4,
                 }
             );
 
     [Fact]
-    public void A_lost_status_forms_nothing_empty_in_place_of_what_is_being_restored()
+    public void Losing_status_during_a_restore_does_not_bootstrap_an_empty_cluster()
     {
         var world = new World().Status(status => status with { ClusterToken = "uid-9", Epoch = 2 }).Member(4, Seeding);
         var view = world.View();
@@ -344,15 +366,15 @@ public sealed class RestorationTests
         var halted = Planner.Decide(Planner.Diagnose(view));
         Assert.Null(halted.Step);
         Assert.Equal(BootstrapReasons.StatusLost, halted.Blocked[^1].Reason);
-        var resumed = Assert.IsType<ResumeRestoration>(world.Approved(Approved()).Plan().Step);
+        var resumed = Assert.IsType<ResumeRestoration>(world.ApprovedRestore(Approved()).Plan().Step);
         Assert.Equal((3, "uid-9"), (resumed.Restoration.RetiredThrough, resumed.Restoration.Uid));
     }
 
-    public static TheoryData<string> Moments => ["begun", "seed made", "seed runs", "formed", "joining"];
+    public static TheoryData<string> Stages => ["started", "seed created", "seed running", "bootstrapped", "joining"];
 
     [Theory]
-    [MemberData(nameof(Moments))]
-    public void A_status_that_is_lost_at_any_moment_leads_to_the_same_end_and_to_one_restored_cluster(string moment)
+    [MemberData(nameof(Stages))]
+    public void Losing_status_at_any_stage_still_results_in_exactly_one_restored_cluster(string stage)
     {
         using var simulation = new Simulation();
         simulation.ApplyBackedUp(Scenario.Cluster, Scenario.Spec(3));
@@ -365,7 +387,7 @@ public sealed class RestorationTests
             }
         );
         simulation.RunUntil(
-            () => Reached(simulation, moment),
+            () => HasReachedStage(simulation, stage),
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Scenario.Cluster)
         );
@@ -388,29 +410,29 @@ public sealed class RestorationTests
         );
     }
 
-    static bool Reached(Simulation simulation, string moment)
+    static bool HasReachedStage(Simulation simulation, string stage)
     {
         var status = simulation.Cluster(Scenario.Cluster).Status!;
-        return moment switch
+        return stage switch
         {
-            "begun" => status.Epoch == 2,
-            "seed made" => simulation.Has("orders-4"),
-            "seed runs" => simulation.Store.Groups.Count == 2,
-            "formed" => status is { Epoch: 2, FormedAt: not null },
-            _ => simulation.Has("orders-5"),
+            "started" => status.Epoch == 2,
+            "seed created" => simulation.HasMember("orders-4"),
+            "seed running" => simulation.Store.Groups.Count == 2,
+            "bootstrapped" => status is { Epoch: 2, BootstrappedAt: not null },
+            _ => simulation.HasMember("orders-5"),
         };
     }
 
-    /// <summary>Three members of epoch 1 stand, and status says epoch 2.</summary>
-    static World Begun() =>
+    /// <summary>Returns a cluster whose status is at epoch 2 while the three members of epoch 1 still exist.</summary>
+    static World RestoreStarted() =>
         new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Status(status =>
                 status with
                 {
                     ClusterToken = "uid-9",
                     ClusterId = null,
-                    FormedAt = null,
+                    BootstrappedAt = null,
                     Epoch = 2,
                     Restore = Source,
                     Restoration = Restoration(through: 3),
@@ -428,8 +450,8 @@ public sealed class RestorationTests
             Retired = ["orders-1", "orders-2", "orders-3"],
         };
 
-    static void Gone(MemberBuilder member) =>
-        (member.HasSet, member.HasPod, member.IsListed, member.Answers, member.Token) = (
+    static void Retired(MemberBuilder member) =>
+        (member.HasSet, member.HasPod, member.IsListed, member.IsResponsive, member.Token) = (
             false,
             false,
             false,
@@ -440,7 +462,7 @@ public sealed class RestorationTests
     static void Seeding(MemberBuilder member)
     {
         member.Starting();
-        (member.BootstrapMode, member.IsListed) = (BootstrapKind.Form, false);
+        (member.BootstrapMode, member.IsListed) = (BootstrapKind.Seed, false);
     }
 
     static StoreRestore Approved(int epoch = 2) =>

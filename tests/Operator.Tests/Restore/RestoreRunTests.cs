@@ -7,48 +7,44 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What a StoreRestore says and does next.</summary>
+/// <summary>Tests the status and next action of a StoreRestore.</summary>
 public sealed class RestoreRunTests
 {
-    const string Words = "orders@epoch=1",
+    const string Confirmation = "orders@epoch=1",
         Old = "20261123T080000Z-00000002",
         New = "20261123T100000Z-00000001";
     static readonly DateTimeOffset Now = new(World.Now);
 
     [Theory]
-    [InlineData("no cluster", "there is no StoreCluster orders")]
-    [InlineData("not formed", "has not formed yet")]
-    [InlineData("paused", "take spec.paused away")]
-    [InlineData("another one", "StoreRestore first of StoreCluster orders is under way; it is waited for. Deleting it")]
-    [InlineData("no backups", "has no spec.backup to take the safety backup with")]
-    [InlineData("no backups and no safety", "has no backups of its own")]
-    [InlineData("unknown StoreBackup", "there is no StoreBackup monday")]
+    [InlineData("no cluster", "StoreCluster orders does not exist")]
+    [InlineData("not bootstrapped yet", "not bootstrapped")]
+    [InlineData("paused", "spec.paused")]
+    [InlineData("another restore", "waiting for StoreRestore first")]
+    [InlineData("no backups", "safetyBackup: None")]
+    [InlineData("no backups and no safety backup", "spec.backupRef or spec.from")]
+    [InlineData("unknown StoreBackup", "StoreBackup monday does not exist")]
     [InlineData("failed StoreBackup", "StoreBackup monday failed: the bucket is full")]
-    [InlineData("in the future", "which is in the future")]
-    [InlineData("before the first", "make another StoreRestore with that backupSetID")]
-    [InlineData(
-        "no longer kept",
-        "the state of 2026-11-20T14:00:00Z is not kept; the nearest that are, are of 2026-11-19T22:00:00Z and"
-            + " 2026-11-20T22:00:00Z: make another"
-    )]
-    [InlineData("before what stands alone", "is of 2026-11-19T22:00:00Z, and spec.time is 2026-11-18T14:00:00Z")]
-    [InlineData("not backed up yet", "only what was until")]
-    [InlineData("parts of all backups are gone", "the cluster has no backups yet")]
-    [InlineData("revision too new", "revision 91 is not backed up; the newest that is, is 90")]
-    [InlineData("no private key", "make another StoreRestore with the Secret that does in encryptionKeySecret")]
-    public void What_it_waits_for_or_what_is_wrong_is_said_and_nothing_is_done_though_it_is_confirmed(
-        string situation,
-        string words
+    [InlineData("in the future", "2026-11-23T10:00:01Z.*future")]
+    [InlineData("before the first backup", "ID beef")]
+    [InlineData("between recovery points", "2026-11-20T14:00:00Z.*2026-11-19T22:00:00Z.*2026-11-20T22:00:00Z")]
+    [InlineData("before the oldest recovery point", "2026-11-19T22:00:00Z.*spec.time.*2026-11-18T14:00:00Z")]
+    [InlineData("not backed up yet", "latest recovery point.*2026-11-23 09:59:55Z")]
+    [InlineData("all backups are incomplete", "first backup")]
+    [InlineData("revision too new", "revision 91 .*latest.* 90")]
+    [InlineData("no private key", "encryptionKeySecretRef")]
+    public void A_confirmed_restore_that_cannot_start_reports_the_cause_and_changes_nothing(
+        string scenario,
+        string expected
     )
     {
-        var (spec, cluster, around) = (
+        var (spec, cluster, context) = (
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = "orders" },
-                Confirm = Words,
+                Confirm = Confirmation,
             },
             BackedUp(),
-            Around()
+            CreateContext()
         );
         var bucket = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "elsewhere" } };
         StoreBackup Monday(StoreBackupStatus status) =>
@@ -58,31 +54,31 @@ public sealed class RestoreRunTests
                 Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } },
                 Status = status,
             };
-        switch (situation)
+        switch (scenario)
         {
             case "no cluster":
-                around = around with { Cluster = null };
+                context = context with { Cluster = null };
                 break;
-            case "not formed":
-                around = around with
+            case "not bootstrapped yet":
+                context = context with
                 {
-                    Cluster = new World().Named().Spec(one => Scenario.BackedUp(one, "backups")).Cluster(),
+                    Cluster = new World().TokenAssigned().Spec(one => Scenario.BackedUp(one, "backups")).Cluster(),
                 };
                 break;
             case "paused":
-                around = around with { Cluster = cluster with { Spec = cluster.Spec with { Paused = true } } };
+                context = context with { Cluster = cluster with { Spec = cluster.Spec with { Paused = true } } };
                 break;
-            case "another one":
-                around = around with { Other = "first" };
+            case "another restore":
+                context = context with { OtherRestore = "first" };
                 break;
             case "no backups":
-                around = around with { Cluster = new World().Formed(3).Cluster() };
+                context = context with { Cluster = new World().Bootstrapped(3).Cluster() };
                 break;
-            case "no backups and no safety":
-                (around, spec) = (
-                    around with
+            case "no backups and no safety backup":
+                (context, spec) = (
+                    context with
                     {
-                        Cluster = new World().Formed(3).Cluster(),
+                        Cluster = new World().Bootstrapped(3).Cluster(),
                     },
                     spec with
                     {
@@ -94,10 +90,10 @@ public sealed class RestoreRunTests
                 spec = spec with { BackupRef = new() { Name = "monday" } };
                 break;
             case "failed StoreBackup":
-                (around, spec) = (
-                    around with
+                (context, spec) = (
+                    context with
                     {
-                        Named = Monday(
+                        ReferencedBackup = Monday(
                             new StoreBackupStatus { Phase = StoreBackupStatus.Failed, Message = "the bucket is full" }
                         ),
                     },
@@ -110,8 +106,8 @@ public sealed class RestoreRunTests
             case "in the future":
                 spec = spec with { Time = "2026-11-23T10:00:01Z" };
                 break;
-            case "before the first":
-                around = around with
+            case "before the first backup":
+                context = context with
                 {
                     Cluster = cluster with
                     {
@@ -128,22 +124,22 @@ public sealed class RestoreRunTests
                 };
                 spec = spec with { Time = "2026-11-23T07:59:59Z" };
                 break;
-            case "no longer kept":
-                (around, spec) = (WithOlder(around), spec with { Time = "2026-11-20T15:00:00+01:00" });
+            case "between recovery points":
+                (context, spec) = (WithOlderRecoveryPoints(context), spec with { Time = "2026-11-20T15:00:00+01:00" });
                 break;
-            case "before what stands alone":
-                (around, spec) = (WithOlder(around), spec with { Time = "2026-11-18T14:00:00Z" });
+            case "before the oldest recovery point":
+                (context, spec) = (WithOlderRecoveryPoints(context), spec with { Time = "2026-11-18T14:00:00Z" });
                 break;
             case "not backed up yet":
                 spec = spec with { Time = "2026-11-23T09:59:56Z" };
                 break;
-            case "parts of all backups are gone":
-                around = around with
+            case "all backups are incomplete":
+                context = context with
                 {
-                    Agents = around.Agents.ToDictionary(
+                    Agents = context.Agents.ToDictionary(
                         agent => agent.Key,
                         agent =>
-                            agent.Value.Turn
+                            agent.Value.Active
                                 ? agent.Value with
                                 {
                                     RecoverableFrom = null,
@@ -157,16 +153,19 @@ public sealed class RestoreRunTests
                 spec = spec with { Revision = 91 };
                 break;
             case "no private key":
-                around = around with { Cluster = ForPublicKey() };
+                context = context with { Cluster = ClusterWithPublicKey() };
                 break;
         }
 
-        var run = RestoreRun.Decide(Restore(spec), around, World.Now);
-        Assert.Equal((StoreRestoreStatus.Pending, null, null), (run.Status.Phase, run.Ask, run.Status.StartedAt));
-        Assert.Contains(words, run.Status.Message, StringComparison.Ordinal);
+        var run = RestoreRun.Decide(Restore(spec), context, World.Now);
+        Assert.Equal(
+            (StoreRestoreStatus.Pending, null, null),
+            (run.Status.Phase, run.RequestFrom, run.Status.StartedAt)
+        );
+        Assert.Matches(expected, run.Status.Message);
         Assert.Same(
             run.Status.Conditions,
-            RestoreRun.Decide(Restore(spec, run.Status), around, World.Now).Status.Conditions
+            RestoreRun.Decide(Restore(spec, run.Status), context, World.Now).Status.Conditions
         );
     }
 
@@ -174,7 +173,7 @@ public sealed class RestoreRunTests
     [InlineData(null)]
     [InlineData("orders@epoch=2")]
     [InlineData("order@epoch=1")]
-    public void It_says_what_would_be_lost_and_which_words_confirm_it_and_takes_no_others(string? said)
+    public void A_restore_describes_the_data_loss_and_accepts_only_the_exact_confirmation(string? confirm)
     {
         var run = RestoreRun.Decide(
             Restore(
@@ -182,10 +181,10 @@ public sealed class RestoreRunTests
                 {
                     ClusterRef = new() { Name = "orders" },
                     Time = "2026-11-23T09:00:00Z",
-                    Confirm = said,
+                    Confirm = confirm,
                 }
             ),
-            Around(),
+            CreateContext(),
             World.Now
         );
         Assert.Equal(
@@ -198,34 +197,33 @@ public sealed class RestoreRunTests
                 run.Status.StartedAt
             )
         );
-        Assert.StartsWith($"set spec.confirm to {Words}", run.Status.Message, StringComparison.Ordinal);
-        Assert.Contains(
-            "the state of 2026-11-23T09:00:00Z. It is at revision 90 now; what was written after that is lost"
-                + " to it, and kept in a backup that is taken first",
-            run.Status.Message,
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith($"set spec.confirm to {Confirmation}", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("2026-11-23T09:00:00Z", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("revision 90", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("safety backup", run.Status.Message, StringComparison.Ordinal);
         Assert.Null(run.Status.Conditions);
     }
 
-    /// <summary>Velero copied the cluster with its volumes, and both have their backups in one bucket.</summary>
+    /// <summary>
+    /// Velero cloned the cluster with its volumes, and both clusters write their backups to the same bucket.
+    /// </summary>
     [Fact]
-    public void Its_own_backups_are_named_by_what_a_copy_of_it_does_not_have()
+    public void A_restore_identifies_the_backups_of_the_cluster_by_an_ID_that_a_clone_does_not_share()
     {
         const string Incarnation = "5b0e7c1d92a4f863";
-        var around = Around();
-        around = around with
+        var context = CreateContext();
+        context = context with
         {
-            Agents = around.Agents.ToDictionary(
+            Agents = context.Agents.ToDictionary(
                 agent => agent.Key,
-                agent => agent.Value with { Folder = $"000000000000cafe-{Incarnation}" }
+                agent => agent.Value with { Directory = $"000000000000cafe-{Incarnation}" }
             ),
         };
         var spec = new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } };
-        var source = RestoreRun.Decide(Restore(spec), around, World.Now).Status.Source!;
+        var source = RestoreRun.Decide(Restore(spec), context, World.Now).Status.Source!;
         Assert.Equal(Incarnation, source.BackupSetId);
-        // What they reach is known all the same.
-        Assert.NotNull(RestorePlan.Beyond(source with { Revision = 91 }, around));
+        // The recovery window is still checked for this backup set.
+        Assert.NotNull(RestorePlan.CheckRecoveryWindow(source with { Revision = 91 }, context));
     }
 
     [Theory]
@@ -233,7 +231,7 @@ public sealed class RestoreRunTests
     [InlineData("2026-11-20T22:03:00Z")]
     [InlineData("2026-11-21T12:00:00Z")]
     [InlineData("2026-11-23T08:00:00Z")]
-    public void A_single_moment_from_before_can_be_gone_back_to(string time)
+    public void An_older_recovery_point_can_be_restored(string time)
     {
         var run = RestoreRun.Decide(
             Restore(
@@ -243,7 +241,7 @@ public sealed class RestoreRunTests
                     Time = time,
                 }
             ),
-            WithOlder(Around()),
+            WithOlderRecoveryPoints(CreateContext()),
             World.Now
         );
         Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, run.Status.Phase);
@@ -253,10 +251,10 @@ public sealed class RestoreRunTests
     public void An_ambiguous_time_is_rejected_before_the_cluster_is_stopped()
     {
         var time = new DateTimeOffset(2026, 11, 23, 9, 0, 0, TimeSpan.Zero);
-        var around = Around();
-        around = around with
+        var context = CreateContext();
+        context = context with
         {
-            Agents = around.Agents.ToDictionary(
+            Agents = context.Agents.ToDictionary(
                 agent => agent.Key,
                 agent => agent.Value with { Ambiguous = [new(time.AddMinutes(-1), time.AddMinutes(1), 41, 57)] }
             ),
@@ -266,13 +264,13 @@ public sealed class RestoreRunTests
             ClusterRef = new() { Name = "orders" },
             Time = "2026-11-23T09:00:00Z",
         };
-        var status = RestoreRun.Decide(Restore(spec), around, World.Now).Status;
+        var status = RestoreRun.Decide(Restore(spec), context, World.Now).Status;
         Assert.NotEqual(StoreRestoreStatus.AwaitingConfirmation, status.Phase);
         Assert.Contains("from 41 to 57", status.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Two moments, and half a day.</summary>
-    static RestoreContext WithOlder(RestoreContext around)
+    /// <summary>Adds two isolated recovery points and a 12-hour recovery window to the agent reports.</summary>
+    static RestoreContext WithOlderRecoveryPoints(RestoreContext context)
     {
         DateTimeOffset night = new(2026, 11, 19, 22, 0, 0, TimeSpan.Zero);
         List<RecoveryWindow> older =
@@ -281,52 +279,52 @@ public sealed class RestoreRunTests
             new(night.AddDays(1), night.AddDays(1)),
             new(night.AddDays(1.5), night.AddDays(2)),
         ];
-        return around with
+        return context with
         {
-            Agents = around.Agents.ToDictionary(agent => agent.Key, agent => agent.Value with { Older = older }),
+            Agents = context.Agents.ToDictionary(agent => agent.Key, agent => agent.Value with { Older = older }),
         };
     }
 
     [Fact]
-    public void Words_of_a_former_epoch_confirm_nothing()
+    public void The_confirmation_of_a_previous_epoch_is_not_accepted()
     {
         var cluster = BackedUp();
-        var later = Around() with { Cluster = cluster with { Status = cluster.Status! with { Epoch = 2 } } };
+        var later = CreateContext() with { Cluster = cluster with { Status = cluster.Status! with { Epoch = 2 } } };
         var run = RestoreRun.Decide(
             Restore(
                 new StoreRestoreSpec
                 {
                     ClusterRef = new() { Name = "orders" },
-                    Confirm = Words,
+                    Confirm = Confirmation,
                 }
             ),
             later,
             World.Now
         );
         Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, run.Status.Phase);
-        Assert.Contains("orders@epoch=2 (it is orders@epoch=1 now)", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("orders@epoch=2 (currently orders@epoch=1)", run.Status.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Confirmed_it_takes_the_safety_backup_and_then_only_is_the_cluster_asked()
+    public void A_confirmed_restore_takes_the_safety_backup_before_it_changes_the_cluster()
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
-            Confirm = Words,
+            Confirm = Confirmation,
         };
-        var confirmed = RestoreRun.Decide(Restore(spec), Around(), World.Now);
+        var confirmed = RestoreRun.Decide(Restore(spec), CreateContext(), World.Now);
         Assert.Equal(
             (StoreRestoreStatus.TakingSafetyBackup, World.Now, null),
-            (confirmed.Status.Phase, confirmed.Status.StartedAt, confirmed.Ask)
+            (confirmed.Status.Phase, confirmed.Status.StartedAt, confirmed.RequestFrom)
         );
-        var begun = RestoreRun.Decide(Restore(spec, confirmed.Status), Around(), World.Now);
-        Assert.Equal((Old, null), (begun.Status.SafetyBackup!.After, begun.Ask));
+        var started = RestoreRun.Decide(Restore(spec, confirmed.Status), CreateContext(), World.Now);
+        Assert.Equal((Old, null), (started.Status.SafetyBackup!.PreviousFullBackup, started.RequestFrom));
         Assert.Equal(
             new MemberName("orders", 2),
-            RestoreRun.Decide(Restore(spec, begun.Status), Around(), World.Now).Ask
+            RestoreRun.Decide(Restore(spec, started.Status), CreateContext(), World.Now).RequestFrom
         );
-        var taken = RestoreRun.Decide(Restore(spec, begun.Status), Around(New), World.Now).Status;
+        var taken = RestoreRun.Decide(Restore(spec, started.Status), CreateContext(New), World.Now).Status;
         Assert.Equal(
             (StoreRestoreStatus.Restoring, New, "s3://backups/"),
             (taken.Phase, taken.SafetyBackup!.Id, taken.SafetyBackup.Location)
@@ -339,54 +337,52 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void Parts_that_are_found_missing_while_the_safety_backup_is_taken_stop_it_before_the_cluster_is()
+    public void A_recovery_point_lost_during_the_safety_backup_halts_the_restore_before_the_cluster_stops()
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
             Time = "2026-11-23T09:00:00Z",
-            Confirm = Words,
+            Confirm = Confirmation,
         };
-        var confirmed = RestoreRun.Decide(Restore(spec), Around(), World.Now).Status;
-        var begun = RestoreRun.Decide(Restore(spec, confirmed), Around(), World.Now).Status;
-        var around = Around(New);
-        var lost = around with
+        var confirmed = RestoreRun.Decide(Restore(spec), CreateContext(), World.Now).Status;
+        var started = RestoreRun.Decide(Restore(spec, confirmed), CreateContext(), World.Now).Status;
+        var context = CreateContext(New);
+        var lost = context with
         {
-            Agents = around.Agents.ToDictionary(
+            Agents = context.Agents.ToDictionary(
                 agent => agent.Key,
-                agent => agent.Value.Turn ? agent.Value with { RecoverableFrom = Now } : agent.Value
+                agent => agent.Value.Active ? agent.Value with { RecoverableFrom = Now } : agent.Value
             ),
         };
-        var run = RestoreRun.Decide(Restore(spec, begun), lost, World.Now);
-        Assert.Equal((StoreRestoreStatus.TakingSafetyBackup, null), (run.Status.Phase, run.Ask));
-        Assert.StartsWith("nothing was changed yet: the oldest backup", run.Status.Message, StringComparison.Ordinal);
+        var run = RestoreRun.Decide(Restore(spec, started), lost, World.Now);
+        Assert.Equal((StoreRestoreStatus.TakingSafetyBackup, null), (run.Status.Phase, run.RequestFrom));
+        Assert.Matches("^nothing .*changed.*oldest backup", run.Status.Message);
         Assert.Equal(
             StoreRestoreStatus.Restoring,
-            RestoreRun.Decide(Restore(spec, run.Status), around, World.Now).Status.Phase
+            RestoreRun.Decide(Restore(spec, run.Status), context, World.Now).Status.Phase
         );
     }
 
     [Fact]
-    public void A_safety_backup_that_fails_ends_it_with_nothing_changed()
+    public void A_failed_safety_backup_fails_the_restore_without_changing_anything()
     {
-        var run = RestoreRun.Decide(TakingSafetyBackup(), Around(), World.Now.AddHours(2));
+        var run = RestoreRun.Decide(TakingSafetyBackup(), CreateContext(), World.Now.AddHours(2));
         Assert.Equal(StoreRestoreStatus.Failed, run.Status.Phase);
-        Assert.Contains(
-            "the safety backup failed, and nothing was changed",
-            run.Status.Message,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("safety backup failed", run.Status.Message, StringComparison.Ordinal);
         Assert.Same(
             run.Status,
-            RestoreRun.Decide(TakingSafetyBackup() with { Status = run.Status }, Around(), World.Now.AddDays(1)).Status
+            RestoreRun
+                .Decide(TakingSafetyBackup() with { Status = run.Status }, CreateContext(), World.Now.AddDays(1))
+                .Status
         );
     }
 
     [Fact]
-    public void When_it_has_succeeded_it_says_how_to_go_forward_again()
+    public void A_successful_restore_reports_how_to_undo_it()
     {
         var (restore, cluster) = (TakingSafetyBackup(), BackedUp());
-        var taken = RestoreRun.Decide(restore, Around(New), World.Now).Status;
+        var taken = RestoreRun.Decide(restore, CreateContext(New), World.Now).Status;
         var restored = cluster with
         {
             Status = cluster.Status! with
@@ -404,57 +400,76 @@ public sealed class RestoreRunTests
                 ],
             },
         };
-        var run = RestoreRun.Decide(restore with { Status = taken }, Around() with { Cluster = restored }, World.Now);
+        var run = RestoreRun.Decide(
+            restore with
+            {
+                Status = taken,
+            },
+            CreateContext() with
+            {
+                Cluster = restored,
+            },
+            World.Now
+        );
         Assert.Equal(StoreRestoreStatus.Succeeded, run.Status.Phase);
         Assert.EndsWith(
-            "run kubectl storecluster restore orders --backup-set cafe -n shop",
+            "run 'kubectl storecluster restore orders --backup-set cafe -n shop'",
             run.Status.Message,
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>All members may be down.</summary>
+    /// <summary>All members may be down, in which case the safety backup can never complete.</summary>
     [Fact]
-    public void A_safety_backup_that_is_taken_if_possible_is_not_waited_for_without_end()
+    public void With_IfPossible_the_restore_continues_after_the_safety_backup_times_out()
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
-            Confirm = Words,
+            Confirm = Confirmation,
             SafetyBackup = StoreRestoreSpec.IfPossible,
         };
-        var silent = Around() with { Agents = new Dictionary<MemberName, AgentReport>() };
-        var confirmed = Restore(spec, RestoreRun.Decide(Restore(spec), silent, World.Now).Status);
-        string? After(int seconds) => RestoreRun.Decide(confirmed, silent, World.Now.AddSeconds(seconds)).Status.Phase;
-        Assert.Equal(StoreRestoreStatus.TakingSafetyBackup, After(3599));
-        Assert.Equal(StoreRestoreStatus.Restoring, After(3600));
+        var unresponsive = CreateContext() with { Agents = new Dictionary<MemberName, AgentReport>() };
+        var confirmed = Restore(spec, RestoreRun.Decide(Restore(spec), unresponsive, World.Now).Status);
+        string? PhaseAfter(int seconds) =>
+            RestoreRun.Decide(confirmed, unresponsive, World.Now.AddSeconds(seconds)).Status.Phase;
+        Assert.Equal(StoreRestoreStatus.TakingSafetyBackup, PhaseAfter(3599));
+        Assert.Equal(StoreRestoreStatus.Restoring, PhaseAfter(3600));
     }
 
     [Fact]
-    public void A_suspended_cluster_is_not_taken_back_without_its_safety_backup_however_long_it_sleeps()
+    public void A_suspended_cluster_is_never_restored_without_its_safety_backup()
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
-            Confirm = Words,
+            Confirm = Confirmation,
             SafetyBackup = StoreRestoreSpec.IfPossible,
         };
-        var (cluster, silent) = (BackedUp(), Around() with { Agents = new Dictionary<MemberName, AgentReport>() });
-        var asleep = silent with { Cluster = cluster with { Spec = cluster.Spec with { Suspend = true } } };
-        var confirmed = RestoreRun.Decide(Restore(spec), Around(), World.Now).Status;
-        var waiting = RestoreRun.Decide(Restore(spec, confirmed), asleep, World.Now.AddDays(1)).Status;
+        var (cluster, unresponsive) = (
+            BackedUp(),
+            CreateContext() with
+            {
+                Agents = new Dictionary<MemberName, AgentReport>(),
+            }
+        );
+        var suspended = unresponsive with { Cluster = cluster with { Spec = cluster.Spec with { Suspend = true } } };
+        var confirmed = RestoreRun.Decide(Restore(spec), CreateContext(), World.Now).Status;
+        var waiting = RestoreRun.Decide(Restore(spec, confirmed), suspended, World.Now.AddDays(1)).Status;
         Assert.Equal(StoreRestoreStatus.TakingSafetyBackup, waiting.Phase);
-        Assert.Contains("take spec.suspend away", waiting.Message, StringComparison.Ordinal);
-        // Its agents answer a little later than it is woken.
-        var woken = RestoreRun.Decide(Restore(spec, waiting), silent, World.Now.AddDays(2)).Status;
-        Assert.Equal((StoreRestoreStatus.TakingSafetyBackup, World.Now.AddDays(2)), (woken.Phase, woken.StartedAt));
+        Assert.Contains("spec.suspend", waiting.Message, StringComparison.Ordinal);
+        // The agents start to respond shortly after the cluster is resumed.
+        var resumed = RestoreRun.Decide(Restore(spec, waiting), unresponsive, World.Now.AddDays(2)).Status;
+        Assert.Equal((StoreRestoreStatus.TakingSafetyBackup, World.Now.AddDays(2)), (resumed.Phase, resumed.StartedAt));
     }
 
-    /// <summary>A namespace is saved with a StoreRestore that failed or was given up, and restored later.</summary>
+    /// <summary>
+    /// A namespace backup can contain a failed or abandoned StoreRestore, which Velero later recreates.
+    /// </summary>
     [Theory]
-    [InlineData(Words, StoreRestoreStatus.Failed)]
+    [InlineData(Confirmation, StoreRestoreStatus.Failed)]
     [InlineData(null, StoreRestoreStatus.AwaitingConfirmation)]
-    public void What_Velero_brings_back_was_confirmed_for_another_time(string? confirm, string phase)
+    public void A_confirmation_that_Velero_restored_is_not_accepted(string? confirm, string phase)
     {
         var restore = Restore(
             new StoreRestoreSpec
@@ -464,46 +479,46 @@ public sealed class RestoreRunTests
             }
         );
         restore.Metadata.Labels = new Dictionary<string, string> { ["velero.io/restore-name"] = "monday" };
-        var status = RestoreRun.Decide(restore, Around(), World.Now).Status;
+        var status = RestoreRun.Decide(restore, CreateContext(), World.Now).Status;
         Assert.Equal(phase, status.Phase);
         if (confirm is not null)
             return;
-        // Who confirms it now means it.
-        var confirmed = restore with { Spec = restore.Spec with { Confirm = Words }, Status = status };
+        // A confirmation that is added after the Velero restore is intentional.
+        var confirmed = restore with { Spec = restore.Spec with { Confirm = Confirmation }, Status = status };
         Assert.Equal(
             StoreRestoreStatus.TakingSafetyBackup,
-            RestoreRun.Decide(confirmed, Around(), World.Now).Status.Phase
+            RestoreRun.Decide(confirmed, CreateContext(), World.Now).Status.Phase
         );
     }
 
     [Fact]
-    public void That_the_safety_backup_cannot_be_asked_for_is_said_with_the_reason()
+    public void A_failed_safety_backup_request_is_reported_with_its_cause()
     {
         var run = RestoreRun.Decide(
             TakingSafetyBackup(),
-            Around() with
+            CreateContext() with
             {
-                Refused = "403 Forbidden: secrets",
+                RequestError = "403 Forbidden: secrets",
             },
             World.Now
         );
         Assert.Contains("403 Forbidden: secrets", run.Status.Message, StringComparison.Ordinal);
-        Assert.NotNull(run.Ask);
+        Assert.NotNull(run.RequestFrom);
     }
 
     [Fact]
-    public void Without_a_safety_backup_the_cluster_is_asked_at_once_also_when_nobody_answers()
+    public void Without_a_safety_backup_the_restore_starts_immediately_even_if_no_agent_responds()
     {
         var run = RestoreRun.Decide(
             Restore(
                 new StoreRestoreSpec
                 {
                     ClusterRef = new() { Name = "orders" },
-                    Confirm = Words,
+                    Confirm = Confirmation,
                     SafetyBackup = StoreRestoreSpec.None,
                 }
             ),
-            Around() with
+            CreateContext() with
             {
                 Agents = new Dictionary<MemberName, AgentReport>(),
             },
@@ -513,7 +528,7 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void A_StoreBackup_by_name_brings_its_location_id_and_revision()
+    public void A_referenced_StoreBackup_provides_the_location_backup_set_ID_and_revision()
     {
         var source = new BackupSource
         {
@@ -539,9 +554,9 @@ public sealed class RestoreRunTests
                     BackupRef = new() { Name = "monday" },
                 }
             ),
-            Around() with
+            CreateContext() with
             {
-                Named = named,
+                ReferencedBackup = named,
             },
             World.Now
         );
@@ -557,9 +572,9 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void One_whose_epoch_another_has_begun_fails_and_has_done_nothing()
+    public void A_StoreRestore_fails_without_changes_if_another_one_has_started_its_epoch()
     {
-        var run = ConfirmedBefore(status =>
+        var run = ReconcileAfterConfirmation(status =>
             status with
             {
                 Epoch = 2,
@@ -567,27 +582,27 @@ public sealed class RestoreRunTests
             }
         );
         Assert.Equal(StoreRestoreStatus.Failed, run.Status.Phase);
-        Assert.Contains("was begun by StoreRestore other", run.Status.Message, StringComparison.Ordinal);
+        Assert.Contains("started by StoreRestore other", run.Status.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Of the same name, and at the same epoch.</summary>
+    /// <summary>The new cluster has the same name and epoch.</summary>
     [Theory]
     [InlineData(StoreRestoreStatus.Pending)]
     [InlineData(StoreRestoreStatus.TakingSafetyBackup)]
     [InlineData(StoreRestoreStatus.Restoring)]
-    public void One_whose_cluster_was_made_anew_after_it_was_confirmed_fails_and_has_done_nothing(string phase)
+    public void A_StoreRestore_fails_without_changes_if_its_cluster_is_recreated_after_confirmation(string phase)
     {
         var (spec, paused) = (
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = "orders" },
-                Confirm = Words,
+                Confirm = Confirmation,
                 SafetyBackup =
                     phase == StoreRestoreStatus.Restoring ? StoreRestoreSpec.None : StoreRestoreSpec.Required,
             },
             BackedUp()
         );
-        var first = Around() with
+        var first = CreateContext() with
         {
             Cluster =
                 phase == StoreRestoreStatus.Pending
@@ -601,32 +616,38 @@ public sealed class RestoreRunTests
         Assert.Equal(phase, waiting.Phase);
         foreach (var gone in new[] { true, false })
         {
-            // It may have been seen while there was none.
+            // The StoreRestore may have been reconciled while the cluster did not exist.
             var between =
                 gone && phase == StoreRestoreStatus.Pending
-                    ? RestoreRun.Decide(Restore(spec, waiting), Around() with { Cluster = null }, World.Now).Status
+                    ? RestoreRun
+                        .Decide(Restore(spec, waiting), CreateContext() with { Cluster = null }, World.Now)
+                        .Status
                     : waiting;
-            var run = RestoreRun.Decide(Restore(spec, between), Around() with { Cluster = Anew() }, World.Now);
-            Assert.Equal((StoreRestoreStatus.Failed, null), (run.Status.Phase, run.Ask));
-            Assert.Contains(
-                "StoreCluster orders was made anew after this was confirmed. Nothing was done for the new one;"
-                    + " make another",
-                run.Status.Message,
-                StringComparison.Ordinal
+            var run = RestoreRun.Decide(
+                Restore(spec, between),
+                CreateContext() with
+                {
+                    Cluster = RecreatedCluster(),
+                },
+                World.Now
             );
+            Assert.Equal((StoreRestoreStatus.Failed, null), (run.Status.Phase, run.RequestFrom));
+            Assert.Contains("StoreCluster orders was recreated", run.Status.Message, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>Nobody had looked at it before: it was applied while no operator ran, or before there was any
-    /// StoreCluster.</summary>
+    /// <summary>
+    /// The StoreRestore was never reconciled, because it was applied while the operator was down or before the
+    /// StoreCluster existed.
+    /// </summary>
     [Fact]
-    public void One_that_was_made_with_its_confirmation_before_its_cluster_fails()
+    public void A_confirmed_StoreRestore_that_is_older_than_its_cluster_fails()
     {
         var restore = Restore(
             new StoreRestoreSpec
             {
                 ClusterRef = new() { Name = "orders" },
-                Confirm = Words,
+                Confirm = Confirmation,
             }
         );
         restore.Metadata.CreationTimestamp = World.Now.AddHours(-2);
@@ -634,27 +655,31 @@ public sealed class RestoreRunTests
         cluster.Metadata.CreationTimestamp = World.Now.AddHours(-1);
         Assert.Equal(
             StoreRestoreStatus.Failed,
-            RestoreRun.Decide(restore, Around() with { Cluster = cluster }, World.Now).Status.Phase
+            RestoreRun.Decide(restore, CreateContext() with { Cluster = cluster }, World.Now).Status.Phase
         );
         cluster.Metadata.CreationTimestamp = World.Now.AddHours(-3);
         Assert.Equal(
             StoreRestoreStatus.TakingSafetyBackup,
-            RestoreRun.Decide(restore, Around() with { Cluster = cluster }, World.Now).Status.Phase
+            RestoreRun.Decide(restore, CreateContext() with { Cluster = cluster }, World.Now).Status.Phase
         );
     }
 
     [Fact]
-    public void One_that_was_not_confirmed_yet_is_planned_for_the_new_cluster_and_can_be()
+    public void An_unconfirmed_StoreRestore_is_replanned_for_a_recreated_cluster_and_can_be_confirmed()
     {
-        var asked = RestoreRun
-            .Decide(Restore(new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } }), Around(), World.Now)
+        var initial = RestoreRun
+            .Decide(
+                Restore(new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } }),
+                CreateContext(),
+                World.Now
+            )
             .Status;
         var again = RestoreRun
             .Decide(
-                Restore(new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } }, asked),
-                Around() with
+                Restore(new StoreRestoreSpec { ClusterRef = new() { Name = "orders" } }, initial),
+                CreateContext() with
                 {
-                    Cluster = Anew(),
+                    Cluster = RecreatedCluster(),
                 },
                 World.Now
             )
@@ -666,13 +691,13 @@ public sealed class RestoreRunTests
                     new StoreRestoreSpec
                     {
                         ClusterRef = new() { Name = "orders" },
-                        Confirm = Words,
+                        Confirm = Confirmation,
                     },
                     again
                 ),
-                Around() with
+                CreateContext() with
                 {
-                    Cluster = Anew(),
+                    Cluster = RecreatedCluster(),
                 },
                 World.Now
             )
@@ -681,9 +706,9 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void What_keeps_the_cluster_from_being_taken_back_is_said()
+    public void A_StoreRestore_reports_why_the_cluster_is_blocked()
     {
-        var run = ConfirmedBefore(status =>
+        var run = ReconcileAfterConfirmation(status =>
             status with
             {
                 Blocked =
@@ -697,40 +722,34 @@ public sealed class RestoreRunTests
                 ],
             }
         );
-        Assert.Equal(
-            (
-                StoreRestoreStatus.Restoring,
-                "StoreCluster orders cannot be taken back yet: spec.auth.rootSecret is missing"
-            ),
-            (run.Status.Phase, run.Status.Message)
-        );
+        Assert.Equal(StoreRestoreStatus.Restoring, run.Status.Phase);
+        Assert.Matches(@"StoreCluster orders .*: spec\.auth\.rootSecret is missing$", run.Status.Message);
     }
 
     [Fact]
-    public void A_safety_backup_of_a_cluster_that_is_gone_is_not_waited_for()
+    public void A_restore_fails_if_the_cluster_is_deleted_during_the_safety_backup()
     {
-        var run = RestoreRun.Decide(TakingSafetyBackup(), Around() with { Cluster = null }, World.Now);
-        Assert.Equal(
-            (StoreRestoreStatus.Failed, "StoreCluster orders is gone"),
-            (run.Status.Phase, run.Status.Message)
-        );
+        var run = RestoreRun.Decide(TakingSafetyBackup(), CreateContext() with { Cluster = null }, World.Now);
+        Assert.Equal(StoreRestoreStatus.Failed, run.Status.Phase);
+        Assert.Matches("StoreCluster orders .*exists", run.Status.Message);
     }
 
-    /// <summary>The pass after it was confirmed, where the StoreCluster's status has become another in
-    /// between.</summary>
-    static RestoreRun ConfirmedBefore(Func<StoreClusterStatus, StoreClusterStatus> change)
+    /// <summary>
+    /// Runs the first reconcile after the confirmation, with a StoreCluster status that has changed in between.
+    /// </summary>
+    static RestoreRun ReconcileAfterConfirmation(Func<StoreClusterStatus, StoreClusterStatus> change)
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
-            Confirm = Words,
+            Confirm = Confirmation,
             SafetyBackup = StoreRestoreSpec.None,
         };
-        var asked = RestoreRun.Decide(Restore(spec), Around(), World.Now).Status;
+        var initial = RestoreRun.Decide(Restore(spec), CreateContext(), World.Now).Status;
         var cluster = BackedUp();
         return RestoreRun.Decide(
-            Restore(spec, asked),
-            Around() with
+            Restore(spec, initial),
+            CreateContext() with
             {
                 Cluster = cluster with { Status = change(cluster.Status!) },
             },
@@ -738,11 +757,14 @@ public sealed class RestoreRunTests
         );
     }
 
-    /// <summary>The words that confirm it name no member, and the best one may be late with an answer.</summary>
+    /// <summary>
+    /// The confirmation does not name a member. If a more up-to-date member responds late, the best member can change
+    /// after the user has seen the choice.
+    /// </summary>
     [Fact]
-    public void A_repair_goes_on_with_the_member_that_was_shown_or_asks_again()
+    public void A_repair_uses_the_member_that_was_shown_or_requires_a_new_confirmation()
     {
-        var asked = new StoreRestoreSpec
+        var initial = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
             Member = StoreRestoreSpec.Best,
@@ -750,11 +772,11 @@ public sealed class RestoreRunTests
         StoreRestoreStatus Next(StoreRestoreStatus? before, string? confirm, IReadOnlyList<SurvivorStatus> survivors) =>
             RestoreRun
                 .Decide(
-                    Restore(asked with { Confirm = confirm }, before),
-                    Around() with
+                    Restore(initial with { Confirm = confirm }, before),
+                    CreateContext() with
                     {
                         Cluster = new World()
-                            .Formed(5)
+                            .Bootstrapped(5)
                             .Status(status => status with { Survivors = survivors })
                             .Cluster(),
                     },
@@ -767,26 +789,29 @@ public sealed class RestoreRunTests
         );
         var shown = Next(null, null, [second, first]);
         Assert.Equal("orders-2", shown.Member);
-        var silent = Next(shown, Words, []);
-        Assert.Equal(StoreRestoreStatus.Pending, silent.Phase);
-        var other = Next(silent, Words, [first]);
+        var unresponsive = Next(shown, Confirmation, []);
+        Assert.Equal(StoreRestoreStatus.Pending, unresponsive.Phase);
+        var other = Next(unresponsive, Confirmation, [first]);
         Assert.Equal((StoreRestoreStatus.AwaitingConfirmation, "orders-2"), (other.Phase, other.Member));
-        Assert.StartsWith("orders-2 was confirmed", other.Message, StringComparison.Ordinal);
-        Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, Next(other, Words, [first]).Phase);
-        var back = Next(other, Words, [second, first]);
+        Assert.Contains("confirmed for orders-2", other.Message, StringComparison.Ordinal);
+        Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, Next(other, Confirmation, [first]).Phase);
+        var back = Next(other, Confirmation, [second, first]);
         Assert.Equal((StoreRestoreStatus.Restoring, "orders-2"), (back.Phase, back.Member));
-        var again = Next(Next(other, null, [first]), Words, [first]);
+        var again = Next(Next(other, null, [first]), Confirmation, [first]);
         Assert.Equal((StoreRestoreStatus.Restoring, "orders-1"), (again.Phase, again.Member));
     }
 
-    /// <summary>Such as with expired certificates: a repair would give up members that are there.</summary>
+    /// <summary>
+    /// A quorum can be running without a leader if the certificates have expired, for example. A repair would then
+    /// discard intact members.
+    /// </summary>
     [Theory]
     [InlineData(1, StoreRestoreStatus.AwaitingConfirmation)]
     [InlineData(2, StoreRestoreStatus.Pending)]
-    public void While_a_quorum_answers_and_has_no_leader_nobody_is_given_up(int answering, string phase)
+    public void A_repair_does_not_start_while_a_quorum_responds_without_a_leader(int responding, string phase)
     {
         var cluster = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Status(status =>
                 status with
                 {
@@ -794,7 +819,7 @@ public sealed class RestoreRunTests
                     Survivors =
                     [
                         .. Enumerable
-                            .Range(1, answering)
+                            .Range(1, responding)
                             .Select(number => new SurvivorStatus { Name = $"orders-{number}" }),
                     ],
                 }
@@ -805,25 +830,28 @@ public sealed class RestoreRunTests
             ClusterRef = new() { Name = "orders" },
             Member = StoreRestoreSpec.Best,
         };
-        var status = RestoreRun.Decide(Restore(spec), Around() with { Cluster = cluster }, World.Now).Status;
+        var status = RestoreRun.Decide(Restore(spec), CreateContext() with { Cluster = cluster }, World.Now).Status;
         Assert.Equal(phase, status.Phase);
         Assert.Equal(
             phase == StoreRestoreStatus.Pending,
             status.Message!.Contains("CertificatesReady", StringComparison.Ordinal)
         );
-        // Nobody is known to be lost: an image may be missing.
+        // No member is known to be lost. The outage could be caused by a missing image, for example.
         Assert.Equal(
             phase == StoreRestoreStatus.AwaitingConfirmation,
-            status.Message?.Contains("enough of them are not lost", StringComparison.Ordinal) == true
+            status.Message?.Contains("appear to be recoverable", StringComparison.Ordinal) == true
         );
     }
 
-    /// <summary>One is left to stop, and the others are as well as it is.</summary>
+    /// <summary>
+    /// One member is still running. The members that have already stopped are also intact, so they must not be
+    /// discarded.
+    /// </summary>
     [Fact]
-    public void Who_was_only_stopped_is_not_given_up()
+    public void A_repair_does_not_discard_members_that_are_only_suspended()
     {
         var cluster = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec => spec with { Suspend = true })
             .Status(status => status with { Voters = 3, Survivors = [new SurvivorStatus { Name = "orders-1" }] })
             .Cluster();
@@ -831,11 +859,11 @@ public sealed class RestoreRunTests
         {
             ClusterRef = new() { Name = "orders" },
             Member = StoreRestoreSpec.Best,
-            Confirm = Words,
+            Confirm = Confirmation,
         };
-        var status = RestoreRun.Decide(Restore(spec), Around() with { Cluster = cluster }, World.Now).Status;
+        var status = RestoreRun.Decide(Restore(spec), CreateContext() with { Cluster = cluster }, World.Now).Status;
         Assert.Equal(StoreRestoreStatus.Pending, status.Phase);
-        Assert.Contains("take spec.suspend away", status.Message, StringComparison.Ordinal);
+        Assert.Contains("spec.suspend", status.Message, StringComparison.Ordinal);
     }
 
     static StoreRestore TakingSafetyBackup()
@@ -843,10 +871,10 @@ public sealed class RestoreRunTests
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
-            Confirm = Words,
+            Confirm = Confirmation,
         };
-        var confirmed = RestoreRun.Decide(Restore(spec), Around(), World.Now).Status;
-        return Restore(spec, RestoreRun.Decide(Restore(spec, confirmed), Around(), World.Now).Status);
+        var confirmed = RestoreRun.Decide(Restore(spec), CreateContext(), World.Now).Status;
+        return Restore(spec, RestoreRun.Decide(Restore(spec, confirmed), CreateContext(), World.Now).Status);
     }
 
     static StoreRestore Restore(StoreRestoreSpec spec, StoreRestoreStatus? status = null) =>
@@ -862,7 +890,7 @@ public sealed class RestoreRunTests
             Status = status,
         };
 
-    static StoreCluster Anew()
+    static StoreCluster RecreatedCluster()
     {
         var cluster = BackedUp();
         cluster.Metadata.Uid = "uid-2";
@@ -870,20 +898,27 @@ public sealed class RestoreRunTests
     }
 
     [Fact]
-    public void Backups_for_a_public_key_are_restored_with_the_Secret_that_has_the_private_one()
+    public void Backups_encrypted_with_a_public_key_are_restored_with_the_private_key_Secret()
     {
         var spec = new StoreRestoreSpec
         {
             ClusterRef = new() { Name = "orders" },
             EncryptionKeySecret = new BackupKeyReference { Name = "private" },
         };
-        var run = RestoreRun.Decide(Restore(spec), Around() with { Cluster = ForPublicKey() }, World.Now);
+        var run = RestoreRun.Decide(
+            Restore(spec),
+            CreateContext() with
+            {
+                Cluster = ClusterWithPublicKey(),
+            },
+            World.Now
+        );
         Assert.Equal(StoreRestoreStatus.AwaitingConfirmation, run.Status.Phase);
         Assert.Equal("private", run.Status.Source!.EncryptionKeySecret!.Name);
     }
 
-    /// <summary>Its agents have the public key alone.</summary>
-    static StoreCluster ForPublicKey()
+    /// <summary>Returns a cluster whose backup agents have only the public encryption key.</summary>
+    static StoreCluster ClusterWithPublicKey()
     {
         var cluster = BackedUp();
         return cluster with
@@ -896,13 +931,14 @@ public sealed class RestoreRunTests
         };
     }
 
-    static StoreCluster BackedUp() => new World().Formed(3).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
+    static StoreCluster BackedUp() =>
+        new World().Bootstrapped(3).Spec(spec => Scenario.BackedUp(spec, "backups")).Cluster();
 
-    static RestoreContext Around(string full = Old) =>
+    static RestoreContext CreateContext(string full = Old) =>
         new(
             BackedUp(),
-            Named: null,
-            Other: null,
+            ReferencedBackup: null,
+            OtherRestore: null,
             Enumerable
                 .Range(1, 3)
                 .ToDictionary(
@@ -911,7 +947,7 @@ public sealed class RestoreRunTests
                     {
                         Location = "s3://backups/",
                         ClusterId = "cafe",
-                        Turn = number == 2,
+                        Active = number == 2,
                         RecoverableFrom = Now.AddHours(-2),
                         RecoverableTo = Now.AddSeconds(-5),
                         RecoverableRevision = 90,

@@ -9,11 +9,12 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A cluster that is to begin with what a StoreBackup holds: its name is resolved once, before anything is
-/// made.</summary>
+/// <summary>
+/// Tests bootstrapping from a StoreBackup. The reference is resolved once, before any object is created.
+/// </summary>
 public sealed class RestoreSourceTests
 {
-    static readonly RestoreSpec Named = new() { BackupRef = new() { Name = "nightly" } };
+    static readonly RestoreSpec NamedBackupSpec = new() { BackupRef = new() { Name = "nightly" } };
 
     static readonly BackupSource Source = new()
     {
@@ -28,7 +29,7 @@ public sealed class RestoreSourceTests
         EncryptionKeySecret = new BackupKeyReference { Name = "key" },
     };
 
-    static readonly StoreBackupStatus Taken = new()
+    static readonly StoreBackupStatus Succeeded = new()
     {
         Phase = StoreBackupStatus.Succeeded,
         Cluster = "gone",
@@ -41,51 +42,51 @@ public sealed class RestoreSourceTests
     public static TheoryData<string, StoreBackupStatus?, string, string> Unfinished =>
         new()
         {
-            { "there", null, "BackupRunning", "nobody has looked at it" },
+            { "exists", null, "BackupRunning", "not been reconciled" },
             {
-                "there",
-                new StoreBackupStatus { Phase = StoreBackupStatus.Pending, Message = "no backup agent answers" },
+                "exists",
+                new StoreBackupStatus { Phase = StoreBackupStatus.Pending, Message = "no backup agent is responding" },
                 "BackupRunning",
-                "no backup agent answers"
+                "no backup agent is responding"
             },
             {
-                "there",
-                new StoreBackupStatus { Phase = StoreBackupStatus.Running, Message = "it is being taken" },
+                "exists",
+                new StoreBackupStatus { Phase = StoreBackupStatus.Running, Message = "the backup is in progress" },
                 "BackupRunning",
-                "it is being taken"
+                "the backup is in progress"
             },
             {
-                "there",
+                "exists",
                 new StoreBackupStatus { Phase = StoreBackupStatus.Failed, Message = "the bucket is full" },
                 "BackupFailed",
                 "the bucket is full"
             },
-            { "there", Taken with { Source = null }, "BackupFailed", "restore with from" },
-            { "not there", null, "BackupMissing", "there is no StoreBackup nightly" },
+            { "exists", Succeeded with { Source = null }, "BackupFailed", "does not contain its location" },
+            { "missing", null, "BackupMissing", "StoreBackup nightly does not exist" },
         };
 
     [Theory]
     [MemberData(nameof(Unfinished))]
-    public void What_cannot_be_restored_yet_is_said_in_conditions_and_nothing_is_made(
-        string place,
+    public void An_unusable_StoreBackup_is_reported_in_conditions_and_nothing_is_created(
+        string presence,
         StoreBackupStatus? status,
         string reason,
-        string words
+        string expected
     )
     {
-        var world = Wanting(Named).RestoreBackup(place == "there" ? Backup(status) : null);
+        var world = RestoringWorld(NamedBackupSpec).RestoreBackup(presence == "exists" ? Backup(status) : null);
         Assert.Null(world.Plan().Step);
         var report = StatusReport.Build(Planner.Diagnose(world.View()), world.Plan(), error: null);
 
         var condition = report.Conditions!.Single(condition => condition.Type == ConditionTypes.Ready);
         Assert.Equal(("False", reason), (condition.Status, condition.Reason));
-        Assert.Contains(words, condition.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, condition.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_StoreBackup_that_succeeded_says_everything_that_a_restore_needs()
+    public void A_successful_StoreBackup_provides_everything_that_a_restore_needs()
     {
-        var found = Assert.IsType<RestoreSource.Found>(RestoreSource.Of(Named, Backup(Taken)));
+        var found = Assert.IsType<RestoreSource.Resolved>(RestoreSource.Resolve(NamedBackupSpec, Backup(Succeeded)));
         Assert.Equal(
             new RestoreSpec
             {
@@ -99,38 +100,42 @@ public sealed class RestoreSourceTests
     }
 
     [Fact]
-    public void Another_state_of_the_same_cluster_can_be_asked_for()
+    public void A_time_or_revision_overrides_the_revision_of_the_StoreBackup()
     {
         var earlier = Assert
-            .IsType<RestoreSource.Found>(RestoreSource.Of(Named with { Revision = 70 }, Backup(Taken)))
+            .IsType<RestoreSource.Resolved>(
+                RestoreSource.Resolve(NamedBackupSpec with { Revision = 70 }, Backup(Succeeded))
+            )
             .Restore;
         Assert.Equal((70, null, "beef"), (earlier.Revision, earlier.Time, earlier.BackupSetId));
-        var moment = Assert
-            .IsType<RestoreSource.Found>(RestoreSource.Of(Named with { Time = "2026-11-27T20:34:00Z" }, Backup(Taken)))
+        var time = Assert
+            .IsType<RestoreSource.Resolved>(
+                RestoreSource.Resolve(NamedBackupSpec with { Time = "2026-11-27T20:34:00Z" }, Backup(Succeeded))
+            )
             .Restore;
-        Assert.Equal((null, "2026-11-27T20:34:00Z"), (moment.Revision, moment.Time));
+        Assert.Equal((null, "2026-11-27T20:34:00Z"), (time.Revision, time.Time));
     }
 
     [Fact]
-    public void A_location_stands_for_itself() =>
+    public void An_explicit_backup_target_resolves_to_itself() =>
         Assert.Equal(
-            new RestoreSource.Found(new RestoreSpec { From = Source.Target }),
-            RestoreSource.Of(new RestoreSpec { From = Source.Target }, named: null)
+            new RestoreSource.Resolved(new RestoreSpec { From = Source.Target }),
+            RestoreSource.Resolve(new RestoreSpec { From = Source.Target }, named: null)
         );
 
     [Fact]
-    public void It_is_latched_with_the_token_and_the_StoreBackup_is_needed_no_more()
+    public void The_resolved_source_is_recorded_with_the_token_so_the_StoreBackup_can_be_deleted()
     {
-        var world = Wanting(Named).RestoreBackup(Backup(Taken));
+        var world = RestoringWorld(NamedBackupSpec).RestoreBackup(Backup(Succeeded));
         var mint = Assert.IsType<MintToken>(world.Plan().Step);
-        var status = new LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
+        var status = new RecordToken("token", mint).Record(new StoreClusterStatus(), World.Now);
         Assert.Equal(88, status.Restore!.Revision);
         var later = world
             .Status(_ =>
                 status with
                 {
                     MemberHighWater = 1,
-                    Operation = Operations.Start(Operations.Form, new MemberName("orders", 1), World.Now),
+                    Operation = Operations.Start(Operations.Bootstrap, new MemberName("orders", 1), World.Now),
                 }
             )
             .RestoreBackup(null);
@@ -144,27 +149,29 @@ public sealed class RestoreSourceTests
     }
 
     [Fact]
-    public void A_cluster_whose_status_was_lost_does_not_form_anew_while_its_StoreBackup_is_gone()
+    public void A_cluster_that_lost_its_status_does_not_bootstrap_again_while_its_StoreBackup_is_missing()
     {
-        var lost = Seed(BootstrapKind.Form);
+        var lost = Seed(BootstrapKind.Seed);
         Assert.Equal((null, RuleId.Token), (lost.Step, lost.Rule));
         Assert.Equal(Reason.BackupMissing, Assert.Single(lost.Blocked).Reason);
     }
 
     [Fact]
-    public void A_cluster_whose_status_was_lost_and_that_has_formed_needs_its_StoreBackup_no_more() =>
+    public void A_bootstrapped_cluster_that_lost_its_status_no_longer_needs_its_StoreBackup() =>
         Assert.IsType<MintToken>(Seed(BootstrapKind.Existing).Step);
 
-    /// <summary>Of a cluster with one member that does not answer, whose status and StoreBackup are gone.</summary>
-    static Plan Seed(BootstrapKind ticket)
+    /// <summary>
+    /// Returns the plan for a cluster that has one unresponsive member, no status and no StoreBackup.
+    /// </summary>
+    static Plan Seed(BootstrapKind mode)
     {
-        var view = Wanting(Named)
+        var view = RestoringWorld(NamedBackupSpec)
             .Status(status => status with { Restore = new RestoreSpec { From = Source.Target } })
             .NoQuorum()
             .Member(1, member =>
             {
                 member.Starting();
-                (member.IsListed, member.BootstrapMode) = (false, ticket);
+                (member.IsListed, member.BootstrapMode) = (false, mode);
             })
             .View();
         return Planner.Decide(
@@ -177,7 +184,7 @@ public sealed class RestoreSourceTests
     }
 
     [Fact]
-    public void What_it_is_of_and_where_it_goes_is_noted_before_it_is_asked_for_and_a_change_fails_it()
+    public void A_backup_records_its_cluster_and_target_before_it_starts_and_fails_if_they_change()
     {
         var cluster = Cluster("backups");
         var agents = new Dictionary<MemberName, AgentReport>
@@ -195,29 +202,29 @@ public sealed class RestoreSourceTests
             StoreBackupStatus.Succeeded,
             BackupRun.Decide(Backup(running), cluster: null, full, World.Now).Status.Phase
         );
-        // One that an operator began which noted nothing is not held to it.
+        // The check is skipped if the source of the backup was not recorded when the backup started.
         Assert.Equal(
             StoreBackupStatus.Succeeded,
             BackupRun.Decide(Backup(running with { Source = null }), cluster, full, World.Now).Status.Phase
         );
         foreach (
-            var (changed, words) in new[]
+            var (changed, expected) in new[]
             {
-                (Cluster("elsewhere"), "spec.backup"),
-                (cluster with { Status = cluster.Status! with { ClusterId = "another" } }, "made anew"),
+                (Cluster("elsewhere"), "backup target"),
+                (cluster with { Status = cluster.Status! with { ClusterId = "another" } }, "was recreated"),
             }
         )
         {
             var failed = BackupRun.Decide(Backup(running), changed, full, World.Now).Status;
             Assert.Equal(StoreBackupStatus.Failed, failed.Phase);
-            Assert.Contains(words, failed.Message, StringComparison.Ordinal);
+            Assert.Contains(expected, failed.Message, StringComparison.Ordinal);
         }
     }
 
     static StoreCluster Cluster(string bucket) =>
-        new World().Formed(1).Spec(spec => Scenario.BackedUp(spec, bucket)).Cluster();
+        new World().Bootstrapped(1).Spec(spec => Scenario.BackedUp(spec, bucket)).Cluster();
 
-    static World Wanting(RestoreSpec restore) =>
+    static World RestoringWorld(RestoreSpec restore) =>
         new World().Spec(spec =>
             spec with
             {
@@ -235,19 +242,21 @@ public sealed class RestoreSourceTests
         };
 
     [Fact]
-    public void The_Secret_that_is_named_reads_it_in_place_of_the_one_that_it_was_encrypted_with()
+    public void An_explicit_key_Secret_overrides_the_one_that_the_backup_was_encrypted_with()
     {
         var named = new StoreBackup
         {
             Spec = new StoreBackupSpec { ClusterRef = new() { Name = "gone" } },
-            Status = Taken,
+            Status = Succeeded,
         };
-        string SecretOf(RestoreSpec wanted) =>
-            Assert.IsType<RestoreSource.Found>(RestoreSource.Of(wanted, named)).Restore.EncryptionKeySecret!.Name;
-        Assert.Equal("key", SecretOf(Named));
+        string SecretOf(RestoreSpec restore) =>
+            Assert
+                .IsType<RestoreSource.Resolved>(RestoreSource.Resolve(restore, named))
+                .Restore.EncryptionKeySecret!.Name;
+        Assert.Equal("key", SecretOf(NamedBackupSpec));
         Assert.Equal(
             "private",
-            SecretOf(Named with { EncryptionKeySecret = new BackupKeyReference { Name = "private" } })
+            SecretOf(NamedBackupSpec with { EncryptionKeySecret = new BackupKeyReference { Name = "private" } })
         );
     }
 }

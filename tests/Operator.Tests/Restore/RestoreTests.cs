@@ -9,16 +9,15 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A cluster that begins with what was backed up: once, by the member that forms it, and by nobody
-/// else.</summary>
+/// <summary>Tests bootstrapping from a backup. Only the seed member restores the backup, and only once.</summary>
 public sealed class RestoreTests
 {
     static readonly MemberName Seed = new("orders", 1);
 
     [Fact]
-    public void The_seed_restores_before_it_forms_the_cluster_under_ids_that_follow_from_its_own_token()
+    public void The_seed_restores_before_bootstrapping_with_IDs_derived_from_the_cluster_token()
     {
-        var restore = Assert.Single(Pod(BootstrapMode.Form(Seed, World.Namespace)).InitContainers);
+        var restore = Assert.Single(Pod(BootstrapMode.Seed(Seed, World.Namespace)).InitContainers);
         Assert.Equal(["/app/store", "snapshot", "restore"], restore.Command);
         Assert.Contains("--from=s3://backups", restore.Args);
         Assert.Contains("--initial-cluster-token=token", restore.Args);
@@ -28,10 +27,10 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void Nobody_restores_once_the_cluster_has_formed_and_that_restarts_nobody()
+    public void The_restore_container_is_removed_after_bootstrap_without_restarting_members()
     {
-        var (form, later) = (
-            Set(BootstrapMode.Form(Seed, World.Namespace)),
+        var (seed, later) = (
+            Set(BootstrapMode.Seed(Seed, World.Namespace)),
             Set(BootstrapMode.Existing(Seed, World.Namespace))
         );
         Assert.Null(later.Spec.Template.Spec.InitContainers);
@@ -39,8 +38,8 @@ public sealed class RestoreTests
             volume.Name.StartsWith("restore-", StringComparison.Ordinal)
         );
         Assert.Equal(
-            form.Spec.Template.Metadata.Annotations[Annotations.Render],
-            later.Spec.Template.Metadata.Annotations[Annotations.Render]
+            seed.Spec.Template.Metadata.Annotations[Annotations.TemplateHash],
+            later.Spec.Template.Metadata.Annotations[Annotations.TemplateHash]
         );
         Assert.Null(Pod(new BootstrapMode(BootstrapKind.Join, "orders-1=http://a,orders-2=http://b")).InitContainers);
     }
@@ -49,7 +48,7 @@ public sealed class RestoreTests
     [InlineData("--to-time=2026-11-27T20:34:00Z")]
     [InlineData("--to-revision=7")]
     [InlineData("--backup-cluster=000000000000cafe")]
-    public void What_is_to_be_restored_is_said(string argument)
+    public void The_restore_source_is_passed_to_the_restore_container_as_flags(string argument)
     {
         var restore = argument[2..].Split('=') switch
         {
@@ -59,17 +58,17 @@ public sealed class RestoreTests
         };
         Assert.Contains(
             argument,
-            Set(BootstrapMode.Form(Seed, World.Namespace), restore).Spec.Template.Spec.InitContainers[0].Args
+            Set(BootstrapMode.Seed(Seed, World.Namespace), restore).Spec.Template.Spec.InitContainers[0].Args
         );
     }
 
     [Fact]
-    public void What_it_begins_with_is_latched_with_the_token_and_cannot_be_changed()
+    public void The_bootstrap_source_is_recorded_with_the_token_and_cannot_be_changed()
     {
-        var begun = new World().Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } });
-        var mint = Assert.IsType<MintToken>(begun.Plan().Step);
-        var status = new LatchToken("token", mint).Record(new StoreClusterStatus(), World.Now);
-        Assert.Null(SpecValidation.Check(Planner.Features, begun.Status(_ => status).Cluster()));
+        var world = new World().Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } });
+        var mint = Assert.IsType<MintToken>(world.Plan().Step);
+        var status = new RecordToken("token", mint).Record(new StoreClusterStatus(), World.Now);
+        Assert.Null(SpecValidation.Check(Planner.Features, world.Status(_ => status).Cluster()));
         foreach (
             var other in new[]
             {
@@ -79,7 +78,7 @@ public sealed class RestoreTests
             }
         )
         {
-            var changed = begun.Spec(spec => spec with { Bootstrap = other });
+            var changed = world.Spec(spec => spec with { Bootstrap = other });
             Assert.StartsWith(
                 "spec.bootstrap",
                 SpecValidation.Check(Planner.Features, changed.Cluster()),
@@ -89,24 +88,27 @@ public sealed class RestoreTests
         }
     }
 
-    /// <summary>Else a StoreCluster that is applied again would go on with other data than it names.</summary>
+    /// <summary>
+    /// The rest of the query string is part of the snapshot's identity. If it were ignored, a reapplied StoreCluster
+    /// could resume with data from a different snapshot than the one that it specifies.
+    /// </summary>
     [Theory]
     [InlineData("https://a.example/get?file=a.db", "https://a.example/get?file=b.db", false)]
     [InlineData("https://a.example/a.db?versionId=1", "https://a.example/a.db?versionId=2", false)]
     [InlineData("https://a.example/a.db?versionId=1&X-Amz-Date=1", "https://a.example/a.db?versionId=1", true)]
     [InlineData("https://a.example/a.db?sv=2026-01-01&sig=a%3D", "https://a.example/a.db?sv=2026-01-01&sig=b", true)]
-    public void A_snapshot_is_known_by_its_URL_whoever_has_signed_it(string one, string other, bool isSame)
+    public void A_snapshot_is_identified_by_its_URL_without_the_signature(string one, string other, bool isSame)
     {
         static string Of(string url) =>
-            BootstrapLatch.StateOf(new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } });
+            BootstrapSource.StateOf(new RestoreSpec { Snapshot = new SnapshotSpec { Url = url } });
         Assert.Equal(isSame, Of(one) == Of(other));
     }
 
     [Fact]
-    public void Containers_of_one_name_in_two_accounts_hold_different_backups()
+    public void Azure_containers_with_the_same_name_in_different_accounts_are_different_sources()
     {
         static string Of(string account) =>
-            BootstrapLatch.StateOf(
+            BootstrapSource.StateOf(
                 new RestoreSpec
                 {
                     From = new BackupTargetSpec
@@ -124,13 +126,13 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void A_cluster_that_began_empty_cannot_be_restored_afterwards() =>
+    public void A_restore_source_cannot_be_added_to_a_cluster_that_bootstrapped_empty() =>
         Assert.StartsWith(
             "spec.bootstrap",
             SpecValidation.Check(
                 Planner.Features,
                 new World()
-                    .Formed(1)
+                    .Bootstrapped(1)
                     .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } })
                     .Cluster()
             ),
@@ -138,12 +140,12 @@ public sealed class RestoreTests
         );
 
     [Fact]
-    public void A_restore_that_fails_says_in_conditions_what_the_agent_said_and_offers()
+    public void A_failed_restore_reports_the_error_and_advice_in_the_Ready_condition()
     {
         var status = Report(
             new V1ContainerState { Waiting = new V1ContainerStateWaiting { Reason = "CrashLoopBackOff" } },
-            "store: s3://backups: the object x is damaged: its content was changed; the newest sound state"
-                + " before it is of 2026-11-23T04:00:00Z: restore it with --to-revision 80\n"
+            "store: s3://backups: object x is corrupt; the latest intact state is from 2026-11-23T04:00:00Z; restore it"
+                + " with --to-revision 80\n"
         );
         var restored = Of(status, "Ready");
         Assert.Equal(("False", "RestoreFailed"), (restored.Status, restored.Reason));
@@ -152,7 +154,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void A_file_that_cannot_be_restored_with_is_told_as_its_Secret()
+    public void An_invalid_restore_credentials_file_is_reported_as_its_Secret_and_key()
     {
         var status = Report(
             new V1ContainerState { Waiting = new V1ContainerStateWaiting { Reason = "CrashLoopBackOff" } },
@@ -166,48 +168,53 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void While_it_restores_that_is_said_also_when_it_tries_again()
+    public void The_Ready_condition_distinguishes_a_running_restore_from_a_retry_after_a_failure()
     {
         var running = new V1ContainerState { Running = new V1ContainerStateRunning() };
         Assert.Equal("Restoring", Of(Report(running, before: null), "Ready").Reason);
-        Assert.Equal("RestoreFailed", Of(Report(running, "store: no"), "Ready").Reason);
+        Assert.Equal("RestoreFailed", Of(Report(running, "store: failed"), "Ready").Reason);
     }
 
     [Fact]
     public void A_restored_seed_that_loses_its_disk_is_replaced_and_nothing_is_restored_again()
     {
         using var simulation = new Simulation();
-        Scenario.Of("restored from a bucket that is missing first").Play(simulation);
+        Scenario.Of("restored from a bucket that is missing first").Run(simulation);
         simulation.Apply(Scenario.Cluster, Scenario.Restored(Scenario.Spec(3), "backups"));
         simulation.RunUntilSettled(Scenario.Cluster);
         var seed = simulation.Cluster(Scenario.Cluster).Status!.Members![0];
         simulation.Delete("persistentvolumeclaims", $"data-{seed.Name}-0");
         simulation.Delete("pods", $"{seed.Name}-0");
         simulation.RunUntil(
-            () => !simulation.Has(seed.Name) && simulation.IsSettled(Scenario.Cluster),
+            () => !simulation.HasMember(seed.Name) && simulation.IsSettled(Scenario.Cluster),
             TimeSpan.FromMinutes(10),
             () => simulation.Describe(Scenario.Cluster)
         );
         Assert.Equal([null, "s3://backups"], simulation.Store.Groups.Select(group => group.RestoredFrom));
     }
 
-    /// <summary>Revisions are one StoreCluster's: another one of its name begins again at 1, so what it is taken back
-    /// to may have been handed out by the former.</summary>
+    /// <summary>
+    /// Revisions are specific to one StoreCluster. A recreated cluster with the same name starts again at revision 1,
+    /// so it can be restored to a revision number that the previous cluster also used.
+    /// </summary>
     [Fact]
-    public void A_cluster_that_was_made_anew_is_taken_back_although_the_former_one_was_further()
+    public void A_recreated_cluster_can_be_restored_even_if_its_predecessor_reached_a_higher_revision()
     {
         using var simulation = new Simulation();
-        TakeBack(simulation, "first");
+        RestoreInPlace(simulation, "first");
         simulation.Run(TimeSpan.FromMinutes(30));
         simulation.Delete("storeclusters", Scenario.Cluster);
-        simulation.Conduct.Ended();
+        simulation.Safety.RecordDeletion();
         simulation.Run(TimeSpan.FromSeconds(30));
-        TakeBack(simulation, "second");
-        var (former, latter) = (simulation.Store.Groups[1], simulation.Store.Groups[3]);
-        Assert.True(former.Raised > 0 && former.Revision > latter.Revision, $"{former.Revision} and {latter.Revision}");
+        RestoreInPlace(simulation, "second");
+        var (original, restoredGroup) = (simulation.Store.Groups[1], simulation.Store.Groups[3]);
+        Assert.True(
+            original.RevisionBump > 0 && original.Revision > restoredGroup.Revision,
+            $"{original.Revision} and {restoredGroup.Revision}"
+        );
     }
 
-    static void TakeBack(Simulation simulation, string name)
+    static void RestoreInPlace(Simulation simulation, string name)
     {
         simulation.ApplyBackedUp(
             Scenario.Cluster,
@@ -232,12 +239,12 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void Once_it_has_formed_it_is_restored() =>
+    public void A_restored_cluster_is_ready_once_it_has_bootstrapped() =>
         Assert.Equal(
             "True",
             Of(
                 StatusReport.Build(
-                    Planner.Diagnose(Latched(new World().Formed(3)).View()),
+                    Planner.Diagnose(WithRecordedSource(new World().Bootstrapped(3)).View()),
                     new Plan(null, RuleId.Steady, []),
                     error: null
                 ),
@@ -247,14 +254,14 @@ public sealed class RestoreTests
 
     static StoreClusterStatus Report(V1ContainerState now, string? before)
     {
-        var view = Latched(
+        var view = WithRecordedSource(
                 new World()
-                    .Named()
-                    .Operation(Operations.Form, 1)
+                    .TokenAssigned()
+                    .Operation(Operations.Bootstrap, 1)
                     .Member(1, member =>
                     {
                         member.Starting();
-                        (member.IsListed, member.BootstrapMode) = (false, BootstrapKind.Form);
+                        (member.IsListed, member.BootstrapMode) = (false, BootstrapKind.Seed);
                     })
             )
             .View();
@@ -280,13 +287,13 @@ public sealed class RestoreTests
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 
-    static World Latched(World world) =>
+    static World WithRecordedSource(World world) =>
         world
             .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = From() } })
             .Status(status =>
                 status with
                 {
-                    Bootstrap = BootstrapLatch.Latch(
+                    Bootstrap = BootstrapSource.Identify(
                         new StoreClusterSpec { Bootstrap = new BootstrapSpec { Restore = From() } }
                     ),
                 }
@@ -305,16 +312,16 @@ public sealed class RestoreTests
             },
         };
 
-    static V1PodSpec Pod(BootstrapMode ticket) => Set(ticket).Spec.Template.Spec;
+    static V1PodSpec Pod(BootstrapMode mode) => Set(mode).Spec.Template.Spec;
 
-    static V1StatefulSet Set(BootstrapMode ticket, RestoreSpec? restore = null) =>
+    static V1StatefulSet Set(BootstrapMode mode, RestoreSpec? restore = null) =>
         MemberStatefulSet.Build(
             Planner.Features,
             new World()
                 .Spec(spec => spec with { Bootstrap = new BootstrapSpec { Restore = restore ?? From() } })
                 .Cluster(),
             Seed,
-            ticket,
+            mode,
             "token",
             World.Image
         );

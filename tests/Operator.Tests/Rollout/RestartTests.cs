@@ -8,18 +8,18 @@ namespace Operator.Tests;
 
 public sealed class RestartTests
 {
-    const string Old = "localhost/store:old";
+    const string OldImage = "localhost/store:old";
 
     [Fact]
-    public void A_broken_pod_of_an_old_template_is_restarted_first() =>
+    public void A_broken_pod_with_an_outdated_template_is_restarted_first() =>
         Assert.Equal(
             "orders-2-0",
-            Restarted(Outdated(1, 2, 3).Member(2, member => member.WaitsWith("ImagePullBackOff", "no")))
+            RestartedPod(Outdated(1, 2, 3).Member(2, member => member.WaitingWithReason("ImagePullBackOff", "no")))
         );
 
     [Fact]
-    public void A_broken_pod_of_the_current_template_is_left_to_Kubernetes() =>
-        Assert.Null(new World().Formed(3).Member(2, member => member.Starting()).Plan().Step);
+    public void A_broken_pod_with_the_current_template_is_left_to_Kubernetes() =>
+        Assert.Null(new World().Bootstrapped(3).Member(2, member => member.Starting()).Plan().Step);
 
     [Fact]
     public void A_pod_that_is_being_deleted_is_not_deleted_again() =>
@@ -35,39 +35,40 @@ public sealed class RestartTests
         );
 
     [Fact]
-    public void Followers_are_restarted_before_the_leader() => Assert.Equal("orders-3-0", Restarted(Outdated(1, 2, 3)));
+    public void Followers_are_restarted_before_the_leader() =>
+        Assert.Equal("orders-3-0", RestartedPod(Outdated(1, 2, 3)));
 
     [Fact]
-    public void The_leader_hands_over_before_its_restart() =>
+    public void The_leader_transfers_leadership_before_its_restart() =>
         Assert.Equal(
             new MoveLeader(new MemberName("orders", 1), new MemberName("orders", 2), 2),
             Outdated(1).Plan().Step
         );
 
     [Fact]
-    public void A_single_member_is_restarted_without_an_heir()
+    public void A_single_member_is_restarted_without_a_leadership_transfer()
     {
-        var world = new World().Formed(1).Member(1, member => member.PodImage = Old);
-        Assert.Equal("orders-1-0", Restarted(world));
+        var world = new World().Bootstrapped(1).Member(1, member => member.PodImage = OldImage);
+        Assert.Equal("orders-1-0", RestartedPod(world));
     }
 
     [Fact]
-    public void A_bad_image_stops_at_the_first_member()
+    public void A_rolling_update_with_a_bad_image_stops_at_the_first_member()
     {
-        var plan = Outdated(1, 2).Member(3, member => member.WaitsWith("ErrImagePull", "no such image")).Plan();
+        var plan = Outdated(1, 2).Member(3, member => member.WaitingWithReason("ErrImagePull", "no such image")).Plan();
         Assert.Null(plan.Step);
         Assert.Equal(Reason.MemberNotReady, Assert.Single(plan.Blocked).Reason);
     }
 
     [Fact]
-    public void Nobody_is_restarted_while_the_membership_changes()
+    public void No_member_is_restarted_during_a_membership_change()
     {
         var plan = Outdated(1, 2, 3)
             .Spec(spec => spec with { Replicas = 5 })
             .Operation(Operations.Add, 4)
             .Member(4, member =>
             {
-                member.OnlyAdded();
+                member.AddedToMemberListOnly();
                 member.HasSet = true;
                 member.BootstrapMode = BootstrapKind.Join;
             })
@@ -76,85 +77,88 @@ public sealed class RestartTests
         Assert.Contains(plan.Blocked, blocked => blocked.Reason == MembershipReasons.LearnerStarting);
     }
 
-    static readonly Dictionary<string, Action<MemberBuilder>> Sick = new()
+    static readonly Dictionary<string, Action<MemberBuilder>> Problems = new()
     {
-        ["its image cannot be pulled"] = member => member.WaitsWith("ImagePullBackOff", "no"),
-        ["it crashes again and again"] = member => member.WaitsWith("CrashLoopBackOff", "exit 1"),
-        ["no node takes it"] = member =>
+        ["image pull failure"] = member => member.WaitingWithReason("ImagePullBackOff", "no"),
+        ["crash loop"] = member => member.WaitingWithReason("CrashLoopBackOff", "exit 1"),
+        ["unschedulable"] = member =>
         {
             member.Starting();
             member.Scheduled = new V1PodCondition { Type = "PodScheduled", Status = "False" };
         },
-        ["it starts for too long"] = member =>
+        ["starting for too long"] = member =>
         {
             member.Starting();
             member.UnreadyFor = TimeSpan.FromMinutes(1);
         },
-        ["it has run unready for too long"] = member =>
+        ["unready for too long"] = member =>
         {
             member.Starting();
             member.Started = true;
             member.UnreadyFor = TimeSpan.FromMinutes(1);
         },
-        ["it starts"] = member =>
+        ["starting"] = member =>
         {
             member.Starting();
             member.UnreadyFor = TimeSpan.FromSeconds(59);
         },
-        ["it missed a readiness probe"] = member =>
+        ["missed a readiness probe"] = member =>
         {
             member.Starting();
             member.Started = true;
             member.UnreadyFor = TimeSpan.FromSeconds(5);
         },
-        ["it missed an answer to the operator"] = member => member.Answers = false,
-        ["it elects"] = member => member.Leader = 0,
+        ["missed an operator request"] = member => member.IsResponsive = false,
+        ["electing a leader"] = member => member.Leader = 0,
     };
 
-    /// <summary>What ails a pod, and whether it is stuck by it.</summary>
-    public static TheoryData<string, bool> Sickness =>
+    /// <summary>The test cases. Each case is a pod problem and whether the pod counts as stuck.</summary>
+    public static TheoryData<string, bool> ProblemCases =>
         new()
         {
-            { "its image cannot be pulled", true },
-            { "it crashes again and again", true },
-            { "no node takes it", true },
-            { "it starts for too long", true },
-            { "it has run unready for too long", true },
-            { "it starts", false },
-            { "it missed a readiness probe", false },
-            { "it missed an answer to the operator", false },
-            { "it elects", false },
+            { "image pull failure", true },
+            { "crash loop", true },
+            { "unschedulable", true },
+            { "starting for too long", true },
+            { "unready for too long", true },
+            { "starting", false },
+            { "missed a readiness probe", false },
+            { "missed an operator request", false },
+            { "electing a leader", false },
         };
 
     [Theory]
-    [MemberData(nameof(Sickness))]
-    public void Only_a_pod_that_is_stuck_is_restarted_out_of_turn(string why, bool restarted)
+    [MemberData(nameof(ProblemCases))]
+    public void Only_a_stuck_pod_is_restarted_out_of_order(string problem, bool restarted)
     {
-        var step = Outdated(1, 2, 3).Member(2, Sick[why]).Plan().Step;
-        Assert.True(restarted == (step is Step.DeletePod { Pod: "orders-2-0" }), why);
+        var step = Outdated(1, 2, 3).Member(2, Problems[problem]).Plan().Step;
+        Assert.True(restarted == (step is Step.DeletePod { Pod: "orders-2-0" }), problem);
         if (!restarted)
             Assert.Null(step);
     }
 
     [Theory]
-    [MemberData(nameof(Sickness))]
-    public void The_only_member_is_no_exception(string why, bool restarted)
+    [MemberData(nameof(ProblemCases))]
+    public void The_pod_of_a_single_member_cluster_is_also_restarted_out_of_order_only_if_stuck(
+        string problem,
+        bool restarted
+    )
     {
         var step = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .NoQuorum()
             .Member(1, member =>
             {
-                member.PodImage = Old;
-                Sick[why](member);
+                member.PodImage = OldImage;
+                Problems[problem](member);
             })
             .Plan()
             .Step;
-        Assert.True(restarted == (step is Step.DeletePod), why);
+        Assert.True(restarted == (step is Step.DeletePod), problem);
     }
 
     [Fact]
-    public void An_election_costs_no_pod() =>
+    public void A_leader_election_does_not_restart_any_pod() =>
         Assert.Null(
             Outdated(1, 2, 3)
                 .NoQuorum()
@@ -168,7 +172,10 @@ public sealed class RestartTests
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A_stuck_pod_that_still_votes_stays_while_the_others_are_no_quorum(bool thirdFails, bool restarted)
+    public void A_stuck_pod_that_still_votes_is_not_restarted_if_the_others_would_lack_a_quorum(
+        bool thirdFails,
+        bool restarted
+    )
     {
         var world = Outdated(2)
             .Member(2, member =>
@@ -178,22 +185,24 @@ public sealed class RestartTests
                 member.UnreadyFor = TimeSpan.FromHours(1);
             });
         if (thirdFails)
-            world.Member(3, member => member.Answers = false);
+            world.Member(3, member => member.IsResponsive = false);
         Assert.Equal(restarted, world.Plan().Step is Step.DeletePod);
     }
 
-    /// <summary>One of three was replaced while an update was under way: two voters are left, each of which the quorum
-    /// needs, until there are three again.</summary>
+    /// <summary>
+    /// One of three members was removed for replacement during a rolling update. Until the third voter has been added,
+    /// both remaining voters are needed for a quorum.
+    /// </summary>
     [Fact]
-    public void Of_two_voters_none_is_restarted_but_a_third_is_added()
+    public void With_two_voters_a_third_is_added_before_any_is_restarted()
     {
         var plan = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec => spec)
-            .Member(1, member => member.PodImage = Old)
-            .Member(2, member => member.PodImage = Old)
+            .Member(1, member => member.PodImage = OldImage)
+            .Member(2, member => member.PodImage = OldImage)
             .Member(3, member =>
-                (member.HasSet, member.HasPod, member.HasClaim, member.IsListed, member.Answers) = (
+                (member.HasSet, member.HasPod, member.HasClaim, member.IsListed, member.IsResponsive) = (
                     false,
                     false,
                     false,
@@ -203,18 +212,22 @@ public sealed class RestartTests
             )
             .Plan();
         Assert.Equal(Operations.Add, Assert.IsType<Step.StartOperation>(plan.Step).Kind);
-        Assert.Contains(plan.Blocked, blocked => blocked.Rule == RuleId.Roll && blocked.Reason == Reason.QuorumAtRisk);
+        Assert.Contains(plan.Blocked, blocked =>
+            blocked.Rule == RuleId.RollingUpdate && blocked.Reason == Reason.QuorumAtRisk
+        );
     }
 
-    /// <summary>It runs, and would serve if the others did. A template that has yet to start anywhere is no better than
-    /// the one that it runs.</summary>
+    /// <summary>
+    /// The member is running and would serve if the cluster had a quorum. Switching it to a template that has never
+    /// started successfully would not help.
+    /// </summary>
     [Fact]
-    public void Without_a_quorum_a_running_member_is_not_given_a_template_that_fails_to_start()
+    public void Without_a_quorum_a_running_member_does_not_get_a_template_that_fails_to_start()
     {
-        World Lost(string why) =>
+        World Lost(string problem) =>
             Outdated(2)
                 .NoQuorum()
-                .Member(1, member => Sick[why](member))
+                .Member(1, member => Problems[problem](member))
                 .Member(2, member =>
                     (member.PodReady, member.Started, member.Leader, member.UnreadyFor) = (
                         false,
@@ -223,18 +236,18 @@ public sealed class RestartTests
                         TimeSpan.FromMinutes(5)
                     )
                 )
-                .Member(3, member => Sick[why](member));
-        Assert.Null(Lost("its image cannot be pulled").Plan().Step);
-        Assert.Null(Lost("it crashes again and again").Plan().Step);
-        Assert.Equal("orders-2-0", Restarted(Lost("it missed a readiness probe")));
+                .Member(3, member => Problems[problem](member));
+        Assert.Null(Lost("image pull failure").Plan().Step);
+        Assert.Null(Lost("crash loop").Plan().Step);
+        Assert.Equal("orders-2-0", RestartedPod(Lost("missed a readiness probe")));
     }
 
     [Fact]
-    public void A_sick_member_holds_the_rollout_up_but_not_its_own_removal()
+    public void An_unhealthy_member_blocks_the_rolling_update_but_not_its_own_removal()
     {
         var plan = Outdated(1, 2)
             .Spec(spec => spec with { Replicas = 1 })
-            .Member(3, member => member.WaitsWith("ErrImagePull", "no such image"))
+            .Member(3, member => member.WaitingWithReason("ErrImagePull", "no such image"))
             .Plan();
         Assert.Equal(new MemberName("orders", 3), Assert.IsType<Step.StartRemoval>(plan.Step).Member);
         Assert.Equal(Reason.MemberNotReady, Assert.Single(plan.Blocked).Reason);
@@ -242,11 +255,11 @@ public sealed class RestartTests
 
     static World Outdated(params int[] members)
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         foreach (var number in members)
-            world.Member(number, member => member.PodImage = Old);
+            world.Member(number, member => member.PodImage = OldImage);
         return world;
     }
 
-    static string Restarted(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
+    static string RestartedPod(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
 }

@@ -7,54 +7,58 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>spec.update.onFailure: Rollback, step by step.</summary>
+/// <summary>
+/// Tests each step of an automatic rollback, which is enabled by setting spec.update.onFailure to Rollback.
+/// </summary>
 public sealed class RollbackTests
 {
-    const string Good = "localhost/store:good";
-    const string Bad = "localhost/store:bad";
+    const string GoodImage = "localhost/store:good";
+    const string BadImage = "localhost/store:bad";
 
     [Fact]
-    public void The_spec_from_which_all_serve_is_kept()
+    public void The_spec_with_which_all_members_are_ready_is_recorded_as_stable()
     {
-        var update = Report(World(Good)).Update!;
-        Assert.Equal(Good, update.StableImage);
-        Assert.Equal(SpecRevisions.NameOf(World(Good).Cluster()), update.StableRevision);
+        var update = Report(World(GoodImage)).Update!;
+        Assert.Equal(GoodImage, update.StableImage);
+        Assert.Equal(SpecRevisions.NameOf(World(GoodImage).Cluster()), update.StableRevision);
         Assert.Null(update.Failed);
     }
 
     [Fact]
-    public void Where_nobody_asked_for_it_nothing_is_rolled_back_or_stays_so()
+    public void Without_the_Rollback_policy_no_rollback_starts_or_remains_in_effect()
     {
-        static World Pausing(World world) =>
+        static World WithPausePolicy(World world) =>
             world.Spec(spec => spec with { Update = spec.Update with { OnFailure = UpdateSpec.Pause } });
-        Assert.Equal(Good, Report(Pausing(World(Good))).Update!.StableImage);
-        Assert.Null(Pausing(Failing(seconds: 600)).Plan().Step);
-        var (stopped, update) = (Pausing(RolledBack()), Report(Pausing(RolledBack())).Update!);
-        Assert.Equal((Good, null, null), (update.StableImage, update.Failed, update.Message));
+        Assert.Equal(GoodImage, Report(WithPausePolicy(World(GoodImage))).Update!.StableImage);
+        Assert.Null(WithPausePolicy(Failing(seconds: 600)).Plan().Step);
+        var (stopped, update) = (WithPausePolicy(RolledBack()), Report(WithPausePolicy(RolledBack())).Update!);
+        Assert.Equal((GoodImage, null, null), (update.StableImage, update.Failed, update.Message));
         Assert.Null(stopped.Plan().Step);
     }
 
     [Fact]
-    public void While_it_is_paused_nothing_new_is_taken_for_good() =>
-        Assert.Null(Report(World(Good).Spec(spec => spec with { Paused = true })).Update);
+    public void A_paused_cluster_does_not_record_a_new_stable_spec() =>
+        Assert.Null(Report(World(GoodImage).Spec(spec => spec with { Paused = true })).Update);
 
     [Fact]
-    public void A_spec_that_does_not_serve_yet_is_not_taken_for_a_good_one() =>
-        Assert.Equal(Good, Report(Failing(seconds: 10)).Update!.StableImage);
+    public void A_spec_is_not_recorded_as_stable_until_all_members_are_ready() =>
+        Assert.Equal(GoodImage, Report(Failing(seconds: 10)).Update!.StableImage);
 
     [Fact]
-    public void An_update_that_does_not_serve_in_time_is_rolled_back()
+    public void An_update_that_does_not_become_ready_in_time_is_rolled_back()
     {
         Assert.Null(Failing(seconds: 599).Plan().Step);
         var step = Assert.IsType<RollBack>(Failing(seconds: 600).Plan().Step);
-        Assert.Contains("orders-3 did not serve", step.Why, StringComparison.Ordinal);
+        Assert.Contains("orders-3 did not become ready", step.Cause, StringComparison.Ordinal);
     }
 
-    /// <summary>It has served since yesterday, while the others wait for their window.</summary>
+    /// <summary>
+    /// The member has run the new template since yesterday, while the others wait for the next update window.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void One_late_answer_or_a_moment_without_a_leader_is_no_failed_update(bool ready)
+    public void One_late_response_or_a_brief_loss_of_the_leader_does_not_fail_the_update(bool ready)
     {
         World Unready(int seconds) =>
             Failing(seconds: 80_000)
@@ -69,65 +73,65 @@ public sealed class RollbackTests
     }
 
     [Fact]
-    public void A_member_that_crashes_again_and_again_has_failed_though_it_is_ready_in_between() =>
+    public void A_crash_looping_member_fails_the_update_even_if_it_is_ready_between_crashes() =>
         Assert.IsType<RollBack>(
             Failing(seconds: 600)
                 .Member(3, member =>
                 {
-                    member.WaitsWith("CrashLoopBackOff", "back-off");
-                    (member.LastExit, member.UnreadyFor) = (new(1, "out of luck"), TimeSpan.FromSeconds(5));
+                    member.WaitingWithReason("CrashLoopBackOff", "back-off");
+                    (member.LastExit, member.UnreadyFor) = (new(1, "fatal error"), TimeSpan.FromSeconds(5));
                 })
                 .Plan()
                 .Step
         );
 
     [Fact]
-    public void The_last_member_and_a_single_one_are_rolled_back_as_well()
+    public void A_rollback_also_applies_to_the_last_member_and_without_a_quorum()
     {
         var world = Failing(seconds: 600);
         for (var number = 1; number <= 2; number++)
-            world.Member(number, member => member.PodImage = Bad);
+            world.Member(number, member => member.PodImage = BadImage);
         Assert.IsType<RollBack>(world.Plan().Step);
         Assert.IsType<RollBack>(world.NoQuorum().Plan().Step);
     }
 
     [Fact]
-    public void A_lost_node_is_no_failed_update() =>
+    public void A_lost_node_does_not_fail_the_update() =>
         Assert.IsNotType<RollBack>(
             Failing(seconds: 600)
                 .Member(3, member =>
                 {
                     member.Container = null;
-                    member.LosesItsNode(seconds: 300);
+                    member.LoseNode(seconds: 300);
                 })
                 .Plan()
                 .Step
         );
 
     [Fact]
-    public void After_it_the_former_template_is_applied_and_the_stuck_pod_restarted()
+    public void A_rollback_applies_the_previous_template_and_restarts_the_stuck_pod()
     {
         var world = RolledBack();
         var set = Assert.IsType<k8s.Models.V1StatefulSet>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
-        Assert.Equal(Good, set.Spec.Template.Spec.Containers[0].Image);
+        Assert.Equal(GoodImage, set.Spec.Template.Spec.Containers[0].Image);
         for (var number = 1; number <= 3; number++)
-            world.Member(number, member => member.SetImage = Good);
+            world.Member(number, member => member.SetImage = GoodImage);
         Assert.Equal(
             "orders-3-0",
-            Assert.IsType<Step.DeletePod>(world.Member(3, member => member.PodImage = Bad).Plan().Step).Pod
+            Assert.IsType<Step.DeletePod>(world.Member(3, member => member.PodImage = BadImage).Plan().Step).Pod
         );
     }
 
     [Fact]
-    public void When_all_serve_again_status_says_that_it_is_not_what_was_asked_for()
+    public void After_a_rollback_status_reports_that_the_desired_spec_is_not_in_effect()
     {
         var world = RolledBack();
         for (var number = 1; number <= 3; number++)
         {
             world.Member(number, member =>
-                (member.SetImage, member.PodImage, member.PodReady, member.Answers, member.Container) = (
-                    Good,
-                    Good,
+                (member.SetImage, member.PodImage, member.PodReady, member.IsResponsive, member.Container) = (
+                    GoodImage,
+                    GoodImage,
                     true,
                     true,
                     null
@@ -141,7 +145,7 @@ public sealed class RollbackTests
         {
             var condition = status.Conditions!.Single(condition => condition.Type == type);
             Assert.Equal((value, "RolledBack"), (condition.Status, condition.Reason));
-            Assert.Contains("orders-3 did not serve", condition.Message, StringComparison.Ordinal);
+            Assert.Contains("orders-3 did not become ready", condition.Message, StringComparison.Ordinal);
         }
 
         Assert.Equal(Reason.RolledBack, Assert.Single(status.Blocked!).Reason);
@@ -149,11 +153,13 @@ public sealed class RollbackTests
     }
 
     [Fact]
-    public void Another_spec_is_tried()
+    public void A_new_spec_is_tried_after_a_rollback()
     {
         var world = RolledBack().Spec(spec => spec with { Image = "localhost/store:better" });
         for (var number = 1; number <= 3; number++)
-            world.Member(number, member => (member.SetImage, member.PodImage) = (Good, number == 3 ? Bad : Good));
+            world.Member(number, member =>
+                (member.SetImage, member.PodImage) = (GoodImage, number == 3 ? BadImage : GoodImage)
+            );
         Assert.Equal(
             "localhost/store:better",
             Assert
@@ -164,23 +170,25 @@ public sealed class RollbackTests
         Assert.Null(Report(world).Update!.Failed);
     }
 
-    /// <summary>Three members that serve from this image, rolling back by itself.</summary>
-    static World World(string image) => Asking(new World().Formed(3), image);
+    /// <summary>Returns three ready members that run the image, with automatic rollback enabled.</summary>
+    static World World(string image) => WithRollback(new World().Bootstrapped(3), image);
 
-    static World Asking(World world, string image) =>
+    static World WithRollback(World world, string image) =>
         world.Spec(spec => spec with { Update = spec.Update with { OnFailure = UpdateSpec.Rollback }, Image = image });
 
-    /// <summary>The third member runs the bad image for so long, and does not serve; the others have the good
-    /// one.</summary>
+    /// <summary>
+    /// Returns a cluster whose third member has been unready with the bad image for the given time. The others run the
+    /// good image.
+    /// </summary>
     static World Failing(int seconds)
     {
-        var stable = Report(World(Good)).Update;
-        var world = World(Bad).Revision(World(Good)).Status(status => status with { Update = stable });
+        var stable = Report(World(GoodImage)).Update;
+        var world = World(BadImage).Revision(World(GoodImage)).Status(status => status with { Update = stable });
         for (var number = 1; number <= 2; number++)
-            world.Member(number, member => member.PodImage = Good);
+            world.Member(number, member => member.PodImage = GoodImage);
         return world.Member(3, member =>
         {
-            member.WaitsWith("ImagePullBackOff", "no such image");
+            member.WaitingWithReason("ImagePullBackOff", "no such image");
             member.PodAge = TimeSpan.FromSeconds(seconds);
         });
     }

@@ -10,25 +10,29 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What comes with a new operator, and not by anybody's wish for this cluster.</summary>
+/// <summary>
+/// Tests rolling updates that are caused by an operator upgrade and not by a change to the cluster spec.
+/// </summary>
 public sealed class RolloutTests
 {
-    const string Newer = "localhost/store:v2";
+    const string NewerImage = "localhost/store:v2";
 
     [Fact]
-    public void The_default_image_is_settled_when_a_cluster_forms()
+    public void The_default_image_is_recorded_once_a_cluster_has_bootstrapped()
     {
-        var diagnosis = Planner.Diagnose(Served().View());
+        var diagnosis = Planner.Diagnose(Stable().View());
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
         Assert.Equal(World.Image, status.DefaultImage);
-        var forming = Planner.Diagnose(new World().Named().View());
-        Assert.Null(StatusReport.Build(forming, Planner.Decide(forming), error: null).DefaultImage);
+        var bootstrapping = Planner.Diagnose(new World().TokenAssigned().View());
+        Assert.Null(StatusReport.Build(bootstrapping, Planner.Decide(bootstrapping), error: null).DefaultImage);
     }
 
     [Fact]
-    public void Another_default_waits_for_its_turn_and_the_cluster_is_ready_meanwhile()
+    public void A_new_default_image_waits_for_a_rollout_slot_while_the_cluster_stays_ready()
     {
-        var view = (Served().View() with { DefaultImage = Newer }).With(new RolloutObservation { IsAdmitted = false });
+        var view = (Stable().View() with { DefaultImage = NewerImage }).With(
+            new RolloutObservation { IsAdmitted = false }
+        );
         var diagnosis = Planner.Diagnose(view);
         var plan = Planner.Decide(diagnosis);
         Assert.Null(plan.Step);
@@ -36,42 +40,44 @@ public sealed class RolloutTests
         var ready = StatusReport.Build(diagnosis, plan, error: null).Conditions!.Single(one => one.Type == "Ready");
         Assert.Equal("True", ready.Status);
         Assert.Equal(
-            new TakeDefaultImage(Newer),
+            new AdoptDefaultImage(NewerImage),
             Planner.Decide(Planner.Diagnose(view.With(new RolloutObservation { IsAdmitted = true }))).Step
         );
     }
 
     [Fact]
-    public void Who_is_ill_takes_up_nothing_new()
+    public void An_unhealthy_cluster_does_not_adopt_a_new_default_image()
     {
-        var world = Served().Member(2, member => member.Starting());
-        var plan = Planner.Decide(Planner.Diagnose(world.View() with { DefaultImage = Newer }));
-        Assert.Equal((null, 0), (plan.Step, plan.Blocked.Count(blocked => blocked.Rule == RuleId.Roll)));
+        var world = Stable().Member(2, member => member.Starting());
+        var plan = Planner.Decide(Planner.Diagnose(world.View() with { DefaultImage = NewerImage }));
+        Assert.Equal((null, 0), (plan.Step, plan.Blocked.Count(blocked => blocked.Rule == RuleId.RollingUpdate)));
     }
 
-    /// <summary>The chart named an image that nobody has, and was corrected. No member would ever be well from
-    /// it.</summary>
+    /// <summary>
+    /// The chart specified a default image that does not exist, and the chart was then corrected. The cluster would
+    /// never become healthy with the previous default image.
+    /// </summary>
     [Fact]
-    public void A_default_from_which_nobody_can_start_is_left_without_a_turn()
+    public void A_default_image_that_cannot_start_is_replaced_without_waiting_for_a_rollout_slot()
     {
-        const string Typo = "localhost/store:typo";
-        var world = Served().DefaultImage(Typo).Status(status => status with { DefaultImage = Typo });
+        const string MistypedImage = "localhost/store:typo";
+        var world = Stable().DefaultImage(MistypedImage).Status(status => status with { DefaultImage = MistypedImage });
         foreach (var number in new[] { 1, 2 })
             world.Member(number, member => member.SetImage = World.Image);
-        world.Member(3, member => member.WaitsWith("ErrImagePull", "no such image"));
+        world.Member(3, member => member.WaitingWithReason("ErrImagePull", "no such image"));
         Assert.Null(world.Plan().Step);
-        var corrected = (world.View() with { DefaultImage = Newer }).With(
+        var corrected = (world.View() with { DefaultImage = NewerImage }).With(
             new RolloutObservation { IsAdmitted = false }
         );
-        Assert.Equal(new TakeDefaultImage(Newer), Planner.Decide(Planner.Diagnose(corrected)).Step);
+        Assert.Equal(new AdoptDefaultImage(NewerImage), Planner.Decide(Planner.Diagnose(corrected)).Step);
     }
 
     [Fact]
-    public void Pods_that_a_new_operator_makes_otherwise_wait_and_those_of_a_new_spec_do_not()
+    public void Template_changes_from_an_operator_upgrade_are_throttled_but_spec_changes_are_not()
     {
-        var world = Served();
+        var world = Stable();
         for (var number = 1; number <= 3; number++)
-            world.Member(number, member => member.PodImage = "localhost/store:as-the-former-operator-made-it");
+            world.Member(number, member => member.PodImage = "localhost/store:previous-operator");
         Assert.Equal(
             Reason.RolloutThrottled,
             Planner
@@ -86,42 +92,42 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public void Who_has_begun_goes_on_after_the_operator_was_restarted()
+    public void A_rolling_update_in_progress_continues_after_an_operator_restart()
     {
-        var world = Served();
-        world.Member(1, member => member.PodImage = "localhost/store:as-the-former-operator-made-it");
+        var world = Stable();
+        world.Member(1, member => member.PodImage = "localhost/store:previous-operator");
         Assert.NotNull(
             Planner.Decide(Planner.Diagnose(world.View().With(new RolloutObservation { IsAdmitted = false }))).Step
         );
     }
 
     [Fact]
-    public void A_few_have_a_turn_and_none_for_ever()
+    public void Rollout_slots_are_limited_and_expire()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(maxClusters: 2, time);
+        var limiter = new RolloutLimiter(maxClusters: 2, time);
         ObjectKey[] keys = [new("a", "1"), new("a", "2"), new("a", "3")];
-        Assert.Equal([true, true, false], keys.Select(key => turns.Saw(key, waits: true, isDone: false)));
-        turns.Saw(keys[0], waits: false, isDone: true);
-        Assert.True(turns.Saw(keys[2], waits: true, isDone: false));
-        Assert.False(turns.Saw(keys[0], waits: true, isDone: false));
+        Assert.Equal([true, true, false], keys.Select(key => limiter.Update(key, isWaiting: true, isDone: false)));
+        limiter.Update(keys[0], isWaiting: false, isDone: true);
+        Assert.True(limiter.Update(keys[2], isWaiting: true, isDone: false));
+        Assert.False(limiter.Update(keys[0], isWaiting: true, isDone: false));
         time.Advance(TimeSpan.FromHours(1));
-        Assert.True(turns.Saw(keys[0], waits: true, isDone: false));
-        Assert.Equal([true, false, false], keys.Select(turns.Has));
+        Assert.True(limiter.Update(keys[0], isWaiting: true, isDone: false));
+        Assert.Equal([true, false, false], keys.Select(limiter.HasSlot));
     }
 
     [Fact]
-    public void A_clock_that_is_set_back_keeps_nobody_waiting()
+    public void Setting_the_clock_back_does_not_delay_slot_expiry()
     {
         var time = new SettableClock();
-        var turns = new RolloutLimiter(maxClusters: 1, time);
-        Assert.True(turns.Saw(new("a", "1"), waits: true, isDone: false));
+        var limiter = new RolloutLimiter(maxClusters: 1, time);
+        Assert.True(limiter.Update(new("a", "1"), isWaiting: true, isDone: false));
         time.Ahead = -TimeSpan.FromDays(1);
         time.Advance(TimeSpan.FromHours(1));
-        Assert.True(turns.Saw(new("a", "2"), waits: true, isDone: false));
+        Assert.True(limiter.Update(new("a", "2"), isWaiting: true, isDone: false));
     }
 
-    /// <summary>Timestamps go on evenly whatever the wall clock is set to.</summary>
+    /// <summary>A clock whose monotonic timestamps are not affected by wall clock changes.</summary>
     sealed class SettableClock : FakeTimeProvider
     {
         public TimeSpan Ahead { get; set; }
@@ -132,47 +138,48 @@ public sealed class RolloutTests
     }
 
     [Fact]
-    public void A_tenant_whose_clusters_never_get_done_holds_up_one_turn()
+    public void A_tenant_whose_updates_never_finish_occupies_only_one_slot()
     {
-        var turns = new RolloutLimiter(maxClusters: 2, new FakeTimeProvider());
-        ObjectKey[] his = [new("his", "1"), new("his", "2")];
-        Assert.All(his, key => Assert.True(turns.Saw(key, waits: true, isDone: false)));
-        Assert.True(turns.Saw(new("other", "1"), waits: true, isDone: false));
-        Assert.Single(his, turns.Has);
-        Assert.All(his, key => Assert.False(turns.Saw(key, waits: true, isDone: false)));
-        Assert.False(turns.Saw(new("third", "1"), waits: true, isDone: false));
+        var limiter = new RolloutLimiter(maxClusters: 2, new FakeTimeProvider());
+        ObjectKey[] tenant = [new("tenant", "1"), new("tenant", "2")];
+        Assert.All(tenant, key => Assert.True(limiter.Update(key, isWaiting: true, isDone: false)));
+        Assert.True(limiter.Update(new("other", "1"), isWaiting: true, isDone: false));
+        Assert.Single(tenant, limiter.HasSlot);
+        Assert.All(tenant, key => Assert.False(limiter.Update(key, isWaiting: true, isDone: false)));
+        Assert.False(limiter.Update(new("third", "1"), isWaiting: true, isDone: false));
     }
 
     [Fact]
-    public void Nobody_waits_for_clusters_that_never_get_done_in_however_many_namespaces()
+    public void Updates_that_never_finish_do_not_starve_other_clusters_however_many_namespaces_they_use()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(maxClusters: 3, time);
-        string[] his = ["his-1", "his-2", "his-3"];
-        Assert.All(his, name => Assert.True(turns.Saw(new(name, "1"), waits: true, isDone: false)));
+        var limiter = new RolloutLimiter(maxClusters: 3, time);
+        string[] tenant = ["tenant-1", "tenant-2", "tenant-3"];
+        Assert.All(tenant, name => Assert.True(limiter.Update(new(name, "1"), isWaiting: true, isDone: false)));
         time.Advance(TimeSpan.FromMinutes(5));
-        Assert.True(turns.Saw(new("other", "1"), waits: true, isDone: false));
-        turns.Saw(new("other", "1"), waits: false, isDone: true);
+        Assert.True(limiter.Update(new("other", "1"), isWaiting: true, isDone: false));
+        limiter.Update(new("other", "1"), isWaiting: false, isDone: true);
 
-        // His others come first again, and give way to whoever has none.
-        Assert.All(his, name => Assert.True(turns.Saw(new(name, "2"), waits: true, isDone: false)));
+        // The tenant's other clusters acquire the free rollout slots first, but must give them up to namespaces that
+        // have no slot.
+        Assert.All(tenant, name => Assert.True(limiter.Update(new(name, "2"), isWaiting: true, isDone: false)));
         foreach (var name in (string[])["other", "third", "fourth"])
-            Assert.True(turns.Saw(new(name, "2"), waits: true, isDone: false));
-        Assert.All(his, name => Assert.False(turns.Has(new(name, "2"))));
-        Assert.All(his, name => Assert.True(turns.Has(new(name, "1"))));
+            Assert.True(limiter.Update(new(name, "2"), isWaiting: true, isDone: false));
+        Assert.All(tenant, name => Assert.False(limiter.HasSlot(new(name, "2"))));
+        Assert.All(tenant, name => Assert.True(limiter.HasSlot(new(name, "1"))));
     }
 
     [Fact]
-    public void An_image_with_which_no_cluster_gets_done_comes_to_one_more_every_five_minutes()
+    public void An_image_that_fails_on_every_cluster_reaches_only_one_more_cluster_every_five_minutes()
     {
         var time = new FakeTimeProvider();
-        var turns = new RolloutLimiter(maxClusters: 3, time);
+        var limiter = new RolloutLimiter(maxClusters: 3, time);
         var next = 0;
         for (var minute = 0; minute < 30; minute += 5)
         {
-            for (var tries = 0; tries < 10; tries++)
+            for (var attempt = 0; attempt < 10; attempt++)
             {
-                if (turns.Saw(new($"team-{next}", "1"), waits: true, isDone: false))
+                if (limiter.Update(new($"team-{next}", "1"), isWaiting: true, isDone: false))
                     next++;
             }
             time.Advance(TimeSpan.FromMinutes(5));
@@ -180,10 +187,13 @@ public sealed class RolloutTests
         Assert.Equal(3 + 5, next);
     }
 
-    /// <summary>Three members, from whose spec all served.</summary>
-    static World Served()
+    /// <summary>
+    /// Returns a three-member cluster whose current spec is recorded as stable, which means that all members have
+    /// served with it.
+    /// </summary>
+    static World Stable()
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         return world
             .Revision(world)
             .Status(status =>
@@ -192,7 +202,7 @@ public sealed class RolloutTests
                     DefaultImage = World.Image,
                     Update = new UpdateStatus
                     {
-                        Stable = "the former template",
+                        Stable = "the previous template",
                         StableImage = World.Image,
                         StableRevision = SpecRevisions.NameOf(world.Cluster()),
                     },

@@ -9,42 +9,45 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Which StatefulSet is given a new template, and when. Members whose set is of <see cref="Old"/> have a pod
-/// of it as well, unless a test says otherwise.</summary>
+/// <summary>
+/// Tests which StatefulSet gets a new template, and when. By default, a member whose StatefulSet uses the
+/// <see cref="OldImage"/> image also has a pod with that image.
+/// </summary>
 public sealed class StagedTemplateTests
 {
-    const string Old = "localhost/store:old";
-    const string Bad = "localhost/store:bad";
+    const string OldImage = "localhost/store:old";
+    const string BadImage = "localhost/store:bad";
 
     [Fact]
-    public void A_wanted_change_reaches_the_template_of_the_next_member_and_then_its_pod()
+    public void A_spec_change_updates_the_template_of_the_next_member_and_then_restarts_its_pod()
     {
-        var world = Serving(Old, Old, Old);
-        Assert.Equal("orders-3", Given(world));
+        var world = Serving(OldImage, OldImage, OldImage);
+        Assert.Equal("orders-3", AppliedStatefulSet(world));
         Assert.Equal(
             "orders-3-0",
-            Restarted(world.Member(3, member => (member.SetImage, member.PodImage) = (null, Old)))
+            RestartedPod(world.Member(3, member => (member.SetImage, member.PodImage) = (null, OldImage)))
         );
-        // It is back, and serves.
+        // The member has restarted and is ready.
         world.Member(3, member => (member.PodImage, member.ReadyFor) = (null, TimeSpan.FromMinutes(1)));
-        Assert.Equal("orders-2", Given(world));
+        Assert.Equal("orders-2", AppliedStatefulSet(world));
     }
 
     [Fact]
-    public void The_leader_hands_over_before_it_is_given_its_template()
+    public void The_leader_transfers_leadership_before_its_template_is_updated()
     {
-        var world = Serving(Old, null, null);
+        var world = Serving(OldImage, null, null);
         Assert.IsType<MoveLeader>(world.Plan().Step);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 2);
-        Assert.Equal("orders-1", Given(world));
+        Assert.Equal("orders-1", AppliedStatefulSet(world));
     }
 
     [Fact]
-    public void Whoever_has_the_template_already_is_restarted_first()
+    public void A_member_that_already_has_the_new_template_is_restarted_first()
     {
-        // It was elected between its template and its restart.
-        var world = Serving(Old, Old, Old).Member(3, member => (member.SetImage, member.PodImage) = (null, Old));
+        // The member was elected leader after its template was updated but before its restart.
+        var world = Serving(OldImage, OldImage, OldImage)
+            .Member(3, member => (member.SetImage, member.PodImage) = (null, OldImage));
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 3);
         Assert.Equal(new MemberName("orders", 3), Assert.IsType<MoveLeader>(world.Plan().Step).From);
@@ -52,36 +55,36 @@ public sealed class StagedTemplateTests
             world.Member(number, member => member.Leader = 1);
         Assert.Equal(
             "orders-3-0",
-            Restarted(world.Spec(spec => spec with { Update = spec.Update with { Order = UpdateSpec.ByNumber } }))
+            RestartedPod(world.Spec(spec => spec with { Update = spec.Update with { Order = UpdateSpec.ByNumber } }))
         );
     }
 
-    static readonly Dictionary<string, Action<MemberBuilder>> Goings = new()
+    static readonly Dictionary<string, Action<MemberBuilder>> PodStates = new()
     {
-        ["it is gone"] = member => (member.HasPod, member.Answers) = (false, false),
-        ["it ends"] = member =>
+        ["missing"] = member => (member.HasPod, member.IsResponsive) = (false, false),
+        ["terminating"] = member =>
         {
             member.Starting();
             member.PodDeleting = true;
         },
-        ["it starts"] = member => member.Starting(),
-        ["no node has room"] = member =>
+        ["starting"] = member => member.Starting(),
+        ["unschedulable"] = member =>
         {
             member.Starting();
             member.Scheduled = new V1PodCondition { Type = "PodScheduled", Status = "False" };
         },
-        ["it missed an answer"] = member => member.Answers = false,
-        ["it serves"] = _ => { },
+        ["missed an operator request"] = member => member.IsResponsive = false,
+        ["ready"] = _ => { },
     };
 
     static readonly Dictionary<string, Action<MemberBuilder>> Failures = new()
     {
-        ["its image cannot be pulled"] = member =>
+        ["image pull failure"] = member =>
         {
-            member.WaitsWith("ImagePullBackOff", "no");
+            member.WaitingWithReason("ImagePullBackOff", "no");
             member.PodAge = TimeSpan.FromMinutes(1);
         },
-        ["it runs and does not serve in its time"] = member =>
+        ["not ready in time"] = member =>
         {
             member.Starting();
             member.Started = true;
@@ -89,94 +92,106 @@ public sealed class StagedTemplateTests
         },
     };
 
-    public static MatrixTheoryData<string, string, bool> Gone => new(Failures.Keys, Goings.Keys, [true, false]);
+    public static MatrixTheoryData<string, string, bool> FailuresAndPodStates =>
+        new(Failures.Keys, PodStates.Keys, [true, false]);
 
-    /// <summary>The third fails with what is wanted. Whatever becomes of the pod of the second, it comes back with what
-    /// served.</summary>
+    /// <summary>
+    /// The third member fails with the desired template. If the pod of the second member restarts for any reason, it
+    /// must use the last working template.
+    /// </summary>
     [Theory]
-    [MemberData(nameof(Gone))]
-    public void A_stopped_update_leaves_the_other_templates_as_they_were(string failure, string why, bool quorum)
+    [MemberData(nameof(FailuresAndPodStates))]
+    public void A_stopped_update_leaves_the_other_templates_unchanged(string failure, string podState, bool quorum)
     {
-        var world = Serving(Old, Old, null).Member(2, Goings[why]).Member(3, Failures[failure]);
+        var world = Serving(OldImage, OldImage, null).Member(2, PodStates[podState]).Member(3, Failures[failure]);
         if (!quorum)
             world.NoQuorum();
         Assert.Null(world.Plan().Step);
     }
 
-    /// <summary>All pods were deleted at once.</summary>
+    /// <summary>Simulates the deletion of all pods at once.</summary>
     [Fact]
-    public void A_stopped_update_leaves_them_even_when_no_pod_is_there() =>
-        Assert.Null(Pods(Serving(Old, Old, null).NoQuorum(), missing: [1, 2, 3]).Plan().Step);
+    public void A_stopped_update_leaves_the_templates_unchanged_even_if_no_pod_exists() =>
+        Assert.Null(WithoutPods(Serving(OldImage, OldImage, null).NoQuorum(), missing: [1, 2, 3]).Plan().Step);
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_bad_template_that_is_taken_back_gives_way_to_what_served(bool quorum)
+    public void Reverting_a_bad_template_restores_the_last_working_one(bool quorum)
     {
-        // What is wanted is what the first two run; of the second nobody knows anything without a quorum.
-        var world = Serving(null, null, Bad).Member(3, member => member.WaitsWith("ImagePullBackOff", "no"));
+        // The first two members already run the desired template. Without a quorum, the state of the second member is
+        // unknown.
+        var world = Serving(null, null, BadImage)
+            .Member(3, member => member.WaitingWithReason("ImagePullBackOff", "no"));
         if (!quorum)
             world
                 .NoQuorum()
                 .Member(1, member => member.Leader = 0)
-                .Member(2, member => (member.HasPod, member.Answers) = (false, false));
-        Assert.Equal("orders-3", Given(world));
+                .Member(2, member => (member.HasPod, member.IsResponsive) = (false, false));
+        Assert.Equal("orders-3", AppliedStatefulSet(world));
         Assert.Equal(
             "orders-3-0",
-            Restarted(world.Member(3, member => (member.SetImage, member.PodImage) = (null, Bad)))
+            RestartedPod(world.Member(3, member => (member.SetImage, member.PodImage) = (null, BadImage)))
         );
     }
 
     [Fact]
-    public void A_template_that_was_taken_back_before_its_pod_was_restarted_goes_at_once()
+    public void A_template_that_is_reverted_before_its_pod_restarts_is_replaced_immediately()
     {
-        Assert.Equal("orders-3", Given(Serving(null, null, Bad).Member(3, member => member.PodImage = World.Image)));
-        // Or something else is wanted by now: its pod would have come back with what nobody ever ran.
         Assert.Equal(
             "orders-3",
-            Given(
-                Serving(Old, Old, Bad)
-                    .Member(3, member => member.PodImage = Old)
-                    .Member(1, member => member.Answers = false)
+            AppliedStatefulSet(Serving(null, null, BadImage).Member(3, member => member.PodImage = World.Image))
+        );
+        // The template is also replaced immediately if the spec has changed again, because the pod would otherwise
+        // restart with an untested template.
+        Assert.Equal(
+            "orders-3",
+            AppliedStatefulSet(
+                Serving(OldImage, OldImage, BadImage)
+                    .Member(3, member => member.PodImage = OldImage)
+                    .Member(1, member => member.IsResponsive = false)
             )
         );
     }
 
     [Fact]
-    public void A_pod_that_cannot_be_made_from_its_template_needs_no_turn()
+    public void A_template_from_which_no_pod_can_be_created_is_replaced_out_of_order()
     {
-        // A ServiceAccount that is not there, say. With or without Kubernetes' word for it.
-        var world = Pods(Serving(null, null, Bad), missing: [3]);
-        Assert.Equal("orders-3", Given(world));
-        world = Pods(Serving(Old, Old, Old), missing: [1, 2, 3]).NoQuorum();
+        // Pod creation fails if the ServiceAccount is missing, for example. The template is replaced whether or not
+        // there is a FailedCreate event.
+        var world = WithoutPods(Serving(null, null, BadImage), missing: [3]);
+        Assert.Equal("orders-3", AppliedStatefulSet(world));
+        world = WithoutPods(Serving(OldImage, OldImage, OldImage), missing: [1, 2, 3]).NoQuorum();
         for (var number = 1; number <= 3; number++)
-            world.WarningEvent($"set-{number}", "FailedCreate", "serviceaccount \"nobody\" not found");
-        Assert.Equal("orders-1", Given(world));
-        Assert.Equal("orders-2", Given(world.Member(1, member => member.SetImage = null)));
+            world.WarningEvent($"set-{number}", "FailedCreate", "serviceaccount \"missing\" not found");
+        Assert.Equal("orders-1", AppliedStatefulSet(world));
+        Assert.Equal("orders-2", AppliedStatefulSet(world.Member(1, member => member.SetImage = null)));
     }
 
     [Fact]
-    public void A_single_member_that_does_not_serve_needs_no_turn() =>
+    public void The_template_of_a_single_member_that_is_down_is_replaced_immediately() =>
         Assert.Equal(
             "orders-1",
-            Given(
+            AppliedStatefulSet(
                 new World()
-                    .Formed(1)
+                    .Bootstrapped(1)
                     .NoQuorum()
                     .Member(1, member =>
                     {
-                        member.SetImage = Bad;
+                        member.SetImage = BadImage;
                         member.HasPod = false;
-                        member.Answers = false;
+                        member.IsResponsive = false;
                     })
             )
         );
 
-    /// <summary>It is of the wanted template as a whole, since a ticket is a part of it.</summary>
+    /// <summary>
+    /// The bootstrap mode is part of the template, so the StatefulSet gets the entire desired template.
+    /// </summary>
     [Fact]
-    public void A_ticket_is_sealed_at_once()
+    public void The_bootstrap_mode_switches_to_existing_immediately()
     {
-        var world = Serving(Old, Old, Old)
+        var world = Serving(OldImage, OldImage, OldImage)
             .Operation(Operations.Add, 3)
             .Member(3, member => (member.BootstrapMode, member.IsLearner) = (BootstrapKind.Join, true));
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
@@ -191,22 +206,22 @@ public sealed class StagedTemplateTests
         Assert.Contains("--initial-cluster-state=existing", set.Spec.Template.Spec.Containers[0].Args);
         Assert.Equal(
             "orders-1",
-            Given(
-                Serving(Old, Old, Old)
-                    .Member(1, member => member.BootstrapMode = BootstrapKind.Form)
-                    .Member(2, member => member.Answers = false)
+            AppliedStatefulSet(
+                Serving(OldImage, OldImage, OldImage)
+                    .Member(1, member => member.BootstrapMode = BootstrapKind.Seed)
+                    .Member(2, member => member.IsResponsive = false)
             )
         );
     }
 
     [Fact]
-    public void A_ticket_that_is_still_needed_changes_no_template() =>
+    public void The_template_does_not_change_while_its_bootstrap_mode_is_still_needed() =>
         Assert.Null(
-            Serving(Old, Old, Old)
+            Serving(OldImage, OldImage, OldImage)
                 .Operation(Operations.Add, 3)
                 .Member(3, member =>
                 {
-                    member.OnlyAdded();
+                    member.AddedToMemberListOnly();
                     (member.HasSet, member.BootstrapMode) = (true, BootstrapKind.Join);
                     member.HasPod = true;
                     member.Starting();
@@ -216,25 +231,30 @@ public sealed class StagedTemplateTests
         );
 
     [Fact]
-    public void A_StatefulSet_that_is_missing_is_made_as_it_is_wanted()
+    public void A_missing_StatefulSet_is_created_with_the_desired_template()
     {
-        var world = Serving(Old, Old, Old)
-            .Member(2, member => (member.HasSet, member.Answers, member.HasPod) = (false, false, false));
+        var world = Serving(OldImage, OldImage, OldImage)
+            .Member(2, member => (member.HasSet, member.IsResponsive, member.HasPod) = (false, false, false));
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         Assert.Equal(("orders-2", World.Image), (set.Metadata.Name, set.Spec.Template.Spec.Containers[0].Image));
     }
 
-    /// <summary>Its template went with it. What is wanted fails at the third.</summary>
+    /// <summary>
+    /// The member's template was deleted along with its StatefulSet, and the desired template fails on the third
+    /// member.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_StatefulSet_that_is_lost_while_an_update_is_stopped_is_made_as_it_served(bool quorum)
+    public void A_StatefulSet_lost_during_a_stopped_update_is_recreated_with_the_last_working_template(bool quorum)
     {
-        var world = Served(Old, Old, null).Member(2, Lost).Member(3, Failures["its image cannot be pulled"]);
+        var world = ServingWithStableOld(OldImage, OldImage, null)
+            .Member(2, Lost)
+            .Member(3, Failures["image pull failure"]);
         if (!quorum)
             world.NoQuorum();
-        Assert.Equal(("orders-2", Old), Made(world));
-        // It is there, and its pod has yet to be.
+        Assert.Equal(("orders-2", OldImage), AppliedNameAndImage(world));
+        // The StatefulSet exists again, but its pod has not been created yet.
         world.Member(2, member => (member.HasSet, member.SetAge) = (true, TimeSpan.FromSeconds(2)));
         Assert.Null(world.Plan().Step);
         Assert.Null(
@@ -250,14 +270,14 @@ public sealed class StagedTemplateTests
     }
 
     [Fact]
-    public void All_StatefulSets_are_made_as_they_served_when_all_are_lost()
+    public void If_all_StatefulSets_are_lost_they_are_recreated_with_the_last_working_template()
     {
-        var world = Served(Old, Old, Old).NoQuorum();
+        var world = ServingWithStableOld(OldImage, OldImage, OldImage).NoQuorum();
         for (var number = 1; number <= 3; number++)
             world.Member(number, Lost);
         for (var number = 1; number <= 3; number++)
         {
-            Assert.Equal(($"orders-{number}", Old), Made(world));
+            Assert.Equal(($"orders-{number}", OldImage), AppliedNameAndImage(world));
             world.Member(number, member => (member.HasSet, member.SetAge) = (true, TimeSpan.FromSeconds(2)));
         }
 
@@ -265,61 +285,70 @@ public sealed class StagedTemplateTests
     }
 
     [Fact]
-    public void A_StatefulSet_that_is_lost_is_made_as_it_is_wanted_where_that_serves_or_its_pod_runs_it()
+    public void A_lost_StatefulSet_gets_the_desired_template_if_that_works_or_its_pod_already_runs_it()
     {
-        Assert.Equal(("orders-2", World.Image), Made(Served(Old, Old, null).Member(2, Lost)));
+        Assert.Equal(
+            ("orders-2", World.Image),
+            AppliedNameAndImage(ServingWithStableOld(OldImage, OldImage, null).Member(2, Lost))
+        );
         Assert.Equal(
             ("orders-3", World.Image),
-            Made(
-                Served(Old, Old, null)
+            AppliedNameAndImage(
+                ServingWithStableOld(OldImage, OldImage, null)
                     .Member(3, member =>
                     {
-                        member.WaitsWith("ImagePullBackOff", "no");
+                        member.WaitingWithReason("ImagePullBackOff", "no");
                         member.HasSet = false;
                     })
             )
         );
     }
 
-    /// <summary>Nobody says why no pod is made from what served once: a minute is enough.</summary>
+    /// <summary>
+    /// No pod is created from the last working template, and no event reports the cause. The operator therefore waits
+    /// one minute before it replaces the template.
+    /// </summary>
     [Fact]
-    public void What_served_once_and_makes_no_pod_any_more_gives_way()
+    public void The_last_working_template_is_replaced_if_it_no_longer_creates_a_pod()
     {
-        var world = Served(Old)
+        var world = ServingWithStableOld(OldImage)
             .NoQuorum()
             .Member(1, member =>
-                (member.HasPod, member.Answers, member.SetAge) = (false, false, TimeSpan.FromSeconds(59))
+                (member.HasPod, member.IsResponsive, member.SetAge) = (false, false, TimeSpan.FromSeconds(59))
             );
-        Assert.Null(world.Plan().Step);
-        Assert.Equal("orders-1", Given(world.Member(1, member => member.SetAge = TimeSpan.FromSeconds(60))));
-    }
-
-    [Fact]
-    public void What_needs_no_restart_is_changed_at_once()
-    {
-        var world = Serving(null, null, null).Member(2, member => member.Answers = false);
         Assert.Null(world.Plan().Step);
         Assert.Equal(
             "orders-1",
-            Given(world.Status(status => status with { Epoch = 2 }), view =>
+            AppliedStatefulSet(world.Member(1, member => member.SetAge = TimeSpan.FromSeconds(60)))
+        );
+    }
+
+    [Fact]
+    public void A_change_that_needs_no_restart_is_applied_immediately()
+    {
+        var world = Serving(null, null, null).Member(2, member => member.IsResponsive = false);
+        Assert.Null(world.Plan().Step);
+        Assert.Equal(
+            "orders-1",
+            AppliedStatefulSet(world.Status(status => status with { Epoch = 2 }), view =>
                 view with
                 {
-                    StatefulSets = new World().Formed(3).View().StatefulSets,
+                    StatefulSets = new World().Bootstrapped(3).View().StatefulSets,
                 }
             )
         );
     }
 
     [Fact]
-    public void Pods_are_judged_by_what_is_wanted_and_not_by_their_template()
+    public void Pods_are_compared_with_the_desired_template_and_not_with_their_StatefulSet()
     {
-        var diagnosis = Planner.Diagnose(Serving(Old, Old, null).View());
+        var diagnosis = Planner.Diagnose(Serving(OldImage, OldImage, null).View());
         Assert.Equal([true, true, false], diagnosis.Members.Select(member => member.Outdated));
-        Assert.NotNull(UpdatePendingCondition.Judge(diagnosis, Planner.Decide(diagnosis)));
+        Assert.NotNull(UpdatePendingCondition.Evaluate(diagnosis, Planner.Decide(diagnosis)));
         Assert.False(
             PodHealth.IsOverdue(
                 Planner.Diagnose(
-                    Serving(Old, Old, null)
+                    Serving(OldImage, OldImage, null)
                         .Member(1, member =>
                         {
                             member.Starting();
@@ -333,16 +362,19 @@ public sealed class StagedTemplateTests
     }
 
     [Fact]
-    public void While_the_spec_is_invalid_nobody_is_of_another_template()
+    public void No_member_is_outdated_while_the_spec_is_invalid()
     {
-        var diagnosis = Planner.Diagnose(Serving(Old, Old, Old).Spec(InvalidSpecs.Of).View());
+        var diagnosis = Planner.Diagnose(Serving(OldImage, OldImage, OldImage).Spec(InvalidSpecs.Of).View());
         Assert.All(diagnosis.Members, member => Assert.False(member.Outdated));
     }
 
-    /// <summary>Three members, each with StatefulSet and pod of an image; null is the wanted one.</summary>
+    /// <summary>
+    /// Returns a cluster with one member for each image. The member's StatefulSet and pod both use that image. A
+    /// <c>null</c> entry stands for the desired image.
+    /// </summary>
     static World Serving(params string?[] images)
     {
-        var world = new World().Formed(images.Length);
+        var world = new World().Bootstrapped(images.Length);
         for (var number = 1; number <= images.Length; number++)
         {
             var image = images[number - 1];
@@ -352,32 +384,36 @@ public sealed class StagedTemplateTests
         return world;
     }
 
-    /// <summary>The same, where status knows that all served from <see cref="Old"/>.</summary>
-    static World Served(params string?[] images)
+    /// <summary>
+    /// Returns the same cluster as <see cref="Serving"/>, with <see cref="OldImage"/> recorded in status as the last
+    /// working image.
+    /// </summary>
+    static World ServingWithStableOld(params string?[] images)
     {
-        var before = Planner.Diagnose(new World().Formed(images.Length).DefaultImage(Old).View());
-        var told = StatusReport.Build(before, Planner.Decide(before), error: null);
+        var before = Planner.Diagnose(new World().Bootstrapped(images.Length).DefaultImage(OldImage).View());
+        var reported = StatusReport.Build(before, Planner.Decide(before), error: null);
         return Serving(images)
-            .Revision(new World().Formed(images.Length))
-            .Status(status => status with { Update = told.Update, Members = told.Members });
+            .Revision(new World().Bootstrapped(images.Length))
+            .Status(status => status with { Update = reported.Update, Members = reported.Members });
     }
 
-    static void Lost(MemberBuilder member) => (member.HasSet, member.HasPod, member.Answers) = (false, false, false);
+    static void Lost(MemberBuilder member) =>
+        (member.HasSet, member.HasPod, member.IsResponsive) = (false, false, false);
 
-    static (string, string) Made(World world)
+    static (string, string) AppliedNameAndImage(World world)
     {
         var set = Assert.IsType<V1StatefulSet>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         return (set.Metadata.Name, set.Spec.Template.Spec.Containers[0].Image);
     }
 
-    static World Pods(World world, params int[] missing)
+    static World WithoutPods(World world, params int[] missing)
     {
         foreach (var number in missing)
-            world.Member(number, member => (member.HasPod, member.Answers) = (false, false));
+            world.Member(number, member => (member.HasPod, member.IsResponsive) = (false, false));
         return world;
     }
 
-    static string Given(World world, Func<ClusterView, ClusterView>? change = null) =>
+    static string AppliedStatefulSet(World world, Func<ClusterView, ClusterView>? change = null) =>
         Assert
             .IsType<V1StatefulSet>(
                 Assert
@@ -388,5 +424,5 @@ public sealed class StagedTemplateTests
             )
             .Metadata.Name;
 
-    static string Restarted(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
+    static string RestartedPod(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
 }

@@ -7,21 +7,21 @@ namespace Operator.Tests;
 
 public sealed class UpdateTests
 {
-    const string Old = "localhost/store:old";
+    const string OldImage = "localhost/store:old";
 
     [Fact]
-    public void The_next_member_waits_until_the_last_has_soaked() =>
-        Blocked("WaitingMinReady", Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(4)));
+    public void The_next_member_waits_until_the_previous_one_has_been_ready_for_minReadySeconds() =>
+        AssertBlocked("WaitingMinReady", Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(4)));
 
     [Fact]
-    public void After_the_soak_the_next_member_follows() =>
+    public void The_next_member_is_restarted_after_minReadySeconds() =>
         Assert.Equal(
             "orders-2-0",
-            Restarted(Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(5)))
+            RestartedPod(Outdated(1, 2).Member(3, member => member.ReadyFor = TimeSpan.FromSeconds(5)))
         );
 
     [Fact]
-    public void By_number_the_oldest_comes_first_and_hands_over_when_it_leads()
+    public void ByNumber_restarts_the_oldest_member_first_and_transfers_leadership_if_needed()
     {
         static StoreClusterSpec ByNumber(StoreClusterSpec spec) =>
             spec with
@@ -32,22 +32,22 @@ public sealed class UpdateTests
         var world = Outdated(1, 2, 3).Spec(ByNumber);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.Leader = 3);
-        Assert.Equal("orders-1-0", Restarted(world));
+        Assert.Equal("orders-1-0", RestartedPod(world));
     }
 
     [Fact]
-    public void A_member_that_does_not_come_back_stops_the_update() =>
-        Blocked("UpdateFailed", Outdated(1, 2).Member(3, member => Stuck(member, seconds: 600)));
+    public void A_member_that_does_not_become_ready_stops_the_update() =>
+        AssertBlocked("UpdateFailed", Outdated(1, 2).Member(3, member => Stuck(member, seconds: 600)));
 
     [Fact]
-    public void Until_its_time_is_up_it_is_waited_for() =>
-        Blocked("MemberNotReady", Outdated(1, 2).Member(3, member => Stuck(member, seconds: 599)));
+    public void The_update_waits_for_an_unready_member_until_the_timeout() =>
+        AssertBlocked("MemberNotReady", Outdated(1, 2).Member(3, member => Stuck(member, seconds: 599)));
 
     [Fact]
-    public void It_is_restarted_once_more_where_the_spec_says_so() =>
+    public void The_Retry_policy_restarts_a_failed_member_again() =>
         Assert.Equal(
             "orders-3-0",
-            Restarted(
+            RestartedPod(
                 Outdated(1, 2)
                     .Spec(spec => spec with { Update = spec.Update with { OnFailure = UpdateSpec.Retry } })
                     .Member(3, member => Stuck(member, seconds: 600))
@@ -55,39 +55,42 @@ public sealed class UpdateTests
         );
 
     [Fact]
-    public void A_larger_volume_is_asked_for_last_of_all()
+    public void Volumes_are_expanded_after_all_other_changes()
     {
         var world = Claims("8Gi", "8Gi");
         Assert.Equal(new Step.ResizeClaim("data-orders-1-0", "claim-1", new Quantity("16Gi")), world.Plan().Step);
-        Assert.IsType<Step.DeletePod>(world.Member(3, member => member.PodImage = Old).Plan().Step);
+        Assert.IsType<Step.DeletePod>(world.Member(3, member => member.PodImage = OldImage).Plan().Step);
     }
 
     [Fact]
-    public void A_volume_that_grows_is_waited_for() => Blocked("VolumeResizing", Claims("16Gi", "8Gi"));
+    public void The_operator_waits_for_a_volume_expansion() => AssertBlocked("VolumeResizing", Claims("16Gi", "8Gi"));
 
     [Fact]
-    public void A_volume_that_has_grown_is_no_news() => Assert.Empty(Claims("16Gi", "16Gi").Plan().Blocked);
+    public void A_completed_volume_expansion_blocks_nothing() => Assert.Empty(Claims("16Gi", "16Gi").Plan().Blocked);
 
-    /// <summary>Kubernetes lets a claim ask for less again, if that is more than its volume has.</summary>
+    /// <summary>
+    /// Kubernetes allows the storage request of a PVC to be reduced, as long as the request stays above the current
+    /// capacity.
+    /// </summary>
     [Theory]
     [InlineData("16Gi", false)]
     [InlineData("12Gi", true)]
-    public void A_growth_that_was_refused_and_taken_back_is_settled(string held, bool asks)
+    public void Reverting_a_rejected_volume_expansion_unblocks_the_cluster(string capacity, bool resizes)
     {
-        var plan = Claims("32Gi", held).Plan();
-        Assert.Equal(asks, plan.Step is Step.ResizeClaim);
+        var plan = Claims("32Gi", capacity).Plan();
+        Assert.Equal(resizes, plan.Step is Step.ResizeClaim);
         Assert.Empty(plan.Blocked);
     }
 
-    /// <summary>Its pod waits for room on a node, and the other disks may be full before there is any.</summary>
+    /// <summary>The new pod waits for capacity on a node, and the other disks could fill up in the meantime.</summary>
     [Fact]
-    public void Volumes_grow_while_a_new_member_is_waited_for()
+    public void Volumes_are_expanded_while_a_new_member_is_pending()
     {
         var world = Claims("8Gi", "8Gi")
             .Spec(spec => spec with { Replicas = 5 })
             .Member(4, member =>
             {
-                member.OnlyAdded();
+                member.AddedToMemberListOnly();
                 member.HasSet = true;
                 member.BootstrapMode = BootstrapKind.Join;
             })
@@ -95,33 +98,33 @@ public sealed class UpdateTests
         Assert.IsType<Step.ResizeClaim>(world.Plan().Step);
     }
 
-    static World Claims(string asked, string capacity)
+    static World Claims(string requested, string capacity)
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec => spec with { Storage = spec.Storage with { Size = new Quantity("16Gi") } });
         for (var number = 1; number <= 3; number++)
-            world.Member(number, member => (member.ClaimSize, member.ClaimCapacity) = (asked, capacity));
+            world.Member(number, member => (member.ClaimSize, member.ClaimCapacity) = (requested, capacity));
         return world;
     }
 
     static void Stuck(MemberBuilder member, int seconds)
     {
-        member.WaitsWith("CrashLoopBackOff", "exit 1");
+        member.WaitingWithReason("CrashLoopBackOff", "exit 1");
         member.PodAge = TimeSpan.FromSeconds(seconds);
     }
 
     static World Outdated(params int[] members)
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         foreach (var number in members)
-            world.Member(number, member => member.PodImage = Old);
+            world.Member(number, member => member.PodImage = OldImage);
         return world;
     }
 
-    static string Restarted(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
+    static string RestartedPod(World world) => Assert.IsType<Step.DeletePod>(world.Plan().Step).Pod;
 
-    static void Blocked(string reason, World world)
+    static void AssertBlocked(string reason, World world)
     {
         var plan = world.Plan();
         Assert.Null(plan.Step);

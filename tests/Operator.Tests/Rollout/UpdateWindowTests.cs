@@ -14,7 +14,12 @@ public sealed class UpdateWindowTests
     [InlineData("0 9 * * *", "UTC", 3599, "2026-11-24 09:00:00Z")]
     [InlineData("0 11 * * *", "Europe/Berlin", 3600, null)]
     [InlineData("0 2 * * 6", "UTC", 7200, "2026-11-28 02:00:00Z")]
-    public void A_member_is_restarted_while_a_window_is_open(string schedule, string zone, int seconds, string? next)
+    public void A_member_is_restarted_only_while_an_update_window_is_open(
+        string schedule,
+        string zone,
+        int seconds,
+        string? next
+    )
     {
         var world = Outdated(schedule, zone, seconds);
         var plan = world.Plan();
@@ -35,17 +40,17 @@ public sealed class UpdateWindowTests
     }
 
     [Fact]
-    public void What_repairs_waits_for_no_window()
+    public void Healing_does_not_wait_for_an_update_window()
     {
         var world = Outdated("0 2 * * 6", "UTC", 7200);
-        world.Member(2, member => member.LosesItsDisk());
+        world.Member(2, member => member.LoseDisk());
         Assert.NotNull(world.Plan().Step);
     }
 
     [Theory]
     [InlineData("0 25 * * *", "UTC", "spec.update.windows[0].schedule")]
     [InlineData("0 2 * * *", "Mars/Base", "spec.update.windows[0].timeZone")]
-    public void One_that_never_opens_is_refused(string schedule, string zone, string field) =>
+    public void An_update_window_that_can_never_open_is_rejected(string schedule, string zone, string field) =>
         Assert.StartsWith(
             field,
             SpecValidation.Check(Planner.Features, Outdated(schedule, zone, 60).Cluster()),
@@ -55,7 +60,7 @@ public sealed class UpdateWindowTests
     static World Outdated(string schedule, string zone, int seconds)
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .Spec(spec =>
                 spec with
                 {

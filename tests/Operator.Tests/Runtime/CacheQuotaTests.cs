@@ -10,45 +10,49 @@ public sealed class CacheQuotaTests
 {
     const int MiB = 1 << 20;
 
-    /// <summary>Each within its own limit: all together they would end the operator for everybody.</summary>
+    /// <summary>
+    /// Each tenant stays within its own quota. Without a total limit, the tenants together would still exhaust the
+    /// operator's memory.
+    /// </summary>
     [Fact]
-    public void Four_tenants_fill_their_namespaces_and_a_fifth_with_little_finds_room()
+    public void A_small_tenant_is_admitted_after_four_tenants_have_filled_their_namespaces()
     {
-        var room = new CacheQuota(MiB);
-        var kept = new[] { "a", "b", "c", "d" }.Sum(tenant =>
-            Enumerable.Range(0, 20).Count(number => IsTaken(room, tenant, number, MiB / 20))
+        var quota = new CacheQuota(MiB);
+        var admitted = new[] { "a", "b", "c", "d" }.Sum(tenant =>
+            Enumerable.Range(0, 20).Count(number => IsAdmitted(quota, tenant, number, MiB / 20))
         );
-        Assert.InRange(kept, 20, 50);
-        Assert.True(IsTaken(room, "e", 0, MiB / 40));
+        Assert.InRange(admitted, 20, 50);
+        Assert.True(IsAdmitted(quota, "e", 0, MiB / 40));
     }
 
-    /// <summary>What is wrong with each would take more memory than all that is kept.</summary>
+    /// <summary>Storing an error for every rejected object would use more memory than the cache itself.</summary>
     [Fact]
-    public void A_tenant_makes_thousands_of_small_objects_and_only_some_are_told_that_there_is_no_room()
+    public void Only_a_limited_number_of_objects_over_the_quota_are_reported()
     {
-        var room = new CacheQuota(MiB / 16);
-        Reading<StoreBackup> Take(int number)
+        var quota = new CacheQuota(MiB / 16);
+        Decoded<StoreBackup> Admit(int number)
         {
             using var backup = JsonDocument.Parse(
                 $$$$"""{"metadata":{"name":"b-{{{{number}}}}","namespace":"a"},"spec":{"clusterRef":{"name":"c"}}}"""
             );
-            return room.Take(ObjectReader.Read<StoreBackup>(backup.RootElement), backup.RootElement);
+            return quota.Admit(ObjectReader.Read<StoreBackup>(backup.RootElement), backup.RootElement);
         }
 
-        var first = Enumerable.Range(0, 2 * CacheQuota.MaxReported).Select(Take).ToList();
+        var first = Enumerable.Range(0, 2 * CacheQuota.MaxReported).Select(Admit).ToList();
         Assert.NotNull(first[0].Object);
-        Assert.Equal(CacheQuota.MaxReported, first.Count(read => read.Flaw is { OverQuota: true }));
-        Assert.Equal(new Reading<StoreBackup>(null, null), first[^1]);
-        Assert.True(room.HasUnreported<StoreBackup>("a"));
-        Assert.False(room.HasUnreported<StoreBackup>("b"));
-        Assert.False(room.HasUnreported<StoreRestore>(null));
-        // The next list tells of others when some are gone.
-        room.ResetRejections<StoreBackup>(null);
-        Assert.False(room.HasUnreported<StoreBackup>(null));
-        Assert.NotNull(Take(2 * CacheQuota.MaxReported).Flaw);
+        Assert.Equal(CacheQuota.MaxReported, first.Count(read => read.Error is { OverQuota: true }));
+        Assert.Equal(new Decoded<StoreBackup>(null, null), first[^1]);
+        Assert.True(quota.HasUnreported<StoreBackup>("a"));
+        Assert.False(quota.HasUnreported<StoreBackup>("b"));
+        Assert.False(quota.HasUnreported<StoreRestore>(null));
+        // After a relist, different objects can be reported, because some of the reported objects may have been deleted
+        // in the meantime.
+        quota.ResetRejections<StoreBackup>(null);
+        Assert.False(quota.HasUnreported<StoreBackup>(null));
+        Assert.NotNull(Admit(2 * CacheQuota.MaxReported).Error);
     }
 
-    static bool IsTaken(CacheQuota room, string @namespace, int number, int bytes)
+    static bool IsAdmitted(CacheQuota quota, string @namespace, int number, int bytes)
     {
         using var pod = JsonDocument.Parse(
             $$$"""
@@ -59,6 +63,6 @@ public sealed class CacheQuotaTests
             }}
             """
         );
-        return room.Take(ObjectReader.Read<V1Pod>(pod.RootElement), pod.RootElement).Object is not null;
+        return quota.Admit(ObjectReader.Read<V1Pod>(pod.RootElement), pod.RootElement).Object is not null;
     }
 }

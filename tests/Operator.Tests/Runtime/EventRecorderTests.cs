@@ -10,11 +10,11 @@ namespace Operator.Tests;
 public sealed class EventRecorderTests
 {
     [Fact]
-    public async Task An_answer_that_cannot_be_read_keeps_no_later_event_from_being_sent()
+    public async Task An_unreadable_response_does_not_block_later_events()
     {
         var server = new ScriptedServer().Then(HttpStatusCode.OK, "<html>Please log in</html>");
         var events = new EventRecorder(server.Api, "test", new FakeTimeProvider(), NullLogger.Instance);
-        var about = new V1Pod
+        var subject = new V1Pod
         {
             Metadata = new V1ObjectMeta
             {
@@ -23,67 +23,67 @@ public sealed class EventRecorderTests
                 Uid = "1",
             },
         };
-        events.Normal(about, "First", "one");
-        events.Normal(about, "Second", "two");
+        events.Normal(subject, "First", "one");
+        events.Normal(subject, "Second", "two");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var running = events.RunAsync(stop.Token);
-        await Eventually.True(() => running.IsCompleted || server.Seen.Count == 2);
+        await Eventually.True(() => running.IsCompleted || server.Requests.Count == 2);
         Assert.False(running.IsCompleted);
         await stop.CancelAsync();
         await running;
     }
 
-    /// <summary>A tenant changes his objects without end, and each time something else is wrong with them.</summary>
+    /// <summary>A tenant can keep changing an object so that it has a different error each time.</summary>
     [Fact]
-    public void Ever_new_words_fill_no_memory()
+    public void Memory_stays_bounded_when_every_event_has_a_different_message()
     {
         var events = new EventRecorder(new ScriptedServer().Api, "test", new FakeTimeProvider(), NullLogger.Instance);
-        var about = new V1Pod
+        var subject = new V1Pod
         {
             Metadata = new V1ObjectMeta { Name = "a", Uid = "1" },
         };
         for (var number = 0; number < 5000; number++)
-            events.Warning(about, "InvalidSpec", $"{number}");
-        Assert.InRange(events.Remembered, 1, 4096);
+            events.Warning(subject, "InvalidSpec", $"{number}");
+        Assert.InRange(events.TrackedCount, 1, 4096);
     }
 
     [Fact]
-    public async Task A_flood_of_one_namespace_pushes_out_no_event_of_another()
+    public async Task A_flood_of_events_in_one_namespace_does_not_displace_events_in_another()
     {
         var server = new ScriptedServer();
         for (var number = 0; number < 200; number++)
             server.Then(HttpStatusCode.Conflict, "{}");
         var events = new EventRecorder(server.Api, "test", new FakeTimeProvider(), NullLogger.Instance);
-        static V1Pod In(string place) =>
+        static V1Pod PodIn(string namespaceName) =>
             new()
             {
                 Metadata = new V1ObjectMeta
                 {
                     Name = "a",
-                    NamespaceProperty = place,
-                    Uid = place,
+                    NamespaceProperty = namespaceName,
+                    Uid = namespaceName,
                 },
             };
-        events.Normal(In("shop"), "First", "before");
+        events.Normal(PodIn("shop"), "First", "before");
         for (var number = 0; number < 5000; number++)
-            events.Warning(In("loud"), "InvalidSpec", $"{number}");
-        events.Normal(In("shop"), "Second", "after");
+            events.Warning(PodIn("loud"), "InvalidSpec", $"{number}");
+        events.Normal(PodIn("shop"), "Second", "after");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var running = events.RunAsync(stop.Token);
         await Eventually.True(() =>
-            server.Seen.Count(request => request.Contains("/namespaces/shop/", StringComparison.Ordinal)) == 2
+            server.Requests.Count(request => request.Contains("/namespaces/shop/", StringComparison.Ordinal)) == 2
         );
         await stop.CancelAsync();
         await running;
     }
 
-    /// <summary>No part of a name ends with a hyphen.</summary>
+    /// <summary>A segment of a Kubernetes name must not end with a hyphen.</summary>
     [Fact]
-    public void An_object_with_the_longest_name_gets_events()
+    public void An_object_with_a_name_of_maximum_length_gets_a_valid_event_name()
     {
-        var begins = new string('a', 219);
-        var name = EventRecorder.NameFor($"{begins}-{new string('b', 33)}");
-        Assert.StartsWith($"{begins}.", name, StringComparison.Ordinal);
+        var prefix = new string('a', 219);
+        var name = EventRecorder.NameFor($"{prefix}-{new string('b', 33)}");
+        Assert.StartsWith($"{prefix}.", name, StringComparison.Ordinal);
         Assert.InRange(name.Length, 1, 253);
     }
 }

@@ -5,7 +5,10 @@ namespace Operator.Tests;
 
 static class Eventually
 {
-    /// <summary>Looks every few milliseconds, for 30 seconds at most: what is awaited runs on other threads.</summary>
+    /// <summary>
+    /// Polls the condition every few milliseconds for up to 30 seconds, while the code under test runs on other
+    /// threads.
+    /// </summary>
     public static async Task True(Func<bool> condition)
     {
         var started = Stopwatch.GetTimestamp();
@@ -13,7 +16,7 @@ static class Eventually
         {
             Assert.True(
                 Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(30),
-                "it did not come true within 30 s"
+                "the condition was not met within 30 s"
             );
             await Task.Delay(5, TestContext.Current.CancellationToken);
         }

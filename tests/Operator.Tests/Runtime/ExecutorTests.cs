@@ -16,7 +16,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A step is about the object that it was decided from.</summary>
+/// <summary>Verifies that a step affects only the object instance that it was planned for.</summary>
 public sealed class ExecutorTests
 {
     const string Claim = "data-orders-1-0";
@@ -28,10 +28,10 @@ public sealed class ExecutorTests
 
     public static TheoryData<Step> Steps =>
         [
-            new Step.OwnClaim(Claim, "claim-1", Owned: true),
+            new Step.SetClaimOwner(Claim, "claim-1", Owned: true),
             new Step.ResizeClaim(Claim, "claim-1", new Quantity("99Gi")),
             new Step.DeleteClaim(new MemberName("orders", 1), Claim, "claim-1"),
-            new Step.Inherit(
+            new Step.PatchMetadata(
                 "PersistentVolumeClaim",
                 Claim,
                 "claim-1",
@@ -42,38 +42,45 @@ public sealed class ExecutorTests
 
     [Theory]
     [MemberData(nameof(Steps), DisableDiscoveryEnumeration = true)]
-    public async Task A_volume_claim_that_was_made_anew_under_the_name_is_left_alone(Step step)
+    public async Task A_PVC_that_was_recreated_with_the_same_name_is_not_modified(Step step)
     {
-        // Has the uid of the view's.
-        Make("storeclusters", "orders");
-        var there = Make("persistentvolumeclaims", Claim);
+        // Create the StoreCluster first, so that the table assigns it the same UID as the StoreCluster in the view.
+        Create("storeclusters", "orders");
+        var existing = Create("persistentvolumeclaims", Claim);
         Assert.Null(await ExecuteAsync(step));
-        Assert.Same(there, Assert.Single(table.List("persistentvolumeclaims")));
+        Assert.Same(existing, Assert.Single(table.List("persistentvolumeclaims")));
     }
 
-    /// <summary>Kubernetes deletes what has an owner that is gone: the data that was to stay.</summary>
+    /// <summary>
+    /// Kubernetes garbage collects an object whose owner no longer exists. Adding the owner reference would therefore
+    /// delete data that should be retained.
+    /// </summary>
     [Fact]
-    public async Task A_volume_claim_gets_no_owner_that_was_deleted_meanwhile()
+    public async Task A_PVC_does_not_get_an_owner_reference_to_a_deleted_StoreCluster()
     {
-        var there = Make("persistentvolumeclaims", Claim);
-        Assert.NotNull(await ExecuteAsync(new Step.OwnClaim(Claim, (string)there["metadata"]!["uid"]!, Owned: true)));
-        Assert.Same(there, Assert.Single(table.List("persistentvolumeclaims")));
+        var existing = Create("persistentvolumeclaims", Claim);
+        Assert.NotNull(
+            await ExecuteAsync(new Step.SetClaimOwner(Claim, (string)existing["metadata"]!["uid"]!, Owned: true))
+        );
+        Assert.Same(existing, Assert.Single(table.List("persistentvolumeclaims")));
     }
 
-    /// <summary>As after kubectl delete --cascade=orphan, by which the members were to go on.</summary>
+    /// <summary>
+    /// This situation occurs after <c>kubectl delete --cascade=orphan</c>, which is meant to keep the members running.
+    /// </summary>
     [Fact]
-    public async Task A_StatefulSet_is_not_taken_back_for_a_StoreCluster_that_was_deleted_meanwhile()
+    public async Task A_StatefulSet_is_not_adopted_by_a_StoreCluster_that_has_since_been_deleted()
     {
-        var there = Make("statefulsets", "orders-1");
+        var existing = Create("statefulsets", "orders-1");
         var orphan = new V1StatefulSet
         {
-            Metadata = new V1ObjectMeta { Name = "orders-1", Uid = (string)there["metadata"]!["uid"]! },
+            Metadata = new V1ObjectMeta { Name = "orders-1", Uid = (string)existing["metadata"]!["uid"]! },
         };
         Assert.NotNull(await ExecuteAsync(new Step.Adopt(orphan)));
-        Assert.Same(there, Assert.Single(table.List("statefulsets")));
+        Assert.Same(existing, Assert.Single(table.List("statefulsets")));
     }
 
-    JsonObject Make(string plural, string name) =>
+    JsonObject Create(string plural, string name) =>
         table.Create(
             plural,
             new JsonObject
@@ -99,7 +106,7 @@ public sealed class ExecutorTests
             new EventRecorder(api, "test", time, NullLogger.Instance),
             fence
         );
-        var view = new World().Formed(1).View();
+        var view = new World().Bootstrapped(1).View();
         return await executor.ExecuteAsync(view, step, TestContext.Current.CancellationToken);
     }
 }

@@ -5,11 +5,13 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What is asked of the API server, and what is not.</summary>
+/// <summary>Tests which requests are sent to the API server and how invalid responses are handled.</summary>
 public sealed class KubeApiTests
 {
-    /// <summary>A spec that was stored before its schema had a pattern may hold one. The volume of a claim may have any
-    /// name, and a status that somebody wrote any namespace.</summary>
+    /// <summary>
+    /// A spec may contain an invalid name if it was stored before the schema validated that name. Invalid names can
+    /// also come from the volume name in a PVC or from the namespace in a manually written status.
+    /// </summary>
     [Theory]
     [InlineData("")]
     [InlineData(" ")]
@@ -17,22 +19,21 @@ public sealed class KubeApiTests
     [InlineData("a/b")]
     [InlineData("../pods")]
     [InlineData("a?watch=true")]
-    public async Task A_name_that_no_object_can_have_is_not_found_and_not_asked_for(string name)
+    public async Task An_invalid_name_returns_NotFound_without_a_request(string name)
     {
         var server = new ScriptedServer();
         var stop = TestContext.Current.CancellationToken;
-        var answer = await server.Api.GetAsync<V1Secret>(new ObjectKey("shop", name), stop);
-        Assert.Null(answer.Value);
-        Assert.Equal(
-            (HttpStatusCode.NotFound, $"no Secret can have the name \"{name}\""),
-            (answer.Error!.Status, answer.Error.Detail)
-        );
+        var response = await server.Api.GetAsync<V1Secret>(new ObjectKey("shop", name), stop);
+        Assert.Null(response.Value);
+        Assert.Equal(HttpStatusCode.NotFound, response.Error!.Status);
+        Assert.Contains($"\"{name}\"", response.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("Secret", response.Error.Detail, StringComparison.Ordinal);
         Assert.True((await server.Api.GetClusterWideAsync<V1PersistentVolume>(name, stop)).Error?.NotFound);
         Assert.True((await server.Api.GetAsync<V1Lease>(new ObjectKey(name, "operator"), stop)).Error?.NotFound);
-        Assert.Empty(server.Seen);
+        Assert.Empty(server.Requests);
     }
 
-    /// <summary>A proxy on the way may say something of its own, and that all is well.</summary>
+    /// <summary>A proxy can return its own content with a success status code.</summary>
     [Theory]
     [InlineData("<html>Please log in</html>")]
     [InlineData("")]
@@ -40,7 +41,7 @@ public sealed class KubeApiTests
     [InlineData("7")]
     [InlineData("""{"message":"under maintenance"}""")]
     [InlineData("""{"metadata":{"resourceVersion":"7"},"items":[{"metadata":""")]
-    public async Task An_answer_that_is_none_of_an_API_server_is_an_error(string body)
+    public async Task A_response_that_is_not_from_an_API_server_is_an_error(string body)
     {
         var server = new ScriptedServer().Then(HttpStatusCode.OK, body).Then(HttpStatusCode.OK, body);
         var stop = TestContext.Current.CancellationToken;

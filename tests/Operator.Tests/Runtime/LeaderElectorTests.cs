@@ -15,20 +15,20 @@ public sealed class LeaderElectorTests
     readonly LeaseServer server = new();
 
     [Fact]
-    public async Task A_free_lease_is_taken_renewed_and_given_back()
+    public async Task A_free_Lease_is_acquired_renewed_and_released()
     {
         using var stop = new CancellationTokenSource();
         var (running, fence) = await LeadAsync("one", stop.Token);
         for (var second = 0; second < 60; second++)
             await TickAsync();
-        Assert.True(fence.Held);
+        Assert.True(fence.IsHeld);
         await stop.CancelAsync();
         Assert.False(await running);
         Assert.Equal("", server.Lease!.Spec.HolderIdentity);
     }
 
     [Fact]
-    public async Task A_Lease_that_somebody_made_without_a_spec_is_taken()
+    public async Task An_existing_Lease_without_a_spec_is_acquired()
     {
         server.Lease = new V1Lease
         {
@@ -41,43 +41,43 @@ public sealed class LeaderElectorTests
         };
         using var stop = new CancellationTokenSource();
         var (running, fence) = await LeadAsync("one", stop.Token);
-        Assert.True(fence.Held);
+        Assert.True(fence.IsHeld);
         await stop.CancelAsync();
         Assert.False(await running);
     }
 
     [Fact]
-    public async Task A_holder_that_cannot_renew_stops_before_another_may_start()
+    public async Task A_leader_that_cannot_renew_its_Lease_stops_before_another_can_take_over()
     {
         var (running, fence) = await LeadAsync("one", TestContext.Current.CancellationToken);
         server.Down = true;
         var held = 0;
-        while (fence.Held)
+        while (fence.IsHeld)
         {
             await TickAsync();
             held++;
-            Assert.True(held < 15, "the lease ran out and the holder still believed in it");
+            Assert.True(held < 15, "the leader still held the fence after the Lease had expired");
         }
 
-        Assert.True(held > 5, "one lost renewal must not cost the leadership");
+        Assert.True(held > 5, "a single failed renewal must not cause a loss of leadership");
         Assert.Throws<OperationCanceledException>(fence.Require);
-        // The right ends on the dot; the timer that tells the workers comes a millisecond later.
+        // Leadership ends exactly at the deadline, but the timer that cancels the workers fires a millisecond later.
         await TickAsync();
         Assert.True(await running);
     }
 
     [Fact]
-    public async Task A_frozen_holder_wakes_up_without_its_right()
+    public async Task A_paused_leader_has_lost_leadership_when_it_resumes()
     {
         var (running, fence) = await LeadAsync("one", TestContext.Current.CancellationToken);
         server.Down = true;
         time.Advance(TimeSpan.FromMinutes(10));
-        Assert.False(fence.Held);
+        Assert.False(fence.IsHeld);
         Assert.True(await running);
     }
 
     [Fact]
-    public async Task Another_waits_until_the_lease_has_not_moved_for_its_whole_duration()
+    public async Task A_standby_waits_until_the_Lease_has_been_unchanged_for_its_full_duration()
     {
         var (first, _) = await LeadAsync("one", TestContext.Current.CancellationToken);
         var second = LeadAsync("two", TestContext.Current.CancellationToken);
@@ -117,14 +117,14 @@ public sealed class LeaderElectorTests
         return (running, await leading.Task);
     }
 
-    /// <summary>One second, and a moment for the tasks that it woke.</summary>
+    /// <summary>Advances the clock by one second and gives any tasks that become runnable time to run.</summary>
     async Task TickAsync()
     {
         time.Advance(TimeSpan.FromSeconds(1));
         await Task.Delay(10, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>One Lease object with compare-and-swap.</summary>
+    /// <summary>A fake API server that stores a single Lease with optimistic concurrency.</summary>
     sealed class LeaseServer
     {
         readonly Lock gate = new();
@@ -137,25 +137,26 @@ public sealed class LeaderElectorTests
         public KubeApi ApiFor(string identity) =>
             new(new HttpClient(new Handler(this, identity)), new Uri("http://server/"), credentials: null);
 
-        HttpResponseMessage Answer(HttpMethod method, string? body)
+        HttpResponseMessage Respond(HttpMethod method, string? body)
         {
             lock (gate)
             {
                 if (method == HttpMethod.Get)
-                    return Lease is null ? Failed(HttpStatusCode.NotFound) : Whole();
+                    return Lease is null ? Failed(HttpStatusCode.NotFound) : CurrentLease();
                 var wanted = KubernetesJson.Deserialize<V1Lease>(body!);
                 if (method == HttpMethod.Put && wanted.Metadata.ResourceVersion != Lease?.Metadata.ResourceVersion)
                     return Failed(HttpStatusCode.Conflict);
                 Lease = wanted;
                 Lease.Metadata.ResourceVersion = $"{++version}";
-                return Whole();
+                return CurrentLease();
             }
         }
 
-        HttpResponseMessage Whole() => ScriptedServer.Answer(HttpStatusCode.OK, KubernetesJson.Serialize(Lease!));
+        HttpResponseMessage CurrentLease() =>
+            ScriptedServer.Respond(HttpStatusCode.OK, KubernetesJson.Serialize(Lease!));
 
         static HttpResponseMessage Failed(HttpStatusCode status) =>
-            ScriptedServer.Answer(status, """{"kind":"Status","reason":"No"}""");
+            ScriptedServer.Respond(status, """{"kind":"Status","reason":"No"}""");
 
         sealed class Handler(LeaseServer server, string identity) : HttpMessageHandler
         {
@@ -166,7 +167,7 @@ public sealed class LeaderElectorTests
             {
                 if (server.Down || server.DownFor == identity)
                     throw new HttpRequestException("connection refused");
-                return server.Answer(
+                return server.Respond(
                     request.Method,
                     request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken)
                 );

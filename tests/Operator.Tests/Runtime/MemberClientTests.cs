@@ -9,7 +9,7 @@ namespace Operator.Tests;
 public sealed class MemberClientTests
 {
     [Fact]
-    public void Certificate_and_key_are_kept_until_the_cluster_is_forgotten()
+    public void TLS_credentials_are_cached_until_the_cluster_is_forgotten()
     {
         using var members = new MemberClient(new FakeTimeProvider(), MemberConnection.Open);
         var view = new TlsWorld(1).View();

@@ -5,16 +5,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>O18: metrics name all namespaces' StoreClusters, and go to those who may get them.</summary>
+/// <summary>The metrics reveal the StoreClusters of all namespaces, so only authorized clients may read them.</summary>
 public sealed class MetricsAuthorizerTests
 {
-    const string Known = """{"metadata":{},"status":{"authenticated":true,"user":{"username":"prometheus"}}}""";
+    const string AuthenticatedReview =
+        """{"metadata":{},"status":{"authenticated":true,"user":{"username":"prometheus"}}}""";
 
     [Theory]
-    [InlineData(Known, """{"metadata":{},"status":{"allowed":true}}""", HttpStatusCode.OK)]
-    [InlineData(Known, """{"metadata":{},"status":{"allowed":false}}""", HttpStatusCode.Forbidden)]
+    [InlineData(AuthenticatedReview, """{"metadata":{},"status":{"allowed":true}}""", HttpStatusCode.OK)]
+    [InlineData(AuthenticatedReview, """{"metadata":{},"status":{"allowed":false}}""", HttpStatusCode.Forbidden)]
     [InlineData("""{"metadata":{},"status":{"authenticated":false}}""", null, HttpStatusCode.Unauthorized)]
-    public async Task A_token_is_judged_by_the_API_server_and_remembered(
+    public async Task A_token_is_reviewed_by_the_API_server_and_the_result_is_cached(
         string review,
         string? access,
         HttpStatusCode code
@@ -23,27 +24,27 @@ public sealed class MetricsAuthorizerTests
         var server = new ScriptedServer().Then(HttpStatusCode.Created, review);
         if (access is not null)
             server.Then(HttpStatusCode.Created, access);
-        var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
-        Assert.Equal(code, await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
+        var authorizer = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
+        Assert.Equal(code, await authorizer.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
         if (access is null)
             return;
-        Assert.Equal(code, await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
-        Assert.Equal(2, server.Seen.Count);
+        Assert.Equal(code, await authorizer.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken));
+        Assert.Equal(2, server.Requests.Count);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task While_the_API_server_cannot_be_asked_the_metrics_are_unavailable(bool isKnown)
+    public async Task Metrics_are_unavailable_while_the_API_server_is_unreachable(bool isKnown)
     {
         var server = new ScriptedServer();
         if (isKnown)
-            server.Then(HttpStatusCode.Created, Known);
+            server.Then(HttpStatusCode.Created, AuthenticatedReview);
         server.Then(_ => throw new HttpRequestException("connection refused"));
-        var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
+        var authorizer = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
         Assert.Equal(
             HttpStatusCode.ServiceUnavailable,
-            await gate.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken)
+            await authorizer.AuthorizeAsync("Bearer abc", TestContext.Current.CancellationToken)
         );
     }
 
@@ -51,14 +52,14 @@ public sealed class MetricsAuthorizerTests
     [InlineData(null)]
     [InlineData("Basic YTpi")]
     [InlineData("Bearer ")]
-    public async Task Who_shows_no_token_is_not_asked_about(string? authorization)
+    public async Task A_request_without_a_bearer_token_is_rejected_without_a_token_review(string? authorization)
     {
         var server = new ScriptedServer();
-        var gate = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
+        var authorizer = new MetricsAuthorizer(server.Api, new FakeTimeProvider());
         Assert.Equal(
             HttpStatusCode.Unauthorized,
-            await gate.AuthorizeAsync(authorization, TestContext.Current.CancellationToken)
+            await authorizer.AuthorizeAsync(authorization, TestContext.Current.CancellationToken)
         );
-        Assert.Empty(server.Seen);
+        Assert.Empty(server.Requests);
     }
 }

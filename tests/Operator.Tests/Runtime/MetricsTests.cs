@@ -13,16 +13,18 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The operator's metrics: every name that dashboards and alerts for operators expect, and what the passes
-/// tell them.</summary>
+/// <summary>
+/// Tests the names of the operator's metrics and the values that reconciles record. Standard dashboards and alerts
+/// depend on these names.
+/// </summary>
 public sealed class MetricsTests : IDisposable
 {
     readonly MeterListener listener = new();
     readonly ConcurrentDictionary<string, byte> names = new();
     readonly ConcurrentDictionary<string, double> sums = new();
 
-    // Simulations of other tests run meanwhile, on clusters of the same names: what is told of clusters is of these
-    // here alone.
+    // Other tests run simulations with the same cluster names concurrently, so the per-cluster metrics use a private
+    // meter.
     readonly Meter meter = new("OneOperator");
     readonly ObjectCache<StoreCluster> clusters = new(_ => null);
     readonly ObjectCache<StoreBackupSchedule> schedules = new(_ => null);
@@ -68,24 +70,24 @@ public sealed class MetricsTests : IDisposable
         "last_recoverable_timestamp_seconds rpo_seconds last_full_timestamp_seconds last_full_size_bytes"
             + " last_full_stored_bytes schedule_scheduled schedule_last_success_timestamp_seconds"
     )]
-    [InlineData("storeoperator_drill_", "success last_success_timestamp_seconds duration_seconds")]
+    [InlineData("storeoperator_backup_verification_", "success last_success_timestamp_seconds duration_seconds")]
     [InlineData(
         "storeoperator_",
         "build_info operation_total operation_duration_seconds certificate_expiry_timestamp_seconds"
             + " rollout_progress_ratio invariant_violations_total"
     )]
-    public void Each_has_the_name_that_others_expect(string prefix, string names)
+    public void Metrics_have_the_expected_names(string prefix, string names)
     {
         new ClusterMetrics(clusters, schedules).Export(meter);
         Assert.Empty(names.Split(' ').Select(name => prefix + name).Where(name => !this.names.ContainsKey(name)));
     }
 
     [Fact]
-    public void An_operation_is_counted_when_it_begins_and_when_it_ends_with_its_length()
+    public void An_operation_is_counted_at_its_start_and_end_and_its_duration_is_recorded()
     {
         using var simulation = new Simulation();
-        Scenario.Of("bootstrap").Play(simulation);
-        foreach (var operation in new[] { "FormCluster", "AddMember" })
+        Scenario.Of("bootstrap").Run(simulation);
+        foreach (var operation in new[] { "BootstrapCluster", "AddMember" })
         {
             Assert.True(Sum($"storeoperator_operation_total operation={operation} result=started") >= 1);
             Assert.True(Sum($"storeoperator_operation_total operation={operation} result=success") >= 1);
@@ -98,7 +100,7 @@ public sealed class MetricsTests : IDisposable
     }
 
     [Fact]
-    public void Of_backups_it_tells_age_size_and_drills_as_the_last_pass_and_status_have_them()
+    public void Backup_metrics_report_age_size_and_verification_from_the_last_reconcile_and_the_status()
     {
         var full = new FullBackupStatus
         {
@@ -108,15 +110,15 @@ public sealed class MetricsTests : IDisposable
             Bytes = 1000,
             StoredBytes = 300,
         };
-        var drill = new DrillStatus
+        var verification = new VerificationStatus
         {
             Time = World.Now.AddHours(-1),
             Passed = false,
             Revision = 80,
-            Seconds = 21,
+            DurationSeconds = 21,
         };
         var world = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec => Scenario.BackedUp(spec, "backups"))
             .Agent(1, new AgentReport { RecoverableTo = new DateTimeOffset(World.Now).AddSeconds(-3) })
             .Status(status =>
@@ -126,8 +128,8 @@ public sealed class MetricsTests : IDisposable
                     {
                         RecoverableUntil = World.Now.AddHours(-4),
                         LastFull = full,
-                        LastDrill = drill,
-                        LastPassedDrill = World.Now.AddDays(-7),
+                        LastVerification = verification,
+                        LastSuccessfulVerificationTime = World.Now.AddDays(-7),
                     },
                 }
             );
@@ -135,7 +137,7 @@ public sealed class MetricsTests : IDisposable
         var metrics = new ClusterMetrics(clusters, schedules);
         metrics.Record(ObjectKey.Of(world.Cluster()), rolloutRatio: null, world.View().RecoverableUntil);
         using var other = new Simulation();
-        Scenario.Of("bootstrap").Play(other);
+        Scenario.Of("bootstrap").Run(other);
         metrics.Export(meter);
         listener.RecordObservableInstruments();
         var now = new DateTimeOffset(World.Now).ToUnixTimeSeconds();
@@ -147,16 +149,16 @@ public sealed class MetricsTests : IDisposable
                 ("backup_last_full_timestamp_seconds", now - 7200),
                 ("backup_last_full_size_bytes", 1000),
                 ("backup_last_full_stored_bytes", 300),
-                ("drill_success", 0),
-                ("drill_last_success_timestamp_seconds", now - 7 * 86400),
-                ("drill_duration_seconds", 21),
+                ("backup_verification_success", 0),
+                ("backup_verification_last_success_timestamp_seconds", now - 7 * 86400),
+                ("backup_verification_duration_seconds", 21),
             }
         )
             Assert.Equal(value, Sum($"storeoperator_{name} namespace=shop cluster=orders"), tolerance: 0);
     }
 
     [Fact]
-    public void Of_schedules_it_tells_whether_there_will_be_more_and_nothing_of_those_that_are_suspended()
+    public void Schedule_metrics_report_whether_a_schedule_is_active_and_omit_suspended_schedules()
     {
         foreach (
             var (name, cron, suspended) in new[]
@@ -186,7 +188,7 @@ public sealed class MetricsTests : IDisposable
                 schedule with
                 {
                     Status = ScheduleRun
-                        .Decide(schedule, ScheduleStory.BackedUp, TimeZoneInfo.Utc, [], World.Now)
+                        .Decide(schedule, ScheduleHarness.BackedUp, TimeZoneInfo.Utc, [], World.Now)
                         .Status with
                     {
                         LastSuccessfulTime = World.Now,
@@ -215,9 +217,9 @@ public sealed class MetricsTests : IDisposable
         );
     }
 
-    /// <summary>Without an id no alert would tell that its restore is stuck.</summary>
+    /// <summary>Without the cluster ID label, no alert would fire if the restore got stuck.</summary>
     [Fact]
-    public void A_cluster_that_is_taken_back_to_a_backup_keeps_its_id()
+    public void A_cluster_keeps_its_ID_label_during_a_restore()
     {
         var restoration = new RestorationStatus
         {
@@ -227,7 +229,7 @@ public sealed class MetricsTests : IDisposable
         };
         clusters.Upsert(
             new World()
-                .Formed(1)
+                .Bootstrapped(1)
                 .Status(status => status with { ClusterId = null, Restoration = restoration })
                 .Cluster()
         );
@@ -239,20 +241,22 @@ public sealed class MetricsTests : IDisposable
         );
     }
 
-    /// <summary>What is beyond OpenTelemetry's limit goes into one series, and no alert tells of it. Series of deleted
-    /// StoreClusters must not count.</summary>
+    /// <summary>
+    /// When a metric exceeds its cardinality limit, OpenTelemetry merges the additional series into one overflow
+    /// series, which no alert matches. The series of deleted StoreClusters must therefore not count toward that limit.
+    /// </summary>
     [Fact]
-    public void Each_new_StoreCluster_has_its_series_however_many_were_deleted()
+    public void Every_StoreCluster_has_its_own_series_regardless_of_how_many_were_deleted()
     {
         string[] types = ["Ready", "Available", "Stalled", "Degraded", "Reconciling"];
         var time = new FakeTimeProvider();
-        using var page = new ClusterMetricsExporter(meter, time);
+        using var exporter = new ClusterMetricsExporter(meter, time);
         new ClusterMetrics(clusters, schedules).Export(meter);
-        const int most = 500;
+        const int clusterCount = 500;
         for (var round = 0; round < 12; round++)
         {
-            var made = Enumerable
-                .Range(0, most)
+            var created = Enumerable
+                .Range(0, clusterCount)
                 .Select(number => new StoreCluster
                 {
                     Metadata = new V1ObjectMeta { Name = $"orders{round}-{number}", NamespaceProperty = "shop" },
@@ -263,14 +267,15 @@ public sealed class MetricsTests : IDisposable
                     },
                 })
                 .ToList();
-            made.ForEach(cluster => clusters.Upsert(cluster));
+            created.ForEach(cluster => clusters.Upsert(cluster));
             time.Advance(TimeSpan.FromSeconds(30));
-            var parts = page.Write();
-            // None is a large object to the runtime, which would keep its memory for long.
+            var parts = exporter.Write();
+            // Each chunk of the output must be small enough to stay off the large object heap, where the runtime would
+            // retain its memory for a long time.
             Assert.All(parts, part => Assert.InRange(part.Length, 0, 80_000));
             var lines = parts.SelectMany(part => Encoding.UTF8.GetString(part).Split('\n')).ToList();
             Assert.Equal(
-                most * types.Length * 3,
+                clusterCount * types.Length * 3,
                 lines.Count(line => line.StartsWith("storeoperator_cluster_condition{", StringComparison.Ordinal))
             );
             Assert.Contains(
@@ -278,7 +283,7 @@ public sealed class MetricsTests : IDisposable
                     + "version=\"\\\"3\\\"\\n\"} 1",
                 lines
             );
-            made.ForEach(clusters.Remove);
+            created.ForEach(clusters.Remove);
         }
     }
 
@@ -289,7 +294,7 @@ public sealed class MetricsTests : IDisposable
         var series = instrument.Name;
         foreach (var (name, tag) in tags)
             series += $" {name}={tag}";
-        // An observable tells what is, and is asked once.
+        // An observable instrument reports its current value, so measurements are not summed.
         sums.AddOrUpdate(series, value, (_, before) => instrument.IsObservable ? value : before + value);
     }
 }

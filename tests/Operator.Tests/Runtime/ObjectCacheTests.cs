@@ -12,7 +12,7 @@ public sealed class ObjectCacheTests
     );
 
     [Fact]
-    public void An_object_never_goes_back()
+    public void An_object_is_never_replaced_by_an_older_version()
     {
         Assert.True(store.Upsert(Pod("a", 12)));
         Assert.False(store.Upsert(Pod("a", 11)));
@@ -20,7 +20,7 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void A_late_deletion_of_an_earlier_object_of_the_name_is_no_deletion()
+    public void A_late_deletion_of_an_older_object_with_the_same_name_is_ignored()
     {
         store.Upsert(Pod("a", 20));
         store.Remove(Pod("a", 15));
@@ -29,15 +29,16 @@ public sealed class ObjectCacheTests
         Assert.Null(Get("a"));
     }
 
-    /// <summary>The watch was faster than the answer to a write of ours.</summary>
+    /// <summary>The watch event can arrive before the response to the operator's own write.</summary>
     [Fact]
-    public void What_has_been_deleted_comes_back_with_no_answer_of_before()
+    public void A_stale_response_does_not_restore_a_deleted_object()
     {
         store.Upsert(Pod("a", 12));
         store.Remove(Pod("a", 14));
         Assert.False(store.Upsert(Pod("a", 13)));
         Assert.Null(Get("a"));
-        // One that it never saw, and one that a list no longer had.
+        // A stale response is also ignored if the deleted object was never cached, or if a relist has removed the
+        // object.
         store.Remove(Pod("b", 14));
         Assert.False(store.Upsert(Pod("b", 13)));
         store.Upsert(Pod("c", 15));
@@ -47,20 +48,20 @@ public sealed class ObjectCacheTests
         Assert.True(store.Upsert(Pod("a", 22)));
     }
 
-    /// <summary>The answer to the operator's own write was faster than the watch.</summary>
+    /// <summary>The response to the operator's own write can arrive before the watch event.</summary>
     [Fact]
-    public void What_there_is_no_room_for_is_not_kept()
+    public void An_object_that_exceeds_the_quota_is_removed_from_the_cache()
     {
         store.Upsert(Pod("a", 12));
-        var flaw = new Unreadable("Pod", new ObjectKey("shop", "a"), "12", Cluster: null, "no room");
-        store.Reject(flaw);
+        var error = new Unreadable("Pod", new ObjectKey("shop", "a"), "12", Cluster: null, "over quota");
+        store.Reject(error);
         Assert.NotNull(Get("a"));
-        store.Reject(flaw with { OverQuota = true });
+        store.Reject(error with { OverQuota = true });
         Assert.Null(Get("a"));
     }
 
     [Fact]
-    public void A_list_takes_away_what_it_does_not_hold_unless_that_is_newer()
+    public void A_list_removes_the_objects_that_it_does_not_contain_unless_they_are_newer()
     {
         store.Upsert(Pod("old", 5));
         store.Upsert(Pod("own-write", 30));
@@ -71,7 +72,7 @@ public sealed class ObjectCacheTests
     }
 
     [Fact]
-    public void Owners_see_theirs_in_order_of_name()
+    public void Objects_are_listed_by_owner_in_name_order()
     {
         store.Upsert(Pod("b", 1, "orders"));
         store.Upsert(Pod("a", 2, "orders"));

@@ -6,7 +6,7 @@ namespace Operator.Tests;
 public sealed class OptionsTests
 {
     [Fact]
-    public void Flags_are_read()
+    public void Flags_are_parsed()
     {
         var (options, error) = Parse(
             "--default-image=a/b:1",
@@ -37,12 +37,12 @@ public sealed class OptionsTests
     }
 
     [Theory]
-    [InlineData("--default-image is missing")]
+    [InlineData("--default-image is required")]
     [InlineData("--worker=2", "--default-image=a", "--worker=2")]
-    [InlineData("--workers cannot be \"none\"", "--default-image=a", "--workers=none")]
+    [InlineData("\"none\" for --workers", "--default-image=a", "--workers=none")]
     [InlineData("between 1 and 64", "--default-image=a", "--workers=65")]
     [InlineData("maybe", "--default-image=a", "--leader-elect=maybe")]
-    public void A_wrong_flag_is_one_clear_line(string expected, params string[] args)
+    public void An_invalid_flag_produces_a_single_line_error(string expected, params string[] args)
     {
         var (options, error) = Parse(args);
         Assert.Null(options);

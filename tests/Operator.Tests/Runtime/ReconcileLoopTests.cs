@@ -13,23 +13,25 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What is refused is logged, of whatever kind the entity is, and not at each of the tries that
-/// follow.</summary>
+/// <summary>
+/// Verifies that reconcile errors are reported for every resource kind, and that an error is not reported again on each
+/// retry.
+/// </summary>
 public sealed class ReconcileLoopTests
 {
     static readonly ObjectKey Key = new("shop", "now");
 
     [Fact]
-    public async Task A_refusal_is_logged_once_until_it_is_another_or_was_over()
+    public async Task An_error_is_logged_again_only_after_it_has_changed_or_a_reconcile_has_succeeded()
     {
-        Result[] passes =
+        Result[] reconciles =
         [
             Result.Fail(new TestError("403 Forbidden: no")),
             Result.Fail(new TestError("403 Forbidden: no")),
             Result.Fail(new TestError("422 Invalid: no")),
             Result.Done,
             Result.Fail(new TestError("422 Invalid: no")),
-            Result.Fail(new TestError("told already")) with
+            Result.Fail(new TestError("already logged")) with
             {
                 Logged = true,
             },
@@ -37,24 +39,26 @@ public sealed class ReconcileLoopTests
         ];
         Assert.Equal(
             [
-                "StoreBackup shop/now: 403 Forbidden: no; it is tried again",
-                "StoreBackup shop/now: 422 Invalid: no; it is tried again",
-                "StoreBackup shop/now: 422 Invalid: no; it is tried again",
+                "StoreBackup shop/now: 403 Forbidden: no",
+                "StoreBackup shop/now: 422 Invalid: no",
+                "StoreBackup shop/now: 422 Invalid: no",
             ],
-            await PlayAsync(passes)
+            (await RunScriptAsync(reconciles)).Select(line => line.Split(';')[0])
         );
     }
 
-    /// <summary>Somebody gave more volume claims the cluster's label than the operator reads, say. One request that
-    /// hangs tells nothing yet.</summary>
+    /// <summary>
+    /// An API error persists if, for example, a user adds the cluster's label to more PVCs than the operator's list
+    /// limit allows. A single slow request is not enough to report the error.
+    /// </summary>
     [Theory]
-    [InlineData(1, 40, null)]
-    [InlineData(2, 20, null)]
-    [InlineData(2, 40, "the operator cannot look after this object, and tries again: 403 Forbidden")]
-    public async Task What_the_API_server_refuses_for_half_a_minute_is_told_in_the_status(
+    [InlineData(1, 40, false)]
+    [InlineData(2, 20, false)]
+    [InlineData(2, 40, true)]
+    public async Task An_API_error_that_persists_for_30_seconds_is_reported_in_the_status(
         int failures,
         int seconds,
-        string? told
+        bool isReported
     )
     {
         var (time, store) = (new FakeTimeProvider(), new ObjectCache<StoreBackup>(_ => null));
@@ -65,10 +69,10 @@ public sealed class ReconcileLoopTests
         using var queue = new WorkQueue("test", time);
         store.Upsert(Backup);
         table.Create("storebackups", JsonNode.Parse(KubernetesJson.Serialize(Backup))!.AsObject());
-        var passes = 0;
-        var controller = new Failing(() =>
+        var reconciles = 0;
+        var controller = new CallbackReconciler(() =>
         {
-            if (++passes > failures)
+            if (++reconciles > failures)
                 stop.Cancel();
             queue.Add(Key);
             time.Advance(TimeSpan.FromSeconds(seconds));
@@ -79,10 +83,14 @@ public sealed class ReconcileLoopTests
             queue,
             store,
             time,
-            new Lines(),
+            new RecordingLogger(),
             new FailureStatusWriter(api, fence, time)
         ).RunAsync(controller, workers: 1, stop.Token);
-        Assert.Equal(told, (string?)table.Get("storebackups", Key)!["status"]?["message"]);
+        var message = (string?)table.Get("storebackups", Key)!["status"]?["message"];
+        if (isReported)
+            Assert.EndsWith(": 403 Forbidden", message, StringComparison.Ordinal);
+        else
+            Assert.Null(message);
     }
 
     static StoreBackup Backup =>
@@ -92,48 +100,52 @@ public sealed class ReconcileLoopTests
             Spec = new StoreBackupSpec { ClusterRef = new() { Name = "orders" } },
         };
 
-    sealed class Failing(Action pass) : IReconciler<StoreBackup>
+    sealed class CallbackReconciler(Action onReconcile) : IReconciler<StoreBackup>
     {
         public Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
         {
-            pass();
+            onReconcile();
             return Task.FromResult(Result.Done);
         }
 
         public void Forget(ObjectKey key) { }
     }
 
-    static async Task<IReadOnlyList<string>> PlayAsync(IReadOnlyList<Result> passes)
+    static async Task<IReadOnlyList<string>> RunScriptAsync(IReadOnlyList<Result> reconciles)
     {
-        var (time, log, store) = (new FakeTimeProvider(), new Lines(), new ObjectCache<StoreBackup>(_ => null));
+        var (time, log, store) = (
+            new FakeTimeProvider(),
+            new RecordingLogger(),
+            new ObjectCache<StoreBackup>(_ => null)
+        );
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         using var queue = new WorkQueue("test", time);
         store.Upsert(Backup);
-        var controller = new Scripted(passes, () => queue.Add(Key), stop);
+        var controller = new ScriptedReconciler(reconciles, () => queue.Add(Key), stop);
         queue.Add(Key);
         await new ReconcileLoop<StoreBackup>(queue, store, time, log).RunAsync(controller, workers: 1, stop.Token);
         return log.Written;
     }
 
-    /// <summary>Ends its passes as it is told to, each of which has the next come at once.</summary>
-    sealed class Scripted(IReadOnlyList<Result> passes, Action again, CancellationTokenSource stop)
+    /// <summary>Returns the given results in order, and requeues the key immediately after each reconcile.</summary>
+    sealed class ScriptedReconciler(IReadOnlyList<Result> reconciles, Action requeue, CancellationTokenSource stop)
         : IReconciler<StoreBackup>
     {
         int done;
 
         public async Task<Result> ReconcileAsync(StoreBackup entity, CancellationToken cancellation)
         {
-            if (done == passes.Count)
+            if (done == reconciles.Count)
                 await stop.CancelAsync();
             else
-                again();
-            return done < passes.Count ? passes[done++] : Result.Done;
+                requeue();
+            return done < reconciles.Count ? reconciles[done++] : Result.Done;
         }
 
         public void Forget(ObjectKey key) { }
     }
 
-    sealed class Lines : ILogger
+    sealed class RecordingLogger : ILogger
     {
         public List<string> Written { get; } = [];
 

@@ -17,7 +17,7 @@ public sealed class ReflectorTests
     Reflector<V1Pod>? reflector;
 
     [Fact]
-    public async Task Lists_then_follows()
+    public async Task The_reflector_lists_and_then_watches()
     {
         var server = new ScriptedServer()
             .Then(HttpStatusCode.OK, List(10, Pod("a", 5)))
@@ -26,24 +26,24 @@ public sealed class ReflectorTests
             store.Get(new ObjectKey("shop", "b")) is not null && store.Get(new ObjectKey("shop", "a")) is null
         );
         Assert.Equal(3, changes);
-        Assert.Contains("resourceVersion=10", server.Seen[1], StringComparison.Ordinal);
-        Assert.Contains("allowWatchBookmarks=true", server.Seen[1], StringComparison.Ordinal);
+        Assert.Contains("resourceVersion=10", server.Requests[1], StringComparison.Ordinal);
+        Assert.Contains("allowWatchBookmarks=true", server.Requests[1], StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_watch_that_ends_goes_on_from_its_last_bookmark()
+    public async Task A_closed_watch_resumes_from_its_last_bookmark()
     {
         var server = new ScriptedServer()
             .Then(HttpStatusCode.OK, List(10))
             .Then(HttpStatusCode.OK, Line("BOOKMARK", """{"metadata":{"resourceVersion":"77"}}"""));
-        await RunUntil(server, () => server.Seen.Count == 3);
-        Assert.Contains("resourceVersion=77", server.Seen[2], StringComparison.Ordinal);
+        await RunUntil(server, () => server.Requests.Count == 3);
+        Assert.Contains("resourceVersion=77", server.Requests[2], StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_version_that_the_server_has_forgotten_means_listing_again(bool inStream)
+    public async Task An_expired_resource_version_causes_a_relist(bool inStream)
     {
         const string Gone =
             """{"kind":"Status","status":"Failure","reason":"Expired","message":"too old","code":410}""";
@@ -56,27 +56,27 @@ public sealed class ReflectorTests
     }
 
     [Fact]
-    public async Task A_namespace_that_is_watched_by_name_is_deleted_and_comes_back_and_the_operator_goes_on()
+    public async Task The_reflector_recovers_when_a_watched_namespace_is_deleted_and_recreated()
     {
         const string Forbidden =
-            """{"kind":"Status","status":"Failure","reason":"Forbidden","message":"no rights","code":403}""";
+            """{"kind":"Status","status":"Failure","reason":"Forbidden","message":"access denied","code":403}""";
         var server = new ScriptedServer()
             .Then(HttpStatusCode.Forbidden, Forbidden)
             .Then(HttpStatusCode.Forbidden, Forbidden)
             .Then(HttpStatusCode.OK, List(90, Pod("b", 80)));
-        var refused = false;
+        var rejected = false;
         await RunUntil(server, () =>
         {
-            refused |= reflector is { Refusal: not null, Synced.IsCompletedSuccessfully: true };
+            rejected |= reflector is { AccessError: not null, Synced.IsCompletedSuccessfully: true };
             time.Advance(TimeSpan.FromSeconds(30));
             return store.Get(new ObjectKey("shop", "b")) is not null;
         });
-        Assert.True(refused);
-        Assert.Null(reflector!.Refusal);
+        Assert.True(rejected);
+        Assert.Null(reflector!.AccessError);
     }
 
     [Fact]
-    public async Task A_silent_watch_is_given_up()
+    public async Task An_idle_watch_is_reopened()
     {
         var pipe = new Pipe();
         var server = new ScriptedServer()
@@ -88,15 +88,17 @@ public sealed class ReflectorTests
         await RunUntil(server, () =>
         {
             time.Advance(TimeSpan.FromSeconds(30));
-            return server.Seen.Count == 3;
+            return server.Requests.Count == 3;
         });
-        Assert.Contains("watch=true", server.Seen[2], StringComparison.Ordinal);
+        Assert.Contains("watch=true", server.Requests[2], StringComparison.Ordinal);
     }
 
-    /// <summary>Three silent watches in a row, each opened at once: the server lives, and restarting the operator would
-    /// not make it say more.</summary>
+    /// <summary>
+    /// Three consecutive watches open immediately but deliver no events. The server is healthy, so restarting the
+    /// operator would not help.
+    /// </summary>
     [Fact]
-    public async Task A_kind_that_nobody_writes_is_no_sickness()
+    public async Task A_resource_kind_without_changes_is_not_reported_as_unhealthy()
     {
         var server = new ScriptedServer().Then(HttpStatusCode.OK, List(10));
         for (var watch = 0; watch < 3; watch++)
@@ -107,9 +109,9 @@ public sealed class ReflectorTests
         await RunUntil(server, () =>
         {
             time.Advance(TimeSpan.FromSeconds(10));
-            return server.Seen.Count == 5;
+            return server.Requests.Count == 5;
         });
-        Assert.True(reflector!.Silence < 3 * Reflector<V1Pod>.IdleTimeout, $"{reflector.Silence}");
+        Assert.True(reflector!.IdleTime < 3 * Reflector<V1Pod>.IdleTimeout, $"{reflector.IdleTime}");
     }
 
     [Fact]
@@ -128,9 +130,11 @@ public sealed class ReflectorTests
         await RunUntil(server, () => store.Count == 2);
     }
 
-    /// <summary>Each object is small enough; all together they would end the operator for everybody.</summary>
+    /// <summary>
+    /// Each object is within the size limit, but together the objects would exhaust the operator's memory.
+    /// </summary>
     [Fact]
-    public async Task Of_a_namespace_without_end_a_part_is_kept_and_more_when_there_is_room()
+    public async Task A_namespace_over_its_quota_is_cached_partially_and_relisted_when_space_is_freed()
     {
         static string Large(string name, int version, string @namespace = "shop") =>
             $$$"""{"metadata":{"name":"{{{name}}}","namespace":"{{{@namespace}}}","resourceVersion":"{{{version}}}","""
@@ -141,12 +145,8 @@ public sealed class ReflectorTests
             .Then(_ =>
             {
                 kept = string.Concat(store.All.Select(pod => pod.Metadata.Name).Order(StringComparer.Ordinal));
-                Assert.Contains(
-                    "delete some",
-                    store.UnreadableAt(new ObjectKey("shop", "c"))!.Why,
-                    StringComparison.Ordinal
-                );
-                return ScriptedServer.Answer(
+                Assert.True(store.UnreadableAt(new ObjectKey("shop", "c"))!.OverQuota);
+                return ScriptedServer.Respond(
                     HttpStatusCode.OK,
                     Line("ADDED", Large("e", 11)) + Line("DELETED", Large("a", 12)) + Line("DELETED", Large("e", 13))
                 );
@@ -158,11 +158,11 @@ public sealed class ReflectorTests
     }
 
     [Fact]
-    public async Task A_server_that_refuses_is_asked_again()
+    public async Task A_failed_list_is_retried()
     {
         var server = new ScriptedServer()
             .Then(HttpStatusCode.InternalServerError, "down")
-            .Then(_ => throw new HttpRequestException("refused"))
+            .Then(_ => throw new HttpRequestException("connection refused"))
             .Then(HttpStatusCode.OK, List(10, Pod("a", 5)));
         await RunUntil(server, () =>
         {
@@ -171,7 +171,7 @@ public sealed class ReflectorTests
         });
     }
 
-    async Task RunUntil(ScriptedServer server, Func<bool> done, CacheQuota? room = null)
+    async Task RunUntil(ScriptedServer server, Func<bool> done, CacheQuota? quota = null)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         reflector = new Reflector<V1Pod>(
@@ -182,7 +182,7 @@ public sealed class ReflectorTests
             _ => Interlocked.Increment(ref changes),
             time,
             NullLogger.Instance,
-            room
+            quota
         );
         var running = reflector.RunAsync(stop.Token);
         await Eventually.True(done);

@@ -4,34 +4,36 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 
-/// <summary>An API server that answers what the test says, one request after the other; requests beyond the script wait
-/// for ever.</summary>
+/// <summary>
+/// A fake API server that returns scripted responses in order. Requests beyond the end of the script block until they
+/// are canceled.
+/// </summary>
 sealed class ScriptedServer : HttpMessageHandler
 {
     readonly Queue<Func<HttpRequestMessage, HttpResponseMessage>> script = new();
-    readonly List<string> seen = [];
+    readonly List<string> requests = [];
 
-    public IReadOnlyList<string> Seen
+    public IReadOnlyList<string> Requests
     {
         get
         {
-            lock (seen)
-                return [.. seen];
+            lock (requests)
+                return [.. requests];
         }
     }
 
     public KubeApi Api =>
         new(new HttpClient(this) { Timeout = Timeout.InfiniteTimeSpan }, new Uri("http://server/"), credentials: null);
 
-    public ScriptedServer Then(Func<HttpRequestMessage, HttpResponseMessage> answer)
+    public ScriptedServer Then(Func<HttpRequestMessage, HttpResponseMessage> response)
     {
-        script.Enqueue(answer);
+        script.Enqueue(response);
         return this;
     }
 
-    public ScriptedServer Then(HttpStatusCode status, string body) => Then(_ => Answer(status, body));
+    public ScriptedServer Then(HttpStatusCode status, string body) => Then(_ => Respond(status, body));
 
-    public static HttpResponseMessage Answer(HttpStatusCode status, string body) =>
+    public static HttpResponseMessage Respond(HttpStatusCode status, string body) =>
         new(status) { Content = new StringContent(body, Encoding.UTF8, "application/json") };
 
     protected override async Task<HttpResponseMessage> SendAsync(
@@ -39,15 +41,15 @@ sealed class ScriptedServer : HttpMessageHandler
         CancellationToken cancellationToken
     )
     {
-        Func<HttpRequestMessage, HttpResponseMessage>? answer;
-        lock (seen)
+        Func<HttpRequestMessage, HttpResponseMessage>? response;
+        lock (requests)
         {
-            seen.Add($"{request.Method} {request.RequestUri!.PathAndQuery}");
-            script.TryDequeue(out answer);
+            requests.Add($"{request.Method} {request.RequestUri!.PathAndQuery}");
+            script.TryDequeue(out response);
         }
 
-        if (answer is null)
+        if (response is null)
             await Task.Delay(Timeout.Infinite, cancellationToken);
-        return answer!(request);
+        return response!(request);
     }
 }

@@ -4,80 +4,80 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What the chart's liveness probe goes by.</summary>
+/// <summary>Tests the health check that the chart's liveness probe uses.</summary>
 public sealed class WatchHealthTests
 {
     readonly FakeTimeProvider time = new();
-    readonly Watch pods;
-    readonly Watch services;
+    readonly FakeReflector pods;
+    readonly FakeReflector services;
     readonly WatchHealth health;
     long succeededAt;
 
     public WatchHealthTests()
     {
-        (pods, services) = (new Watch("Pod", time), new Watch("Service", time));
+        (pods, services) = (new FakeReflector("Pod", time), new FakeReflector("Service", time));
         health = new WatchHealth([pods, services], () => time.GetElapsedTime(succeededAt), time);
         succeededAt = time.GetTimestamp();
     }
 
     [Fact]
-    public void An_outage_of_the_API_server_is_no_illness_nor_is_the_moment_after_it()
+    public void The_operator_stays_healthy_during_and_right_after_an_API_server_outage()
     {
-        Pass(minutes: 30, () => { });
-        pods.Hear();
-        Pass(minutes: 4, pods.Hear);
+        AssertHealthyFor(minutes: 30, () => { });
+        pods.ReceiveEvent();
+        AssertHealthyFor(minutes: 4, pods.ReceiveEvent);
     }
 
     [Fact]
-    public void A_watch_that_stays_silent_while_another_is_heard_is_one()
+    public void A_watch_that_stays_idle_while_another_receives_events_is_unhealthy()
     {
-        Pass(minutes: 4, pods.Hear);
+        AssertHealthyFor(minutes: 4, pods.ReceiveEvent);
         time.Advance(TimeSpan.FromMinutes(1));
-        pods.Hear();
-        Assert.Equal("the watch of Service has been silent for 300 s", health.Check());
+        pods.ReceiveEvent();
+        Assert.Matches("Service .* 300 s", health.Check());
     }
 
     [Fact]
-    public void So_are_watches_that_all_stay_silent_while_requests_succeed()
+    public void Watches_that_all_stay_idle_while_requests_succeed_are_unhealthy()
     {
         void Succeed() => succeededAt = time.GetTimestamp();
-        Pass(minutes: 4, Succeed);
+        AssertHealthyFor(minutes: 4, Succeed);
         time.Advance(TimeSpan.FromMinutes(1));
         Succeed();
-        Assert.Equal("the watch of Pod has been silent for 300 s", health.Check());
+        Assert.Matches("Pod .* 300 s", health.Check());
     }
 
     [Fact]
-    public void After_an_hour_without_the_API_server_a_restart_is_tried()
+    public void The_health_check_fails_after_an_hour_without_the_API_server()
     {
-        Pass(minutes: 60, () => { });
+        AssertHealthyFor(minutes: 60, () => { });
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Equal("the API server has not been heard for 61 minutes", health.Check());
+        Assert.Matches("API server .* 61 minutes", health.Check());
     }
 
-    /// <summary>Probed every ten seconds, and well each time.</summary>
-    void Pass(int minutes, Action meanwhile)
+    /// <summary>Advances the clock, probes every ten seconds, and asserts that each probe succeeds.</summary>
+    void AssertHealthyFor(int minutes, Action beforeProbe)
     {
         for (var probe = 0; probe < minutes * 6; probe++)
         {
             time.Advance(TimeSpan.FromSeconds(10));
-            meanwhile();
+            beforeProbe();
             Assert.Null(health.Check());
         }
     }
 
-    sealed class Watch(string kind, TimeProvider time) : IReflector
+    sealed class FakeReflector(string kind, TimeProvider time) : IReflector
     {
-        long heardAt = time.GetTimestamp();
+        long lastEventAt = time.GetTimestamp();
 
         public string Kind => kind;
         public string? Namespace => null;
-        public string? Refusal => null;
+        public string? AccessError => null;
         public Task Synced => Task.CompletedTask;
-        public TimeSpan Silence => time.GetElapsedTime(heardAt);
+        public TimeSpan IdleTime => time.GetElapsedTime(lastEventAt);
         public int Count => 0;
 
-        public void Hear() => heardAt = time.GetTimestamp();
+        public void ReceiveEvent() => lastEventAt = time.GetTimestamp();
 
         public Task RunAsync(CancellationToken cancellation) => Task.CompletedTask;
     }

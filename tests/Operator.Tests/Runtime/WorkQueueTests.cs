@@ -12,7 +12,7 @@ public sealed class WorkQueueTests
     readonly FakeTimeProvider time = new();
 
     [Fact]
-    public async Task A_key_added_many_times_is_taken_once()
+    public async Task A_key_that_is_added_several_times_is_dequeued_once()
     {
         using var queue = new WorkQueue("test", time);
         for (var time = 0; time < 5; time++)
@@ -23,7 +23,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task A_key_added_while_it_is_worked_on_comes_again_after_and_not_during()
+    public async Task A_key_that_is_added_while_being_processed_is_requeued_only_after_processing()
     {
         using var queue = new WorkQueue("test", time);
         queue.Add(Key);
@@ -47,9 +47,9 @@ public sealed class WorkQueueTests
         Assert.Equal(1, queue.Depth);
     }
 
-    /// <summary>More than a timer can wait, whose exception would end the process.</summary>
+    /// <summary>A year exceeds the maximum timer delay, and the resulting exception would crash the process.</summary>
     [Fact]
-    public void A_key_can_wait_for_a_year()
+    public void A_key_can_be_delayed_for_a_year()
     {
         using var queue = new WorkQueue("test", time);
         queue.AddAfter(Key, TimeSpan.FromDays(365));
@@ -60,7 +60,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task A_delay_overtaken_by_an_event_does_not_add_another_pass()
+    public async Task An_event_cancels_a_pending_delay_so_that_no_extra_reconcile_runs()
     {
         using var queue = new WorkQueue("test", time);
         queue.AddAfter(Key, TimeSpan.FromSeconds(10));
@@ -72,7 +72,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public async Task Failures_back_off_and_forgetting_starts_anew()
+    public async Task Failures_back_off_exponentially_and_Forget_resets_the_backoff()
     {
         using var queue = new WorkQueue("test", time);
         for (var failure = 1; failure <= 3; failure++)
@@ -98,6 +98,6 @@ public sealed class WorkQueueTests
     [InlineData(10, 2560)]
     [InlineData(14, 30_000)]
     [InlineData(1000, 30_000)]
-    public void Back_off_doubles_up_to_half_a_minute(int failures, double milliseconds) =>
+    public void The_backoff_doubles_up_to_30_seconds(int failures, double milliseconds) =>
         Assert.Equal(milliseconds, ExponentialBackoff.Delay(failures).TotalMilliseconds);
 }

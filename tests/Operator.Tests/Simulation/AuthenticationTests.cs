@@ -5,17 +5,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What people do to users and Secrets behind the operator's back.</summary>
+/// <summary>Tests how the operator handles out-of-band changes to users and Secrets.</summary>
 public sealed class AuthenticationTests
 {
     const string Cluster = Scenario.Cluster;
     const string ClientUser = Cluster + "-client";
 
     [Fact]
-    public void A_Secret_that_never_comes_keeps_nothing_from_running_and_costs_no_write()
+    public void A_missing_root_Secret_does_not_block_members_or_cause_repeated_writes()
     {
         using var simulation = new Simulation();
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(3)));
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(3)));
         simulation.RunUntil(
             () => simulation.Cluster(Cluster).Status is { ReadyReplicas: 3, Operation: null },
             TimeSpan.FromMinutes(5),
@@ -28,26 +28,28 @@ public sealed class AuthenticationTests
         Assert.Empty(simulation.Writes.Writes.Skip(writes));
     }
 
-    /// <summary>Members take the name in the operator's certificate for its user and refuse it nothing: it logs in all
-    /// the same, and agents get a login of theirs.</summary>
+    /// <summary>
+    /// With mTLS, members use the name in the operator's certificate as the user name and allow all of its requests.
+    /// The operator still authenticates with a password, and the backup agents get their own user.
+    /// </summary>
     [Fact]
-    public void With_client_certificates_too_backup_agents_get_a_login()
+    public void Backup_agents_get_a_user_even_with_mTLS()
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Spec(1)), "backups"));
+        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.WithAuth(Scenario.Spec(1)), "backups"));
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
         Assert.Contains(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
     }
 
     [Fact]
-    public void Locked_out_it_tries_seldom_and_the_right_password_lets_it_in_and_restores_its_user()
+    public void A_locked_out_operator_backs_off_and_restores_its_user_once_it_has_the_root_password()
     {
-        using var simulation = Asking();
+        using var simulation = CreateWithAuth();
         var users = simulation.Store.Groups[0].Users;
         users.Users.Remove(SystemUser.Operator.User);
-        users.SetPassword("root", "changed by hand");
+        users.SetPassword("root", "changed manually");
         simulation.RunUntil(
             () => Reason(simulation) == "LockedOut",
             TimeSpan.FromMinutes(1),
@@ -56,28 +58,31 @@ public sealed class AuthenticationTests
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(2));
         Assert.InRange(simulation.Writes.Writes.Count - writes, 0, 10);
-        simulation.Secret("root", "changed by hand");
+        simulation.Secret("root", "changed manually");
         simulation.RunUntilSettled(Cluster);
         Assert.True(users.Users[SystemUser.Operator.User].Root);
     }
 
     [Fact]
-    public void A_lost_Secret_of_the_operator_is_made_anew()
+    public void A_deleted_operator_Secret_is_recreated()
     {
-        using var simulation = Asking();
+        using var simulation = CreateWithAuth();
         simulation.Delete("secrets", SystemUser.Operator.SecretOf(Cluster));
         simulation.Run(TimeSpan.FromMinutes(1));
         simulation.RunUntilSettled(Cluster);
-        Assert.Contains("of the Secret root", WorldState.Of(simulation), StringComparison.Ordinal);
+        Assert.Contains("(from Secret) root", WorldState.Of(simulation), StringComparison.Ordinal);
     }
 
-    /// <summary>kubectl delete secrets --all, and root's is made again at once or when somebody reads status.</summary>
+    /// <summary>
+    /// Simulates <c>kubectl delete secrets --all</c>. The root Secret is recreated either immediately or after a user
+    /// reads the status.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(600)]
-    public void All_Secrets_are_lost_and_nobody_is_locked_out(int seconds)
+    public void Deleting_all_Secrets_does_not_lock_out_the_operator(int seconds)
     {
-        using var simulation = Asking();
+        using var simulation = CreateWithAuth();
         simulation.Delete("secrets", SystemUser.Operator.SecretOf(Cluster));
         simulation.Delete("secrets", "root");
         simulation.Run(TimeSpan.FromSeconds(seconds));
@@ -89,46 +94,46 @@ public sealed class AuthenticationTests
         );
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
-        Assert.Contains("of the Secret root", WorldState.Of(simulation), StringComparison.Ordinal);
+        Assert.Contains("(from Secret) root", WorldState.Of(simulation), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Authentication_that_was_turned_on_by_hand_is_taken_over_when_the_spec_says_so()
+    public void Manually_enabled_authentication_is_adopted_once_the_spec_enables_it()
     {
         using var simulation = new Simulation();
         simulation.Apply(Cluster, Scenario.Spec(1));
         simulation.RunUntilSettled(Cluster);
         var users = simulation.Store.Groups[0].Users;
-        users.Users["root"] = new("by hand", Root: true);
+        users.Users["root"] = new("set manually", Root: true);
         Assert.Null(users.Enable());
         simulation.RunUntil(
             () => simulation.Cluster(Cluster).Status!.Members![0].Reason == Api.Reason.AccessDenied,
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Cluster)
         );
-        simulation.Secret("root", "by hand");
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(1)));
+        simulation.Secret("root", "set manually");
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(1)));
         simulation.RunUntilSettled(Cluster);
         Assert.True(users.Users[SystemUser.Operator.User].Root);
     }
 
-    /// <summary>O16. Somebody may have taken over the member that says so.</summary>
+    /// <summary>The member that reports the role as unknown may be compromised.</summary>
     [Fact]
-    public void A_member_that_does_not_know_the_role_of_backup_agents_is_named_and_nobody_gets_roots_instead()
+    public void An_unknown_backup_role_is_reported_and_agents_do_not_get_the_root_role_instead()
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
         simulation.Store.Backups.Buckets.Add("backups");
-        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.Asking(Scenario.Spec(3)), "backups"));
+        simulation.Apply(Cluster, Scenario.BackedUp(Scenario.WithAuth(Scenario.Spec(3)), "backups"));
         simulation.RunUntilSettled(Cluster);
         var users = simulation.Store.Groups[0].Users.Users;
-        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].BacksUp));
+        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].HasBackupRole));
         Assert.All(simulation.Store.Processes, process => Assert.Equal(SystemUser.Agents.User, process.Agent!["user"]));
 
         var member = simulation.Store.Groups[0].Leader!.Process!;
-        member.Pretence = method =>
+        member.ForgeResponse = method =>
             method.EndsWith("/Role", StringComparison.Ordinal)
-                ? throw new SimulatedRefusal(12, "unknown service storecluster.backup.Backup")
+                ? throw new SimulatedRejection(12, "unknown service storecluster.backup.Backup")
                 : default(IMessage);
         simulation.Delete("secrets", SystemUser.Agents.SecretOf(Cluster));
         simulation.RunUntil(
@@ -139,17 +144,17 @@ public sealed class AuthenticationTests
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.False(users[SystemUser.Agents.User].Root);
 
-        member.Pretence = null;
+        member.ForgeResponse = null;
         simulation.RunUntilSettled(Cluster);
         Assert.Equal("AuthEnabled", Reason(simulation));
-        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].BacksUp));
+        Assert.Equal((false, true), (users[SystemUser.Agents.User].Root, users[SystemUser.Agents.User].HasBackupRole));
     }
 
     [Fact]
     public void Members_reject_clients_while_the_root_Secret_is_missing()
     {
         using var simulation = new Simulation();
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(3)));
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(3)));
         simulation.RunUntil(
             () =>
             {
@@ -167,7 +172,9 @@ public sealed class AuthenticationTests
         Assert.True(simulation.Store.Groups[0].Users.Enabled);
     }
 
-    /// <summary>Neither direction may leave a member that rejects every client.</summary>
+    /// <summary>
+    /// While authentication is being enabled or disabled, a member must never end up rejecting every client.
+    /// </summary>
     [Fact]
     public void Authentication_is_enabled_before_members_require_it_and_disabled_after_they_stop()
     {
@@ -177,17 +184,18 @@ public sealed class AuthenticationTests
         simulation.RunUntilSettled(Cluster);
         var users = simulation.Store.Groups[0].Users;
 
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(3)));
-        RunUntil(() => Requiring() == 3);
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(3)));
+        RunUntil(() => CountMembersRequiringAuth() == 3);
         simulation.Apply(Cluster, Scenario.Spec(3));
         RunUntil(() => !users.Enabled);
 
-        int Requiring() => simulation.Store.Processes.Count(process => process.SetupPassword is not null);
+        int CountMembersRequiringAuth() =>
+            simulation.Store.Processes.Count(process => process.SetupPassword is not null);
         void RunUntil(Func<bool> done) =>
             simulation.RunUntil(
                 () =>
                 {
-                    Assert.True(users.Enabled || Requiring() == 0);
+                    Assert.True(users.Enabled || CountMembersRequiringAuth() == 0);
                     return done();
                 },
                 TimeSpan.FromMinutes(10),
@@ -196,7 +204,7 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public void No_root_access_that_was_granted_anonymously_survives()
+    public void Root_access_that_was_granted_anonymously_is_revoked()
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
@@ -205,8 +213,8 @@ public sealed class AuthenticationTests
         var users = simulation.Store.Groups[0].Users;
         foreach (var name in new[] { "root", "intruder", ClientUser })
             users.Users[name] = new("planted", Root: true);
-        // Another one is added after the operator has listed the users.
-        simulation.Store.Processes.Single().Pretence = method =>
+        // Another root user is added after the operator has listed the users.
+        simulation.Store.Processes.Single().ForgeResponse = method =>
         {
             if (
                 method.EndsWith("/AuthEnable", StringComparison.Ordinal)
@@ -216,7 +224,7 @@ public sealed class AuthenticationTests
             return null;
         };
 
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(1)));
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(1)));
         simulation.RunUntilSettled(Cluster);
 
         Assert.Equal(
@@ -232,9 +240,9 @@ public sealed class AuthenticationTests
     [Fact]
     public void The_user_of_the_client_certificate_is_created_and_restored()
     {
-        using var simulation = Asking();
+        using var simulation = CreateWithAuth();
         var users = simulation.Store.Groups[0].Users.Users;
-        var wanted = new SimulatedUsers.User("", Root: false, ReadsAndWrites: true);
+        var wanted = new SimulatedUsers.User("", Root: false, HasReadWriteRole: true);
         Assert.Equal(wanted, users[ClientUser]);
 
         users.Remove(ClientUser);
@@ -245,11 +253,11 @@ public sealed class AuthenticationTests
         );
     }
 
-    static Simulation Asking()
+    static Simulation CreateWithAuth()
     {
         var simulation = new Simulation();
         simulation.Secret("root", "first");
-        simulation.Apply(Cluster, Scenario.Asking(Scenario.Spec(1)));
+        simulation.Apply(Cluster, Scenario.WithAuth(Scenario.Spec(1)));
         simulation.RunUntilSettled(Cluster);
         return simulation;
     }

@@ -3,13 +3,13 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What a member costs that crashes again and again.</summary>
+/// <summary>Tests how the operator handles a member in a crash loop.</summary>
 public sealed class CrashLoopTests
 {
     const string Pod = "orders-2-0";
 
     [Fact]
-    public void Half_an_hour_of_a_crash_loop_costs_a_handful_of_status_writes_and_its_end_is_noticed()
+    public void A_long_crash_loop_causes_no_repeated_writes_and_its_recovery_is_detected()
     {
         using var simulation = new Simulation();
         simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
@@ -27,13 +27,13 @@ public sealed class CrashLoopTests
         var writes = simulation.Writes.Writes.Skip(before).ToList();
         Assert.Empty(writes);
         Assert.Equal("Failed", Member(simulation).State);
-        Assert.Contains("panic: out of luck", Member(simulation).Message, StringComparison.Ordinal);
+        Assert.Contains("panic: simulated crash", Member(simulation).Message, StringComparison.Ordinal);
 
         simulation.Kubernetes.Crashing.Clear();
         simulation.RunUntilSettled(Scenario.Cluster);
     }
 
-    /// <summary>The message is the one that used to trigger a replacement.</summary>
+    /// <summary>Regression test: the termination message in this test used to trigger a member replacement.</summary>
     [Theory]
     [InlineData(1, "exited with code 1")]
     [InlineData(2, "spec.server")]
@@ -49,7 +49,7 @@ public sealed class CrashLoopTests
         simulation.Kubernetes.Crashing.Add(Pod);
         simulation.Run(TimeSpan.FromMinutes(10));
 
-        Assert.False(simulation.Has("orders-4"));
+        Assert.False(simulation.HasMember("orders-4"));
         Assert.Equal(Reason.CrashLooping, Member(simulation).Reason);
         Assert.Contains(advice, Member(simulation).Message, StringComparison.Ordinal);
     }

@@ -3,82 +3,96 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The operator dies before and after every change that it asks for, and its successor brings the same end
-/// about.</summary>
+/// <summary>
+/// Crashes the operator before and after each of its writes, and verifies that the restarted operator reaches the same
+/// final state.
+/// </summary>
 [Trait("Length", "Long")]
 public sealed class CrashTests(ITestOutputHelper output)
 {
-    static readonly int? AskedStride = Environment.GetEnvironmentVariable("CRASH_STRIDE") is { } given
+    static readonly int? ConfiguredStride = Environment.GetEnvironmentVariable("CRASH_STRIDE") is { } given
         ? int.Parse(given, CultureInfo.InvariantCulture)
         : null;
 
     /// <summary>
-    /// Every n-th write of a scenario; 1 is all of them, as in `make soak`. By default the operator dies some five
-    /// times in each: all deaths of all scenarios take a quarter of an hour.
+    /// Returns the number of writes between crash points. A stride of 1 tests a crash at every write, as in <c>make
+    /// soak</c>. By default, the operator crashes about five times per scenario, because testing all crash points takes
+    /// 15 minutes.
     /// </summary>
-    static int Stride(Scenario scenario, int writes) => AskedStride ?? (1 + (writes / 5)) * scenario.Thinning;
+    static int Stride(Scenario scenario, int writes) =>
+        ConfiguredStride ?? (1 + (writes / 5)) * scenario.CrashStrideFactor;
 
-    /// <summary>Before a write and after it. A death before a write leaves behind what one after the write before it
-    /// does, but for the time between them: by default it is tried at the first alone.</summary>
-    static bool[] Moments(int write) => AskedStride is not null || write == 0 ? [true, false] : [false];
+    /// <summary>
+    /// Returns the crash timings to test for a write: <c>true</c> to crash before the write, and <c>false</c> to crash
+    /// after it. A crash before a write is almost equivalent to a crash after the previous write. By default, it is
+    /// therefore tested only for the first write.
+    /// </summary>
+    static bool[] CrashTimings(int write) => ConfiguredStride is not null || write == 0 ? [true, false] : [false];
 
-    public static TheoryData<string> Scenarios => [.. Scenario.Played];
+    public static TheoryData<string> Scenarios => [.. Scenario.SelectedNames];
 
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public void A_crash_at_any_write_changes_nothing_in_the_end(string name)
+    public void A_crash_at_any_write_leads_to_the_same_final_state(string name)
     {
         var scenario = Scenario.Of(name);
-        using var undisturbed = new Simulation();
-        scenario.Play(undisturbed);
-        var wanted = WorldState.Of(undisturbed);
-        var writes = undisturbed.Writes.Writes.ToList();
-        undisturbed.Run(TimeSpan.FromMinutes(10));
-        Assert.Empty(undisturbed.Writes.Writes.Skip(writes.Count));
+        using var baseline = new Simulation();
+        scenario.Run(baseline);
+        var expected = WorldState.Of(baseline);
+        var writes = baseline.Writes.Writes.ToList();
+        baseline.Run(TimeSpan.FromMinutes(10));
+        Assert.Empty(baseline.Writes.Writes.Skip(writes.Count));
         output.WriteLine($"{writes.Count} writes: {string.Join(", ", writes)}");
-        var deaths =
+        var crashPoints =
             from write in Enumerable.Range(0, writes.Count)
             where write % Stride(scenario, writes.Count) == 0
-            from before in Moments(write)
+            from before in CrashTimings(write)
             select (write, before);
-        // Each death has a world of its own.
-        var failures = deaths
+        // Each crash point runs in its own simulation.
+        var failures = crashPoints
             .AsParallel()
             .AsOrdered()
-            .Select(death => Failure(scenario, wanted, death.write, death.before, $"{writes[death.write]}"))
+            .Select(crashPoint =>
+                RunWithCrash(scenario, expected, crashPoint.write, crashPoint.before, $"{writes[crashPoint.write]}")
+            )
             .Where(failure => failure is not null)
             .ToList();
         Assert.True(failures.Count == 0, failures.FirstOrDefault());
     }
 
-    /// <summary>What went otherwise; null when nothing did.</summary>
-    static string? Failure(Scenario scenario, string wanted, int write, bool before, string what)
+    /// <summary>
+    /// Runs the scenario with one crash. Returns a description of the failure, or <c>null</c> on success.
+    /// </summary>
+    static string? RunWithCrash(Scenario scenario, string expected, int write, bool before, string description)
     {
-        var at = $"death {(before ? "before" : "after")} write {write} ({what})";
+        var at = $"crash {(before ? "before" : "after")} write {write} ({description})";
         using var simulation = new Simulation();
         simulation.Writes.CrashAt = (write, before);
         return
             Record.Exception(() =>
             {
-                scenario.Play(simulation);
+                scenario.Run(simulation);
                 Assert.Equal(1, simulation.Crashes);
-                Same(wanted, WorldState.Of(simulation), at);
+                AssertSameState(expected, WorldState.Of(simulation), at);
             })
                 is { } failure
             ? $"{at}: {failure.Message}"
             : null;
     }
 
-    internal static void Same(string wanted, string actual, string when)
+    internal static void AssertSameState(string expected, string actual, string when)
     {
-        if (wanted == actual)
+        if (expected == actual)
             return;
-        var (left, right) = (wanted.Split('\n'), actual.Split('\n'));
+        var (left, right) = (expected.Split('\n'), actual.Split('\n'));
         var first = Enumerable
             .Range(0, Math.Min(left.Length, right.Length))
             .FirstOrDefault(line => left[line] != right[line], Math.Min(left.Length, right.Length));
-        static string Around(string[] lines, int line) =>
+        static string LinesAround(string[] lines, int line) =>
             string.Join('\n', lines[Math.Max(0, line - 12)..Math.Min(lines.Length, line + 6)]);
-        Assert.Fail($"{when}: the end differs. Wanted:\n{Around(left, first)}\nbut is:\n{Around(right, first)}");
+        Assert.Fail(
+            $"{when}: the final state differs."
+                + $" Expected:\n{LinesAround(left, first)}\nActual:\n{LinesAround(right, first)}"
+        );
     }
 }

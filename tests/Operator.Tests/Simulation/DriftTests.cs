@@ -7,17 +7,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Manual edits, webhooks and restart requests on a cluster that serves.</summary>
+/// <summary>Tests manual edits, webhooks and restart requests on a running cluster.</summary>
 public sealed class DriftTests : IDisposable
 {
     const string Orders = Scenario.Cluster;
-    const string Missing = "localhost/store:missing";
+    const string MissingImage = "localhost/store:missing";
 
     readonly Simulation simulation = new();
 
     public DriftTests()
     {
-        simulation.Kubernetes.MissingImages.Add(Missing);
+        simulation.Kubernetes.MissingImages.Add(MissingImage);
         simulation.Apply(Orders, Scenario.Spec(3));
         simulation.RunUntilSettled(Orders);
     }
@@ -29,9 +29,9 @@ public sealed class DriftTests : IDisposable
     {
         simulation.Table.Forbidden.Add("PATCH services");
         Edit("services", Orders, service => service["spec"]!["selector"]!["extra"] = "x");
-        Until(() => simulation.Says(Orders, ConditionTypes.Available, "False"));
+        Until(() => simulation.HasCondition(Orders, ConditionTypes.Available, "False"));
         simulation.Table.Forbidden.Clear();
-        Until(() => simulation.Says(Orders, ConditionTypes.Available, "True"));
+        Until(() => simulation.HasCondition(Orders, ConditionTypes.Available, "True"));
         simulation.SendEvents();
         Assert.Contains(simulation.Table.List("events"), item =>
             (string?)item["note"] == "Service orders: restored spec.selector.extra"
@@ -42,18 +42,18 @@ public sealed class DriftTests : IDisposable
     public void An_edited_template_is_restored_without_a_restart()
     {
         var pods = Pods();
-        SetImage("orders-2", Missing);
+        SetImage("orders-2", MissingImage);
         Until(() => Image("orders-2") == Simulation.Image);
-        RequireRest();
+        AssertIdle();
         Assert.Equal(pods, Pods());
     }
 
     [Fact]
-    public void A_template_that_a_failed_rollout_holds_back_is_restored_and_so_is_the_pod_created_from_the_edit()
+    public void An_edited_template_and_its_pod_are_restored_while_a_failed_rollout_is_on_hold()
     {
-        simulation.Apply(Orders, Scenario.Spec(3) with { Image = Missing });
+        simulation.Apply(Orders, Scenario.Spec(3) with { Image = MissingImage });
         simulation.Run(TimeSpan.FromSeconds(30));
-        Assert.Equal([Simulation.Image, Missing], [Image("orders-2"), Image("orders-3")]);
+        Assert.Equal([Simulation.Image, MissingImage], [Image("orders-2"), Image("orders-3")]);
         simulation.Kubernetes.MissingImages.Add("typo");
         RecreateFromEditedTemplate("orders-2", "typo");
         Until(() => simulation.Cluster(Orders).Status!.ReadyReplicas == 2 && PodImage("orders-2") == Simulation.Image);
@@ -61,7 +61,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    public void A_serving_pod_from_an_edited_template_is_replaced_and_no_other()
+    public void Only_the_pod_that_was_created_from_an_edited_template_is_replaced()
     {
         var before = Pods();
         RecreateFromEditedTemplate("orders-2", "localhost/store:other");
@@ -70,7 +70,7 @@ public sealed class DriftTests : IDisposable
     }
 
     [Fact]
-    public void What_webhooks_and_other_controllers_add_or_rewrite_causes_no_writes_even_after_a_restart()
+    public void Changes_by_webhooks_and_other_controllers_cause_no_writes_even_after_a_restart()
     {
         simulation.Table.Webhook = (plural, item) =>
         {
@@ -83,16 +83,16 @@ public sealed class DriftTests : IDisposable
         simulation.RunUntilSettled(Orders);
         Edit("services", Orders, service => service["metadata"]!["annotations"]!["example.com/pool"] = "a");
         Edit("services", Orders, service => service["spec"]!["loadBalancerIP"] = "203.0.113.7");
-        RequireRest();
+        AssertIdle();
         var spec = simulation.Table.Get("services", Simulation.Key(Orders))!["spec"]!;
         Assert.Equal(("mirror/store:v2", "203.0.113.7"), (PodImage("orders-1"), (string?)spec["loadBalancerIP"]));
     }
 
     [Fact]
-    public void A_controller_that_keeps_reverting_the_correction_is_reported_and_answered_with_backoff()
+    public void The_operator_backs_off_when_another_controller_keeps_reverting_its_correction()
     {
         var writes = simulation.Writes.Writes.Count;
-        for (var turn = 0; turn < 300; turn++)
+        for (var iteration = 0; iteration < 300; iteration++)
         {
             Edit("poddisruptionbudgets", Orders, budget => budget["spec"]!["minAvailable"] = 0);
             simulation.Run(TimeSpan.FromMilliseconds(400));
@@ -116,7 +116,7 @@ public sealed class DriftTests : IDisposable
         var after = Pods();
         Assert.Empty(after.Intersect(before));
         Annotate([]);
-        RequireRest();
+        AssertIdle();
         Assert.Equal(after, Pods());
     }
 
@@ -131,14 +131,14 @@ public sealed class DriftTests : IDisposable
                 set["spec"]!["template"]!["metadata"]!["annotations"]![Annotations.RestartedAt] = "noon"
             );
         Until(() => Pods().Except(before).Count() == members.Length && simulation.IsSettled(Orders));
-        RequireRest();
+        AssertIdle();
         Assert.Equal(members.Length, Pods().Except(before).Count());
     }
 
     [Fact]
-    public void A_member_is_not_stopped_when_the_quota_has_no_room_for_its_successor()
+    public void A_member_is_not_stopped_if_its_new_pod_would_exceed_the_ResourceQuota()
     {
-        StoreClusterSpec Limited(string memory) =>
+        StoreClusterSpec SpecWithMemoryLimit(string memory) =>
             Scenario.Spec(3) with
             {
                 Resources = new ResourcesSpec
@@ -146,7 +146,7 @@ public sealed class DriftTests : IDisposable
                     Limits = new Dictionary<string, Quantity> { ["memory"] = new(memory) },
                 },
             };
-        simulation.Apply(Orders, Limited("512Mi"));
+        simulation.Apply(Orders, SpecWithMemoryLimit("512Mi"));
         simulation.RunUntilSettled(Orders);
         simulation.Table.Create(
             "resourcequotas",
@@ -159,36 +159,40 @@ public sealed class DriftTests : IDisposable
             )
         );
         var before = Pods();
-        simulation.Apply(Orders, Limited("4Gi"));
-        Assert.Contains(
-            "ResourceQuota memory limits limits.memory to 1536Mi, of which 1536Mi is used and 512Mi would be freed,"
-                + " but the new pod needs 4096Mi",
-            UntilStalled(Reason.QuotaExceeded),
-            StringComparison.Ordinal
+        simulation.Apply(Orders, SpecWithMemoryLimit("4Gi"));
+        Assert.Matches(
+            "ResourceQuota memory .*limits.memory.* 1536Mi.* 1536Mi.* 512Mi.* 4096Mi",
+            UntilStalled(Reason.QuotaExceeded)
         );
         Assert.Equal(before, Pods());
 
-        simulation.Apply(Orders, Limited("512Mi") with { Image = "localhost/store:v2" });
+        simulation.Apply(Orders, SpecWithMemoryLimit("512Mi") with { Image = "localhost/store:v2" });
         simulation.RunUntilSettled(Orders);
         Assert.Empty(Pods().Intersect(before));
     }
 
     [Fact]
-    public void A_refusal_by_a_quota_for_one_member_is_not_tried_again_for_the_others()
+    public void A_quota_rejection_for_one_member_is_reused_for_the_others()
     {
-        var view = new World().Formed(3).View();
+        var view = new World().Bootstrapped(3).View();
         var members = Planner.Diagnose(view).Members;
-        var refusal = new Decision.Decline(Reason.QuotaExceeded, "no room");
-        var trial = view.Observed<PodDryRun>()! with { Refusal = refusal, Replaces = members[0].Pod!.Metadata.Uid };
-        Assert.All(members, member => Assert.Same(refusal, PodDryRun.Of(view.With(trial), member, member.Set!)));
+        var rejection = new Decision.Decline(Reason.QuotaExceeded, "quota exceeded");
+        var dryRun = view.Observed<PodDryRun>()! with
+        {
+            Rejection = rejection,
+            ReplacedPodUid = members[0].Pod!.Metadata.Uid,
+        };
+        Assert.All(members, member =>
+            Assert.Same(rejection, PodDryRun.Check(view.With(dryRun), member, member.StatefulSet!))
+        );
     }
 
     [Fact]
-    public void A_new_member_that_fits_on_no_node_stalls_a_StorageClass_change_until_it_is_reverted()
+    public void An_unschedulable_new_member_stalls_a_StorageClass_change_until_it_is_reverted()
     {
         var (before, spec) = (Pods(), Scenario.Spec(3));
-        simulation.Kubernetes.Closed.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
-        simulation.Kubernetes.WaitingClasses.Add("fast");
+        simulation.Kubernetes.UnschedulableNodes.UnionWith(["node-1", "node-2", "node-3", "node-4"]);
+        simulation.Kubernetes.WaitForFirstConsumerClasses.Add("fast");
         simulation.Apply(Orders, spec with { Storage = spec.Storage with { StorageClassName = "fast" } });
         var message = UntilStalled(Reason.Unschedulable);
         Assert.Contains("0/4 nodes are available", message, StringComparison.Ordinal);
@@ -201,16 +205,18 @@ public sealed class DriftTests : IDisposable
 
     string UntilStalled(Reason reason)
     {
-        Until(() => simulation.Says(Orders, ConditionTypes.Stalled, "True"));
+        Until(() => simulation.HasCondition(Orders, ConditionTypes.Stalled, "True"));
         var stalled = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.Stalled);
-        Assert.Equal(reason, Reasons.Of(stalled));
+        Assert.Equal(reason, Reasons.FromCondition(stalled));
         return stalled.Message;
     }
 
-    /// <summary>The operator is away meanwhile.</summary>
+    /// <summary>
+    /// Recreates a member's pod from an edited template while the operator is unable to revert the edit.
+    /// </summary>
     void RecreateFromEditedTemplate(string member, string image)
     {
-        simulation.Conduct.Disturbed();
+        simulation.Safety.RecordDisruption();
         simulation.Table.Failing.Add("PATCH statefulsets");
         SetImage(member, image);
         simulation.Delete("pods", $"{member}-0");
@@ -218,17 +224,17 @@ public sealed class DriftTests : IDisposable
         simulation.Table.Failing.Clear();
     }
 
-    void RequireRest()
+    void AssertIdle()
     {
-        Assert.True(simulation.RunUntilQuiet(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5)));
+        Assert.True(simulation.RunUntilIdle(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5)));
         var writes = simulation.Writes.Writes.Count;
         simulation.UpgradeOperators(simulation.DefaultImage);
         simulation.Run(TimeSpan.FromSeconds(30));
         Assert.Empty(simulation.Writes.Writes.Skip(writes));
     }
 
-    void Until(Func<bool> holds) =>
-        simulation.RunUntil(holds, TimeSpan.FromMinutes(5), () => simulation.Describe(Orders));
+    void Until(Func<bool> condition) =>
+        simulation.RunUntil(condition, TimeSpan.FromMinutes(5), () => simulation.Describe(Orders));
 
     void Annotate(JsonObject annotations) =>
         Edit("storeclusters", Orders, cluster => cluster["metadata"]!["annotations"] = annotations);

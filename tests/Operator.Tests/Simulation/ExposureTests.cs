@@ -4,14 +4,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Load balancers in front of members that serve anonymous clients.</summary>
+/// <summary>Tests load balancers in front of members that accept anonymous clients.</summary>
 public sealed class ExposureTests
 {
     const string Cluster = Scenario.Cluster;
 
-    static readonly StoreClusterSpec Open = Scenario.Spec(3).WithClientMode(ClientTlsSpec.Server);
+    static readonly StoreClusterSpec ServerTlsSpec = Scenario.Spec(3).WithClientMode(ClientTlsSpec.Server);
 
-    static readonly ServicesSpec Exposed = new()
+    static readonly ServicesSpec ExposedServices = new()
     {
         Client = new() { Type = ClientServiceSpec.LoadBalancer, ExternalTrafficPolicy = "Local" },
         Members = new(),
@@ -22,13 +22,13 @@ public sealed class ExposureTests
     [InlineData(ClientTlsSpec.Server, true)]
     public void No_Service_is_exposed_until_every_member_authenticates_clients(string mode, bool withAuth)
     {
-        using var simulation = new Simulation(neighbours: new("store-system", []));
+        using var simulation = new Simulation(neighbors: new("store-system", []));
         simulation.Secret("root", "first");
-        simulation.Apply(Cluster, Open);
+        simulation.Apply(Cluster, ServerTlsSpec);
         simulation.RunUntilSettled(Cluster);
 
-        var secured = (withAuth ? Scenario.Asking(Open) : Open).WithClientMode(mode);
-        simulation.Apply(Cluster, secured with { Services = Exposed });
+        var secured = (withAuth ? Scenario.WithAuth(ServerTlsSpec) : ServerTlsSpec).WithClientMode(mode);
+        simulation.Apply(Cluster, secured with { Services = ExposedServices });
         simulation.RunUntil(
             () =>
             {
@@ -39,7 +39,7 @@ public sealed class ExposureTests
                 )
                 {
                     Assert.Equal(0, LoadBalancers(simulation));
-                    // With spec.auth, authentication is on before the members are restarted.
+                    // With spec.auth, authentication is enabled before the members are restarted.
                     Assert.True(withAuth || !AdmitsEveryPod(simulation));
                 }
 
@@ -55,7 +55,13 @@ public sealed class ExposureTests
     public void An_unauthenticated_cluster_is_exposed_when_the_spec_allows_it()
     {
         using var simulation = new Simulation();
-        simulation.Apply(Cluster, Open with { Services = Exposed with { AllowUnauthenticated = true } });
+        simulation.Apply(
+            Cluster,
+            ServerTlsSpec with
+            {
+                Services = ExposedServices with { AllowUnauthenticated = true },
+            }
+        );
         simulation.RunUntilSettled(Cluster);
         Assert.Equal(4, LoadBalancers(simulation));
     }
@@ -65,12 +71,19 @@ public sealed class ExposureTests
     {
         using var simulation = new Simulation();
         simulation.Secret("root", "first");
-        var update = Open.Update with { OnFailure = UpdateSpec.Rollback, MemberTimeoutSeconds = 60 };
-        simulation.Apply(Cluster, Scenario.Asking(Open) with { Update = update });
+        var update = ServerTlsSpec.Update with { OnFailure = UpdateSpec.Rollback, MemberTimeoutSeconds = 60 };
+        simulation.Apply(Cluster, Scenario.WithAuth(ServerTlsSpec) with { Update = update });
         simulation.RunUntilSettled(Cluster);
-        const string Bad = "localhost/store:bad";
-        simulation.Kubernetes.MissingImages.Add(Bad);
-        simulation.Apply(Cluster, Open.WithClientMode(ClientTlsSpec.Mutual) with { Update = update, Image = Bad });
+        const string BadImage = "localhost/store:bad";
+        simulation.Kubernetes.MissingImages.Add(BadImage);
+        simulation.Apply(
+            Cluster,
+            ServerTlsSpec.WithClientMode(ClientTlsSpec.Mutual) with
+            {
+                Update = update,
+                Image = BadImage,
+            }
+        );
         simulation.Run(TimeSpan.FromMinutes(10));
         Assert.Equal(Reason.RolledBack, simulation.ReasonOf(Cluster));
         Assert.All(simulation.Store.Processes, member => Assert.True(member.RequiresClientCertificate));
@@ -81,7 +94,7 @@ public sealed class ExposureTests
             .AsArray()
             .Any(rule => rule!["from"] is null);
 
-    /// <summary>Those that select a pod.</summary>
+    /// <summary>Returns the number of LoadBalancer Services that select at least one pod.</summary>
     static int LoadBalancers(Simulation simulation) =>
         simulation
             .Table.List("services")

@@ -5,38 +5,47 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Alone, because the operator's process does not wait long for members that the test is too busy to
-/// play.</summary>
+/// <summary>
+/// Disables parallel execution. The test process serves the requests to the simulated members, and the operator's
+/// requests time out if that process is too busy.
+/// </summary>
 [CollectionDefinition(nameof(FleetTests), DisableParallelization = true)]
-public sealed class Alone;
+public sealed class FleetTestsDefinition;
 
-/// <summary>What many StoreClusters cost.</summary>
+/// <summary>Measures the writes and memory that the operator needs for many StoreClusters.</summary>
 [Collection(nameof(FleetTests))]
 [Trait("Length", "Long")]
 public sealed class FleetTests(ITestOutputHelper output)
 {
     static readonly int Clusters = Number("FLEET", 40);
-    static readonly TimeSpan Rest = TimeSpan.FromSeconds(Number("FLEET_REST_SECONDS", 10));
+    static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(Number("FLEET_REST_SECONDS", 10));
 
-    /// <summary>What reading a kubeconfig takes for good: its reader first describes every type of Kubernetes. In a pod
-    /// nobody reads one.</summary>
+    /// <summary>
+    /// The memory that stays allocated after a kubeconfig is read, because the parser builds metadata for every
+    /// Kubernetes type. An operator in a pod does not read a kubeconfig.
+    /// </summary>
     const long KubeConfigBytes = 13 << 20;
 
-    /// <summary>The limit for the peak of physical memory. 200 StoreClusters with 600 mTLS connections and 2,000
-    /// Secrets (`make soak`) take 257 MiB of these 275; the rest is a margin for a busy machine.</summary>
+    /// <summary>
+    /// The limit for peak resident memory, in bytes. In <c>make soak</c>, the operator manages 200 StoreClusters with
+    /// 600 mTLS connections and 2,000 Secrets. It then uses 257 MiB and is allowed 275 MiB, which leaves a margin for a
+    /// busy machine.
+    /// </summary>
     static readonly long MemoryLimit = KubeConfigBytes + (195L << 20) + Clusters * (80L << 20) / 200;
 
-    /// <summary>Addresses that the members of no other run on this machine have.</summary>
+    /// <summary>An address prefix that concurrent test runs on the same machine do not use.</summary>
     static readonly string Network = $"127.{64 + Environment.ProcessId % 128}";
 
     static readonly string[] Names = [.. Enumerable.Range(1, Clusters).Select(number => $"fleet{number}")];
 
-    /// <summary>In a simulated Kubernetes: first as the operator's code on virtual time, then as its process, by the
-    /// clock and over sockets.</summary>
+    /// <summary>
+    /// Runs the operator against simulated Kubernetes twice. The first run is in process and uses virtual time. The
+    /// second run uses a separate operator process, real time and sockets.
+    /// </summary>
     [Fact]
-    public async Task A_fleet_at_rest_costs_no_write_and_bounded_memory()
+    public async Task An_idle_fleet_causes_no_writes_and_uses_bounded_memory()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "reads a process's memory from /proc");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "This test reads process memory usage from /proc.");
         using var simulation = new Simulation(
             tick: TimeSpan.FromSeconds(2),
             begin: DateTimeOffset.UtcNow.AddDays(-1),
@@ -50,59 +59,69 @@ public sealed class FleetTests(ITestOutputHelper output)
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(10));
         Assert.Empty(simulation.Writes.Writes.Skip(writes));
-        output.WriteLine($"{Clusters} StoreClusters: {writes} writes until all were ready, none in ten minutes after");
+        output.WriteLine(
+            $"{Clusters} StoreClusters: {writes} writes until all were ready, and none in the next ten minutes"
+        );
 
-        simulation.EndOperators();
+        simulation.StopOperators();
         simulation.RunTo(DateTimeOffset.UtcNow);
         await using var server = await SimulatedServer.StartAsync(simulation, addresses: 4 * Clusters);
         await MeasureProcessAsync(server);
-        simulation.RequireNoHarm();
+        simulation.AssertNoViolations();
     }
 
-    /// <summary>It takes over, changes something of each, and rests.</summary>
+    /// <summary>
+    /// Starts an operator process, makes it update every StoreCluster, and measures its memory usage until it is idle.
+    /// </summary>
     async Task MeasureProcessAsync(SimulatedServer server)
     {
         var settings = Path.GetTempFileName();
-        await File.WriteAllTextAsync(settings, KubeConfig(server.Url), Stop);
+        await File.WriteAllTextAsync(settings, KubeConfig(server.Url), Cancellation);
         await using var process = new OperatorProcess(
             "one",
             Simulation.Namespace,
             [KeyValuePair.Create("KUBECONFIG", (string?)settings), .. ImageSettings()]
         );
         foreach (var name in Names)
-            server.Look(world => Annotate(world, name));
+            server.WithSimulation(world => Annotate(world, name));
         await ControlPlane.UntilAsync(
-            "all are changed",
-            () => Task.FromResult(server.Look(world => Names.All(world.IsSettled)) ? null : process.Log),
+            "all StoreClusters are updated",
+            () => Task.FromResult(server.WithSimulation(world => Names.All(world.IsSettled)) ? null : process.Log),
             seconds: 180
         );
 
         var (_, busy) = process.ReadMemory();
-        await RestsAsync(server);
+        await WaitUntilIdleAsync(server);
         var (resident, peak) = process.ReadMemory();
         output.WriteLine(
-            $"The operator's process beside {server.Look(world => world.Store.Processes.Count())} members:"
-                + $" {busy >> 20} MiB at most until each StoreCluster was changed, {resident >> 20} MiB after"
-                + $" {Rest.TotalSeconds:0} s of rest, {peak >> 20} MiB at most"
+            $"Operator process with {server.WithSimulation(world => world.Store.Processes.Count())} members:"
+                + $" {busy >> 20} MiB peak while updating all StoreClusters, {resident >> 20} MiB after"
+                + $" {IdleDuration.TotalSeconds:0} s idle, {peak >> 20} MiB overall peak"
         );
-        Assert.True(peak <= MemoryLimit, $"a process of the operator took {peak >> 20} MiB");
+        Assert.True(peak <= MemoryLimit, $"the operator process used {peak >> 20} MiB");
         File.Delete(settings);
     }
 
-    /// <summary>Until nothing was written for so long. Where the machine stalls, members answer late, which a status
-    /// tells and takes back: there is a last write all the same.</summary>
-    static async Task RestsAsync(SimulatedServer server)
+    /// <summary>
+    /// Waits until no write has occurred for <see cref="IdleDuration"/>. If the machine stalls, members respond late
+    /// and the status changes back and forth, but the writes must eventually stop.
+    /// </summary>
+    static async Task WaitUntilIdleAsync(SimulatedServer server)
     {
-        var (begun, since, before) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp(), server.Look(Writes).Count);
-        while (Stopwatch.GetElapsedTime(since) < Rest)
+        var (started, since, before) = (
+            Stopwatch.GetTimestamp(),
+            Stopwatch.GetTimestamp(),
+            server.WithSimulation(Writes).Count
+        );
+        while (Stopwatch.GetElapsedTime(since) < IdleDuration)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), Stop);
-            var writes = server.Look(Writes);
+            await Task.Delay(TimeSpan.FromSeconds(1), Cancellation);
+            var writes = server.WithSimulation(Writes);
             if (writes.Count == before)
                 continue;
             Assert.True(
-                Stopwatch.GetElapsedTime(begun) < 30 * Rest,
-                $"it goes on writing: {string.Join(", ", writes.Skip(before))}"
+                Stopwatch.GetElapsedTime(started) < 30 * IdleDuration,
+                $"the operator keeps writing: {string.Join(", ", writes.Skip(before))}"
             );
             (since, before) = (Stopwatch.GetTimestamp(), writes.Count);
         }
@@ -121,7 +140,7 @@ public sealed class FleetTests(ITestOutputHelper output)
                 {
                     Client = new ClientServiceSpec
                     {
-                        Annotations = new Dictionary<string, string> { ["asked"] = "of all" },
+                        Annotations = new Dictionary<string, string> { ["updated"] = "true" },
                     },
                 },
             }
@@ -129,7 +148,9 @@ public sealed class FleetTests(ITestOutputHelper output)
         return true;
     }
 
-    /// <summary>What the image of the operator sets for the runtime, from its "ENV NAME=VALUE NAME=VALUE".</summary>
+    /// <summary>
+    /// Returns the runtime environment variables that the operator's image sets with <c>ENV NAME=VALUE NAME=VALUE</c>.
+    /// </summary>
     internal static IEnumerable<KeyValuePair<string, string?>> ImageSettings() =>
         File.ReadLines(Repository.At("Dockerfile.operator"))
             .Where(line => line.StartsWith("ENV ", StringComparison.Ordinal))
@@ -142,15 +163,15 @@ public sealed class FleetTests(ITestOutputHelper output)
             apiVersion: v1
             kind: Config
             current-context: simulated
-            contexts: [{name: simulated, context: {cluster: simulated, user: nobody} }]
+            contexts: [{name: simulated, context: {cluster: simulated, user: test} }]
             clusters: [{name: simulated, cluster: {server: "{{server}}"} }]
-            users: [{name: nobody, user: {token: none} }]
+            users: [{name: test, user: {token: none} }]
             """;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    static int Number(string variable, int otherwise) =>
+    static int Number(string variable, int fallback) =>
         Environment.GetEnvironmentVariable(variable) is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
-            : otherwise;
+            : fallback;
 }

@@ -3,14 +3,16 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 
-/// <summary>Volumes that are disks of nodes, with the PersistentVolumes and Nodes that tell of it. Without
-/// <see cref="Use"/> volumes are on the network, and there are none.</summary>
+/// <summary>
+/// Simulates node-local volumes, including their PersistentVolume and Node objects. Until <see cref="Enable"/> is
+/// called, volumes behave like network storage, and no PersistentVolume or Node objects exist.
+/// </summary>
 sealed class LocalVolumes(ObjectTable table)
 {
     const string HostName = "kubernetes.io/hostname";
     bool used;
 
-    public void Use(IEnumerable<string> nodes)
+    public void Enable(IEnumerable<string> nodes)
     {
         used = true;
         foreach (var node in nodes)
@@ -28,19 +30,20 @@ sealed class LocalVolumes(ObjectTable table)
             );
     }
 
-    /// <summary>What the node's controller says of its kubelet.</summary>
-    public void Tell(string node, bool ready)
+    /// <summary>Sets the Ready condition of a node, as the node controller does.</summary>
+    public void SetNodeReady(string node, bool ready)
     {
-        if (table.Get("nodes", new ObjectKey("", node)) is not { } there)
+        if (table.Get("nodes", new ObjectKey("", node)) is not { } existing)
             return;
-        var next = (JsonObject)there.DeepClone();
+        var next = (JsonObject)existing.DeepClone();
         next["status"]!["conditions"] = new JsonArray(Ready(ready ? "True" : "Unknown"));
         table.Put("nodes", next);
     }
 
-    public bool Allow(JsonObject pod, string node) => HomeOf(pod) is not { } home || home == node;
+    public bool CanSchedule(JsonObject pod, string node) =>
+        VolumeNodeOf(pod) is not { } volumeNode || volumeNode == node;
 
-    /// <summary>The first pod that a claim is for settles where its volume is.</summary>
+    /// <summary>Binds a PVC to a volume on the node of the first pod that uses it.</summary>
     public void Bind(JsonObject pod, string node)
     {
         if (!used || node.Length == 0 || Claim(pod) is not { } claim || claim["spec"]!["volumeName"] is not null)
@@ -66,7 +69,7 @@ sealed class LocalVolumes(ObjectTable table)
         table.Put("persistentvolumeclaims", bound);
     }
 
-    string? HomeOf(JsonObject pod) =>
+    string? VolumeNodeOf(JsonObject pod) =>
         (string?)Claim(pod)?["spec"]!["volumeName"] is { } name
         && table.Get("persistentvolumes", new ObjectKey("", name)) is { } volume
             ? (string?)

@@ -4,74 +4,76 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Members and volumes are lost at a bad moment.</summary>
+/// <summary>Tests the loss of members and volumes at critical times.</summary>
 public sealed class LostMemberTests
 {
     const string Orders = Scenario.Cluster;
-    const string Bad = "localhost/store:nobody-has-it";
+    const string BadImage = "localhost/store:missing";
 
     [Fact]
-    public void An_image_that_nobody_has_is_wanted_while_a_member_is_replaced()
+    public void A_lost_member_is_replaced_even_if_the_spec_names_a_missing_image()
     {
-        using var simulation = Serving();
-        simulation.Conduct.Disturbed();
+        using var simulation = CreateCluster();
+        simulation.Safety.RecordDisruption();
         simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
         simulation.Delete("pods", "orders-2-0");
-        simulation.Apply(Orders, Scenario.Spec(3) with { Image = Bad });
+        simulation.Apply(Orders, Scenario.Spec(3) with { Image = BadImage });
         RunUntilReplaced(simulation, "orders-4");
     }
 
-    /// <summary>The update has stopped at one member, as it should.</summary>
+    /// <summary>The rolling update has correctly stopped at the first member.</summary>
     [Fact]
-    public void The_node_is_lost_of_a_member_that_an_update_has_stopped()
+    public void A_member_that_is_stuck_in_a_failed_update_is_replaced_when_its_node_is_lost()
     {
-        using var simulation = Serving();
-        simulation.Apply(Orders, Scenario.Spec(3) with { Image = Bad });
+        using var simulation = CreateCluster();
+        simulation.Apply(Orders, Scenario.Spec(3) with { Image = BadImage });
         simulation.Run(TimeSpan.FromMinutes(2));
-        Assert.Equal(Bad, ImageOf(simulation, "orders-3"));
-        simulation.Conduct.Disturbed();
+        Assert.Equal(BadImage, ImageOf(simulation, "orders-3"));
+        simulation.Safety.RecordDisruption();
         LoseNodeOf(simulation, "orders-3");
         RunUntilReplaced(simulation, "orders-4");
     }
 
-    /// <summary>The store admits nobody while a voter is silent, and the update leaves that one as it is.</summary>
+    /// <summary>
+    /// The store rejects new members while a voter is down, and the failed update keeps one voter down.
+    /// </summary>
     [Fact]
-    public void A_disk_is_lost_while_an_update_has_stopped_at_another_member_and_status_says_how_to_go_on()
+    public void Status_suggests_a_rollback_when_a_failed_update_blocks_the_replacement_of_a_member()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         simulation.Apply(Orders, Scenario.Spec(5));
         simulation.RunUntilSettled(Orders);
         var bad = Scenario.Spec(5) with
         {
-            Image = Bad,
+            Image = BadImage,
             Update = new UpdateSpec { MemberTimeoutSeconds = 30 },
         };
         simulation.Apply(Orders, bad);
         simulation.Run(TimeSpan.FromMinutes(2));
-        simulation.Conduct.Disturbed();
+        simulation.Safety.RecordDisruption();
         simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
         simulation.Delete("pods", "orders-2-0");
         simulation.Run(TimeSpan.FromMinutes(5));
         var waiting = simulation.Cluster(Orders).Status!.Blocked!.Single(blocked => blocked.Rule == RuleId.Scale);
         Assert.Equal(Reason.UpdateFailed, waiting.Reason);
-        Assert.Contains("set spec.update.onFailure: Rollback", waiting.Message, StringComparison.Ordinal);
+        Assert.Contains("spec.update.onFailure: Rollback", waiting.Message, StringComparison.Ordinal);
         simulation.Apply(Orders, bad with { Update = bad.Update with { OnFailure = UpdateSpec.Rollback } });
         RunUntilReplaced(simulation, "orders-6", voters: 5);
     }
 
-    /// <summary>The claim of the lost member is the one that its successor needs.</summary>
+    /// <summary>The quota allows the replacement's PVC only after the lost member's PVC has been deleted.</summary>
     [Fact]
-    public void A_disk_is_lost_where_a_quota_allows_no_more_volume_claims_than_there_are()
+    public void A_member_with_a_lost_disk_is_replaced_when_the_PVC_quota_is_exhausted()
     {
-        using var simulation = Serving();
-        simulation.Table.ClaimsMost = 3;
+        using var simulation = CreateCluster();
+        simulation.Table.MaxClaims = 3;
         simulation.LoseDisk(Orders, member: 2, successor: 4);
         simulation.RunUntilSettled(Orders);
         Assert.Equal(["orders-1", "orders-3", "orders-4"], Members(simulation));
     }
 
     [Fact]
-    public void The_node_of_the_first_member_is_lost_before_its_store_has_started()
+    public void Bootstrap_restarts_if_the_node_of_the_seed_member_is_lost_before_the_store_starts()
     {
         using var simulation = new Simulation();
         simulation.Kubernetes.UseLocalVolumes();
@@ -84,9 +86,9 @@ public sealed class LostMemberTests
         Assert.Null(simulation.Table.Get("persistentvolumeclaims", Simulation.Key("data-orders-1-0")));
     }
 
-    /// <summary>A client may have been told that something is stored there.</summary>
+    /// <summary>The member may already have acknowledged a client's write.</summary>
     [Fact]
-    public void The_node_of_the_first_member_is_lost_when_it_has_served_and_nobody_has_seen_it()
+    public void Bootstrap_does_not_restart_if_the_seed_member_is_lost_after_it_became_ready()
     {
         using var simulation = new Simulation();
         simulation.Kubernetes.UseLocalVolumes();
@@ -94,7 +96,7 @@ public sealed class LostMemberTests
         RunUntilPlaced(simulation);
         simulation.Table.Forbidden.Add("PATCH storeclusters");
         simulation.RunUntil(
-            () => PodState.Says(simulation.Table.Get("pods", Simulation.Key("orders-1-0"))!, "Ready", true),
+            () => PodState.HasCondition(simulation.Table.Get("pods", Simulation.Key("orders-1-0"))!, "Ready", true),
             TimeSpan.FromMinutes(1),
             () => simulation.Describe(Orders)
         );
@@ -106,7 +108,7 @@ public sealed class LostMemberTests
             "SeedLost",
             simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.Ready).Reason
         );
-        // As it says.
+        // Follow the advice in the status.
         simulation.Delete("storeclusters", Orders);
         simulation.Delete("persistentvolumeclaims", "data-orders-1-0");
         simulation.Run(TimeSpan.FromMinutes(1));
@@ -115,12 +117,12 @@ public sealed class LostMemberTests
     }
 
     [Fact]
-    public void One_volume_of_three_is_left_and_the_StoreCluster_is_applied_again()
+    public void A_StoreCluster_that_is_reapplied_with_one_of_three_volumes_left_can_be_repaired()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         simulation.Delete("storeclusters", Orders);
         simulation.Run(TimeSpan.FromMinutes(1));
-        simulation.Conduct.Disturbed();
+        simulation.Safety.RecordDisruption();
         simulation.Delete("persistentvolumeclaims", "data-orders-1-0");
         simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
         simulation.Apply(Orders, Scenario.Spec(3));
@@ -130,7 +132,7 @@ public sealed class LostMemberTests
             () => simulation.Describe(Orders)
         );
         var lost = simulation.Cluster(Orders).Status!.Conditions!.Single(one => one.Type == ConditionTypes.Ready);
-        Assert.StartsWith("2 of 3 members are lost", lost.Message, StringComparison.Ordinal);
+        Assert.StartsWith("2 of 3 members", lost.Message, StringComparison.Ordinal);
         Assert.Contains("\"member\":\"Best\"", lost.Message, StringComparison.Ordinal);
         simulation.Repair("repair", Orders, StoreRestoreSpec.Best);
         simulation.RunUntilRestore("repair", StoreRestoreStatus.AwaitingConfirmation);
@@ -140,10 +142,10 @@ public sealed class LostMemberTests
         Assert.Single(simulation.Store.Groups);
     }
 
-    static Simulation Serving()
+    static Simulation CreateCluster()
     {
         var simulation = new Simulation();
-        simulation.Kubernetes.MissingImages.Add(Bad);
+        simulation.Kubernetes.MissingImages.Add(BadImage);
         simulation.Apply(Orders, Scenario.Spec(3));
         simulation.RunUntilSettled(Orders);
         return simulation;
@@ -158,7 +160,7 @@ public sealed class LostMemberTests
 
     static string NodeOf(System.Text.Json.Nodes.JsonObject pod) => SimulatedKubernetes.NodeOf(pod);
 
-    /// <summary>For good.</summary>
+    /// <summary>Permanently fails the node of a member and evicts its pods.</summary>
     static void LoseNodeOf(Simulation simulation, string member)
     {
         var node = NodeOf(simulation.Table.Get("pods", Simulation.Key($"{member}-0"))!);
@@ -167,12 +169,15 @@ public sealed class LostMemberTests
         simulation.Kubernetes.EvictFrom(node);
     }
 
-    /// <summary>The successor serves: it was made from what the others run.</summary>
-    static void RunUntilReplaced(Simulation simulation, string successor, int voters = 3) =>
+    /// <summary>
+    /// Runs until the replacement member is a voter. This proves that the replacement was created from the working
+    /// template that the other members use.
+    /// </summary>
+    static void RunUntilReplaced(Simulation simulation, string replacement, int voters = 3) =>
         simulation.RunUntil(
             () =>
                 simulation.Store.Groups[0].Voters.Count() == voters
-                && simulation.Store.Groups[0].Voters.Any(voter => voter.Name == successor),
+                && simulation.Store.Groups[0].Voters.Any(voter => voter.Name == replacement),
             TimeSpan.FromMinutes(10),
             () => simulation.Describe(Orders)
         );

@@ -9,11 +9,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What a Secret that nobody makes costs, and how soon it is noticed when somebody does.</summary>
+/// <summary>
+/// Tests how much API load a missing Secret causes, and how quickly the operator detects that the Secret has been
+/// created.
+/// </summary>
 public sealed class MissingSecretTests
 {
     [Fact]
-    public void A_missing_Secret_of_certificates_is_looked_for_calmly_and_noticed_when_it_comes()
+    public void A_missing_certificate_Secret_is_polled_at_a_low_rate_and_detected_when_it_is_created()
     {
         using var simulation = new Simulation();
         var issuer = new IssuerSpec
@@ -27,32 +30,35 @@ public sealed class MissingSecretTests
                 Tls = new TlsSpec { Peer = new PeerTlsSpec { Issuer = issuer } },
             }
         );
-        Calm(simulation);
+        AssertLowPollRate(simulation);
         simulation.Secret(
             "corporate",
-            ForeignAuthority
+            ExternalCA
                 .Root(simulation.Now.UtcDateTime)
                 .Secret("corporate", simulation.Now.UtcDateTime, "*.orders-peers.shop.svc")
                 .Data
         );
         simulation.RunUntil(
-            () => simulation.Has("orders-1"),
+            () => simulation.HasMember("orders-1"),
             TimeSpan.FromSeconds(15),
             () => simulation.Describe(Scenario.Cluster)
         );
         simulation.RunUntilSettled(Scenario.Cluster);
     }
 
-    /// <summary>Such as with all authorities that a system trusts, and once more in kubectl's annotation.</summary>
+    /// <summary>
+    /// A Secret can exceed the size limit if it contains a full system CA bundle, which kubectl duplicates in an
+    /// annotation.
+    /// </summary>
     [Fact]
-    public void A_Secret_of_certificates_that_is_too_large_is_named_with_its_size()
+    public void An_oversized_certificate_Secret_is_reported_with_its_name_and_size()
     {
         using var simulation = new Simulation();
         var issuer = new IssuerSpec
         {
             Provided = new ProvidedCertificatesSpec { Member = new LocalReference { Name = "corporate" } },
         };
-        var data = ForeignAuthority
+        var data = ExternalCA
             .Root(simulation.Now.UtcDateTime)
             .Secret("corporate", simulation.Now.UtcDateTime, "*.orders-peers.shop.svc")
             .Data;
@@ -69,35 +75,35 @@ public sealed class MissingSecretTests
         simulation.Run(TimeSpan.FromSeconds(15));
         var status = simulation.Cluster(Scenario.Cluster).Status!;
         var condition = status.Conditions!.Single(one => one.Type == ConditionTypes.CertificatesReady);
-        Assert.Contains("corporate cannot be read: it has 40", condition.Message, StringComparison.Ordinal);
+        Assert.Matches("corporate.* 40[0-9] KiB", condition.Message);
         Assert.Contains(status.Blocked!, blocked => blocked.Reason == TlsReasons.SecretsUnreadable);
         simulation.Secret("corporate", data);
         simulation.RunUntilSettled(Scenario.Cluster);
     }
 
     [Fact]
-    public void A_missing_Secret_of_roots_password_is_looked_for_calmly_and_noticed_when_it_comes()
+    public void A_missing_root_Secret_is_polled_at_a_low_rate_and_detected_when_it_is_created()
     {
         using var simulation = new Simulation();
-        simulation.Apply(Scenario.Cluster, Scenario.Asking(Scenario.Spec(1)));
+        simulation.Apply(Scenario.Cluster, Scenario.WithAuth(Scenario.Spec(1)));
         simulation.RunUntil(
             () => simulation.Cluster(Scenario.Cluster).Status is { ReadyReplicas: 1, Operation: null },
             TimeSpan.FromMinutes(5),
             () => simulation.Describe(Scenario.Cluster)
         );
-        // The operator's login exists by now, so its Secret and the agents' are read as well.
-        Calm(simulation, readsPerReconcile: 4);
+        // The operator's user exists by now, so its Secret and the agents' Secret are read as well.
+        AssertLowPollRate(simulation, readsPerReconcile: 4);
         simulation.Secret("root", "first");
         simulation.RunUntilSettled(Scenario.Cluster, minutes: 1);
     }
 
     [Fact]
-    public void What_Secrets_for_backups_and_images_lack_is_said_before_the_cluster_has_formed()
+    public void Errors_in_backup_and_image_pull_Secrets_are_reported_before_bootstrap()
     {
         using var simulation = new Simulation();
-        simulation.Kubernetes.RefusesPods = "not yet";
+        simulation.Kubernetes.PodRejection = "pod creation is disabled";
         simulation.Apply(Scenario.Cluster, WithSecrets());
-        string Said()
+        string Report()
         {
             simulation.Run(TimeSpan.FromSeconds(5));
             var status = simulation.Cluster(Scenario.Cluster).Status!;
@@ -106,43 +112,40 @@ public sealed class MissingSecretTests
                 + $" {status.Blocked?.FirstOrDefault(one => one.Rule == RuleId.Secrets)?.Message}";
         }
 
-        var said = Said();
-        Assert.StartsWith("False SecretMissing: 2 mistakes: (1) Secret bucket does not exist; make it with", said);
-        Assert.Contains("(2) Secret key does not exist; make it with the key", said);
-        Assert.Contains("(3) Secret registry does not exist, and spec.podTemplate.spec.imagePullSecrets", said);
+        var report = Report();
+        Assert.StartsWith("False SecretMissing: 2 errors: (1) Secret bucket ", report);
+        Assert.Contains("(2) Secret key ", report);
+        Assert.Contains("(3) Secret registry in spec.podTemplate.spec.imagePullSecrets", report);
         simulation.Secret("registry", "a");
         simulation.Secret("bucket", new Dictionary<string, byte[]> { ["ACCESS_KEY_ID"] = [1] });
-        Assert.StartsWith("False SecretInvalid: 2 mistakes: (1) Secret bucket has no access-key-id; backups", Said());
+        Assert.StartsWith("False SecretInvalid: 2 errors: (1) Secret bucket has no key access-key-id", Report());
         simulation.Secret(
             "bucket",
             new Dictionary<string, byte[]> { ["access-key-id"] = [1], ["secret-access-key"] = [1] }
         );
-        Assert.StartsWith("False SecretMissing: Secret key does not exist; make it with the key", Said());
+        Assert.StartsWith("False SecretMissing: Secret key ", Report());
         simulation.Secret("key", new Dictionary<string, byte[]> { ["key"] = "short"u8.ToArray() });
-        Assert.StartsWith("False SecretInvalid: key of Secret key is no encryption key, which is 32 bytes", Said());
+        Assert.Matches("^False SecretInvalid: [^|]*Secret key [^|]*32 bytes", Report());
         simulation.Secret("key", new Dictionary<string, byte[]> { ["key"] = new byte[32] });
-        Assert.Equal("Unknown Bootstrapping: the cluster has not formed yet | ", Said());
+        Assert.Matches("^Unknown Bootstrapping: [^|]*[|] $", Report());
     }
 
     [Fact]
-    public void Who_restores_is_asked_for_the_key_of_the_backups_and_not_for_a_new_one()
+    public void A_restore_advises_using_the_original_encryption_key_instead_of_a_new_one()
     {
         var backup = WithSecrets().Backup!;
-        string Said(BackupKeyReference? restored) =>
+        string Report(BackupKeyReference? restored) =>
             ReferencedSecrets
-                .OfBackup(backup, Simulation.Namespace, new Dictionary<string, V1Secret>(), restored)[^1]
+                .ValidateBackup(backup, Simulation.Namespace, new Dictionary<string, V1Secret>(), restored)[^1]
                 .Message;
-        Assert.Contains("openssl rand", Said(restored: null), StringComparison.Ordinal);
-        Assert.EndsWith(
-            "make it with the key that the backups were made with: no other one reads them",
-            Said(backup.EncryptionKeySecret),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("openssl rand", Report(restored: null), StringComparison.Ordinal);
+        Assert.Contains("original encryption key", Report(backup.EncryptionKeySecret), StringComparison.Ordinal);
+        Assert.DoesNotContain("openssl rand", Report(backup.EncryptionKeySecret), StringComparison.Ordinal);
     }
 
-    /// <summary>Agents have read it, and go on.</summary>
+    /// <summary>The agents have already read the key and keep running.</summary>
     [Fact]
-    public void That_the_key_of_the_backups_is_lost_is_said_until_it_is_back()
+    public void A_deleted_encryption_key_is_reported_until_it_is_restored()
     {
         using var simulation = new Simulation();
         simulation.Store.Backups.Buckets.Add("backups");
@@ -154,28 +157,28 @@ public sealed class MissingSecretTests
         simulation.RunUntilBackedUp(Scenario.Cluster);
         simulation.Delete("secrets", "key");
         simulation.RunUntil(
-            () => simulation.Says(Scenario.Cluster, ConditionTypes.BackupReady, "False"),
+            () => simulation.HasCondition(Scenario.Cluster, ConditionTypes.BackupReady, "False"),
             TimeSpan.FromMinutes(2),
             () => simulation.Describe(Scenario.Cluster)
         );
-        var said = simulation
+        var report = simulation
             .Cluster(Scenario.Cluster)
             .Status!.Conditions!.Single(one => one.Type == ConditionTypes.BackupReady);
-        Assert.Equal("SecretMissing", said.Reason);
-        Assert.Contains("put the same key back", said.Message, StringComparison.Ordinal);
+        Assert.Equal("SecretMissing", report.Reason);
+        Assert.Contains("same encryption key", report.Message, StringComparison.Ordinal);
         simulation.Secret("key", content);
         simulation.RunUntilBackedUp(Scenario.Cluster);
     }
 
     [Fact]
-    public async Task Nothing_is_said_of_Secrets_that_the_operator_may_not_read()
+    public async Task No_error_is_reported_for_Secrets_that_the_operator_is_not_permitted_to_read()
     {
         var server = new ScriptedServer().Then(HttpStatusCode.Forbidden, "{}");
         var view = await new ReferencedSecretObserver(server.Api).AddToAsync(
             new World().Spec(_ => WithSecrets()).View(),
             TestContext.Current.CancellationToken
         );
-        Assert.Single(server.Seen);
+        Assert.Single(server.Requests);
         Assert.Empty(view.Backup.SecretErrors);
         Assert.Null(view.Backup.PullSecretError);
     }
@@ -201,12 +204,14 @@ public sealed class MissingSecretTests
             },
         };
 
-    /// <summary>A pass every ten seconds, each with a few reads, and no write once it is Stalled.</summary>
-    static void Calm(Simulation simulation, int readsPerReconcile = 3)
+    /// <summary>
+    /// Asserts that a stalled cluster is reconciled every ten seconds, with a few reads and no writes.
+    /// </summary>
+    static void AssertLowPollRate(Simulation simulation, int readsPerReconcile = 3)
     {
         simulation.Run(TimeSpan.FromSeconds(45));
         Assert.True(
-            simulation.Says(Scenario.Cluster, ConditionTypes.Stalled, "True"),
+            simulation.HasCondition(Scenario.Cluster, ConditionTypes.Stalled, "True"),
             simulation.Describe(Scenario.Cluster)
         );
         var (reads, writes) = (simulation.Table.Reads.GetValueOrDefault("secrets"), simulation.Writes.Writes.Count);

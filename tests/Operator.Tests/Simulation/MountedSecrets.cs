@@ -4,19 +4,19 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 
-/// <summary>Secrets as a kubelet has brought them to a pod: whole, and late.</summary>
+/// <summary>Simulates the Secret volumes of a pod, which the kubelet updates atomically and with a delay.</summary>
 sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, string> secrets)
 {
-    Dictionary<string, Dictionary<string, string>> folders = new(StringComparer.Ordinal);
+    Dictionary<string, Dictionary<string, string>> directories = new(StringComparer.Ordinal);
 
     JsonObject?[] delivered = [];
 
     public DateTimeOffset RefreshAt { get; private set; }
 
-    /// <summary>Grows with each change of what the pod sees.</summary>
+    /// <summary>A counter that increases whenever the mounted files change.</summary>
     public int Version { get; private set; }
 
-    /// <summary>Null for a pod that mounts none without which it could not start.</summary>
+    /// <summary>Returns the non-optional Secret volumes of a pod, or <c>null</c> if the pod has none.</summary>
     public static MountedSecrets? Of(JsonObject pod)
     {
         var volumes = (pod["spec"]!["volumes"] as JsonArray ?? [])
@@ -31,12 +31,13 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
 
     public bool Mounts(string secret) => secrets.Values.Contains(secret, StringComparer.Ordinal);
 
-    /// <summary>A file of a volume; null when there is none.</summary>
-    public string? File(string volume, string entry) => folders.GetValueOrDefault(volume)?.GetValueOrDefault(entry);
+    /// <summary>Returns the content of a file in a volume, or <c>null</c> if the file does not exist.</summary>
+    public string? File(string volume, string entry) => directories.GetValueOrDefault(volume)?.GetValueOrDefault(entry);
 
-    public bool Has(string volume) => folders.ContainsKey(volume);
+    public bool Has(string volume) => directories.ContainsKey(volume);
 
-    /// <returns>False when a Secret is missing: then everything stays as it was.</returns>
+    /// <summary>Updates the mounted files from the Secrets.</summary>
+    /// <returns><c>false</c> if a Secret is missing, in which case no file changes.</returns>
     public bool Refresh(ObjectTable table, DateTimeOffset next)
     {
         RefreshAt = next;
@@ -50,12 +51,16 @@ sealed class MountedSecrets(string @namespace, IReadOnlyDictionary<string, strin
         if (read.Values.SequenceEqual(delivered))
             return true;
         delivered = [.. read.Values];
-        folders = read.ToDictionary(secret => secret.Key, secret => Texts(secret.Value!), StringComparer.Ordinal);
+        directories = read.ToDictionary(
+            secret => secret.Key,
+            secret => DecodeData(secret.Value!),
+            StringComparer.Ordinal
+        );
         Version++;
         return true;
     }
 
-    static Dictionary<string, string> Texts(JsonObject secret) =>
+    static Dictionary<string, string> DecodeData(JsonObject secret) =>
         secret["data"]!
             .AsObject()
             .ToDictionary(

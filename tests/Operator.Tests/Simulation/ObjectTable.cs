@@ -4,21 +4,24 @@ using Operator.Controller.KubernetesApi;
 
 namespace Operator.Tests;
 
-/// <summary>One event of the simulated API server's history.</summary>
+/// <summary>Represents one event in the history of the simulated API server.</summary>
 sealed record Change(long Version, string Plural, ObjectKey Key, JsonObject Object, bool Deleted);
 
-/// <summary>What the simulated API server stores: objects of every kind, one rising version over all of them, and the
-/// history that watches read. Nobody changes an object that is stored: what is new of it is stored in its
-/// place.</summary>
+/// <summary>
+/// Stores the objects of the simulated API server. The table maintains a single increasing resource version and an
+/// event history for watches. Stored objects are immutable, so an update replaces the object.
+/// </summary>
 sealed class ObjectTable(TimeProvider time)
 {
-    /// <summary>The objects of one kind.</summary>
-    sealed class Shelf
+    /// <summary>Stores the objects of one kind.</summary>
+    sealed class KindStore
     {
         readonly SortedDictionary<string, JsonObject> objects = new(StringComparer.Ordinal);
         JsonObject[]? list;
 
-        /// <summary>Everybody asks at every turn, and few turns change it.</summary>
+        /// <summary>
+        /// The objects in key order. The list is cached because it is read on every tick and rarely changes.
+        /// </summary>
         public IReadOnlyList<JsonObject> List => list ??= [.. objects.Values];
 
         public JsonObject? Get(ObjectKey key) => objects.GetValueOrDefault(key.ToString());
@@ -32,53 +35,60 @@ sealed class ObjectTable(TimeProvider time)
         }
     }
 
-    readonly SortedDictionary<string, Shelf> shelves = new(StringComparer.Ordinal);
+    readonly SortedDictionary<string, KindStore> kinds = new(StringComparer.Ordinal);
     readonly List<Change> history = [];
     long version = 100;
     int uids;
 
     public IReadOnlyList<Change> History => history;
 
-    /// <summary>Of the last change.</summary>
+    /// <summary>The resource version of the latest change.</summary>
     public long Version => version;
 
-    /// <summary>How often somebody asked for objects of a kind.</summary>
+    /// <summary>The number of read requests for each kind.</summary>
     public Dictionary<string, int> Reads { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Kinds whose CustomResourceDefinition is not installed.</summary>
+    /// <summary>The kinds whose CustomResourceDefinition is not installed.</summary>
     public HashSet<string> Unknown { get; } = new(StringComparer.Ordinal) { "certificates" };
 
-    /// <summary>What operators may not do, as "DELETE storebackups".</summary>
+    /// <summary>The requests that operators are forbidden to make, such as "DELETE storebackups".</summary>
     public HashSet<string> Forbidden { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What the API server fails at just now, as "GET secrets".</summary>
+    /// <summary>The requests that currently fail with a server error, such as "GET secrets".</summary>
     public HashSet<string> Failing { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>How many volume claims a quota allows; any number when null.</summary>
-    public int? ClaimsMost { get; set; }
+    /// <summary>The maximum number of PVCs that the quota allows, or <c>null</c> for no limit.</summary>
+    public int? MaxClaims { get; set; }
 
-    /// <summary>What the quota says against one more volume claim; null when there is room.</summary>
+    /// <summary>Returns the quota error for an additional PVC, or <c>null</c> if the quota allows it.</summary>
     public string? OverQuota(string claim) =>
-        List("persistentvolumeclaims").Count >= ClaimsMost
+        List("persistentvolumeclaims").Count >= MaxClaims
             ? $"persistentvolumeclaims \"{claim}\" is forbidden: exceeded quota: claims, requested:"
-                + $" persistentvolumeclaims=1, used: persistentvolumeclaims={ClaimsMost}, limited:"
-                + $" persistentvolumeclaims={ClaimsMost}"
+                + $" persistentvolumeclaims=1, used: persistentvolumeclaims={MaxClaims}, limited:"
+                + $" persistentvolumeclaims={MaxClaims}"
             : null;
 
-    /// <summary>A mutating webhook: changes what operators write, given its kind.</summary>
+    /// <summary>
+    /// A mutating webhook for the operator's writes. It receives the plural resource name and the object.
+    /// </summary>
     public Action<string, JsonObject>? Webhook { get; set; }
 
-    /// <summary>What the operator applied last, by plural and key: managedFields, as they live with the object and not
-    /// with who wrote it.</summary>
+    /// <summary>
+    /// The configuration that the operator last applied to each object, indexed by plural resource name and object key.
+    /// Like managedFields, it is stored on the server and survives an operator restart.
+    /// </summary>
     public Dictionary<string, JsonObject> Applied { get; } = new(StringComparer.Ordinal);
 
-    public JsonObject? Get(string plural, ObjectKey key) => shelves.GetValueOrDefault(plural)?.Get(key);
+    public JsonObject? Get(string plural, ObjectKey key) => kinds.GetValueOrDefault(plural)?.Get(key);
 
-    /// <summary>In order of namespace and name, as it is now: the caller may change the table meanwhile.</summary>
-    public IReadOnlyList<JsonObject> List(string plural) => shelves.GetValueOrDefault(plural)?.List ?? [];
+    /// <summary>
+    /// Returns a snapshot of the objects of one kind, ordered by namespace and name. The caller may modify the table
+    /// while iterating.
+    /// </summary>
+    public IReadOnlyList<JsonObject> List(string plural) => kinds.GetValueOrDefault(plural)?.List ?? [];
 
     public IReadOnlyList<(string Plural, JsonObject Object)> All =>
-        [.. shelves.SelectMany(shelf => shelf.Value.List.Select(item => (shelf.Key, item)))];
+        [.. kinds.SelectMany(kind => kind.Value.List.Select(item => (kind.Key, item)))];
 
     public JsonObject Create(string plural, JsonObject item)
     {
@@ -90,21 +100,25 @@ sealed class ObjectTable(TimeProvider time)
         return Store(plural, created);
     }
 
-    /// <summary>Stores it under a new version, unless nothing differs: as an API server does, which makes no event of a
-    /// write that changes nothing.</summary>
+    /// <summary>
+    /// Stores an object under a new resource version. As in the real API server, a write that changes nothing produces
+    /// no event.
+    /// </summary>
     public JsonObject Put(string plural, JsonObject changed)
     {
-        var there = Get(plural, KeyOf(changed))!;
-        if (JsonNode.DeepEquals(there, changed))
-            return there;
+        var existing = Get(plural, KeyOf(changed))!;
+        if (JsonNode.DeepEquals(existing, changed))
+            return existing;
         var next = (JsonObject)changed.DeepClone();
-        if (!JsonNode.DeepEquals(there["spec"], changed["spec"]))
-            next["metadata"]!["generation"] = there["metadata"]!["generation"]!.GetValue<int>() + 1;
+        if (!JsonNode.DeepEquals(existing["spec"], changed["spec"]))
+            next["metadata"]!["generation"] = existing["metadata"]!["generation"]!.GetValue<int>() + 1;
         return Store(plural, next);
     }
 
-    /// <summary>At once, or marked when somebody (the kubelet, protection of volumes in use) has to finish
-    /// first.</summary>
+    /// <summary>
+    /// Deletes an object. If the deletion has to wait for the kubelet, PVC protection or a finalizer, this method only
+    /// sets the deletion timestamp.
+    /// </summary>
     public void Delete(string plural, ObjectKey key)
     {
         if (Get(plural, key) is not { } item)
@@ -125,7 +139,7 @@ sealed class ObjectTable(TimeProvider time)
     {
         if (Get(plural, key) is not { } item)
             return;
-        shelves[plural].Remove(key);
+        kinds[plural].Remove(key);
         Applied.Remove($"{plural}/{key}");
         var last = (JsonObject)item.DeepClone();
         last["metadata"]!["resourceVersion"] = Text(++version);
@@ -141,9 +155,9 @@ sealed class ObjectTable(TimeProvider time)
     {
         item["metadata"]!["resourceVersion"] = Text(++version);
         var key = KeyOf(item);
-        if (!shelves.TryGetValue(plural, out var shelf))
-            shelves[plural] = shelf = new Shelf();
-        shelf.Put(key, item);
+        if (!kinds.TryGetValue(plural, out var kind))
+            kinds[plural] = kind = new KindStore();
+        kind.Put(key, item);
         history.Add(new Change(version, plural, key, item, Deleted: false));
         return item;
     }

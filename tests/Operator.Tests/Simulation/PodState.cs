@@ -3,40 +3,44 @@ using Operator.Core.Model;
 
 namespace Operator.Tests;
 
-/// <summary>All that a kubelet tells of a pod. As long as it is the same, so is the pod's status.</summary>
+/// <summary>
+/// Describes everything that the kubelet reports about a pod. Equal states produce the same pod status.
+/// </summary>
 sealed record PodState(string Image)
 {
-    /// <summary>Null while its store does not run.</summary>
+    /// <summary>The pod IP, or <c>null</c> while the store is not running.</summary>
     public string? Ip { get; init; }
 
     public bool Ready { get; init; }
 
     public int Restarts { get; init; }
 
-    /// <summary>Of its store, when that last ended.</summary>
+    /// <summary>The last exit of the store container.</summary>
     public SimulatedExit? LastExit { get; init; }
 
-    /// <summary>When its store began a run that will not last.</summary>
-    public DateTimeOffset? CrashesSince { get; init; }
+    /// <summary>The time at which the store container started, if that container is going to crash.</summary>
+    public DateTimeOffset? CrashingSince { get; init; }
 
     public bool JustCrashed { get; init; }
 
-    /// <summary>No registry has it.</summary>
+    /// <summary>Whether the image cannot be pulled.</summary>
     public bool ImageIsMissing { get; init; }
 
-    /// <summary>Of its container that restores; null where none has run.</summary>
-    public string? RestoreWords { get; init; }
+    /// <summary>The termination message of the restore container, or <c>null</c> if it has not run.</summary>
+    public string? RestoreMessage { get; init; }
 
-    /// <summary>Of its container that copies an etcd, while that runs.</summary>
-    public string? CopyIp { get; init; }
+    /// <summary>The pod IP while the etcd migration container is running.</summary>
+    public string? MigrationIp { get; init; }
 
-    /// <param name="pod">As it is: what holds on in it keeps its time.</param>
+    /// <summary>
+    /// Builds the pod status. Conditions that have not changed in <paramref name="pod"/> keep their transition time.
+    /// </summary>
     public JsonObject Status(JsonObject pod, string now)
     {
         var status = new JsonObject
         {
             ["phase"] =
-                (Ip is null && Restarts == 0) || RestoreWords is { Length: > 0 } || CopyIp is not null
+                (Ip is null && Restarts == 0) || RestoreMessage is { Length: > 0 } || MigrationIp is not null
                     ? "Pending"
                     : "Running",
             ["conditions"] = new JsonArray(
@@ -47,25 +51,27 @@ sealed record PodState(string Image)
         };
         if (InitContainer() is { } initial)
             status["initContainerStatuses"] = new JsonArray(initial);
-        if ((Ip ?? CopyIp) is { } ip)
+        if ((Ip ?? MigrationIp) is { } ip)
             status["podIP"] = ip;
         return status;
     }
 
-    public static JsonObject Condition(JsonObject pod, string type, bool holds, string now)
+    public static JsonObject Condition(JsonObject pod, string type, bool isTrue, string now)
     {
-        var text = holds ? "True" : "False";
+        var text = isTrue ? "True" : "False";
         return new JsonObject
         {
             ["type"] = type,
             ["status"] = text,
-            ["lastTransitionTime"] = Says(pod, type, holds) ? (string)Find(pod, type)!["lastTransitionTime"]! : now,
+            ["lastTransitionTime"] = HasCondition(pod, type, isTrue)
+                ? (string)Find(pod, type)!["lastTransitionTime"]!
+                : now,
         };
     }
 
-    /// <summary>Whether the pod's status has said so before.</summary>
-    public static bool Says(JsonObject pod, string type, bool holds) =>
-        (string?)Find(pod, type)?["status"] == (holds ? "True" : "False");
+    /// <summary>Returns whether the pod already has a condition with the given type and status.</summary>
+    public static bool HasCondition(JsonObject pod, string type, bool isTrue) =>
+        (string?)Find(pod, type)?["status"] == (isTrue ? "True" : "False");
 
     static JsonNode? Find(JsonObject pod, string type) =>
         (pod["status"]?["conditions"] as JsonArray)?.FirstOrDefault(condition => (string)condition!["type"]! == type);
@@ -79,29 +85,29 @@ sealed record PodState(string Image)
             ["imageID"] = Image,
             ["ready"] = Ready,
             ["restartCount"] = Restarts,
-            ["started"] = Ip is not null || CrashesSince is not null,
+            ["started"] = Ip is not null || CrashingSince is not null,
             ["state"] = State(),
         };
         if (LastExit is not null)
-            container["lastState"] = Ended(LastExit.Code, LastExit.Message);
+            container["lastState"] = Terminated(LastExit.Code, LastExit.Message);
         return container;
     }
 
     JsonObject? InitContainer()
     {
-        if (CopyIp is not null)
-            return Initial(ContainerNames.Migrate, ready: false, 0, Running());
-        return RestoreWords is null
+        if (MigrationIp is not null)
+            return InitContainerStatus(ContainerNames.Migrate, ready: false, 0, Running());
+        return RestoreMessage is null
             ? null
-            : Initial(
+            : InitContainerStatus(
                 ContainerNames.Restore,
-                RestoreWords.Length == 0,
+                RestoreMessage.Length == 0,
                 Restarts,
-                Ended(RestoreWords.Length == 0 ? 0 : 1, RestoreWords)
+                Terminated(RestoreMessage.Length == 0 ? 0 : 1, RestoreMessage)
             );
     }
 
-    JsonObject Initial(string name, bool ready, int restarts, JsonObject state) =>
+    JsonObject InitContainerStatus(string name, bool ready, int restarts, JsonObject state) =>
         new()
         {
             ["name"] = name,
@@ -116,12 +122,12 @@ sealed record PodState(string Image)
     {
         if (Ip is not null)
             return Running();
-        if (CrashesSince is { } since)
+        if (CrashingSince is { } since)
             return new JsonObject { ["running"] = new JsonObject { ["startedAt"] = since.UtcDateTime } };
         if (JustCrashed)
-            return Ended(LastExit!.Code, LastExit.Message);
+            return Terminated(LastExit!.Code, LastExit.Message);
         if (ImageIsMissing)
-            return Waiting("ImagePullBackOff", $"no registry has {Image}");
+            return Waiting("ImagePullBackOff", $"image {Image} not found");
         return LastExit is null
             ? Waiting("ContainerCreating", "ContainerCreating")
             : Waiting("CrashLoopBackOff", "CrashLoopBackOff");
@@ -129,7 +135,7 @@ sealed record PodState(string Image)
 
     static JsonObject Running() => new() { ["running"] = new JsonObject() };
 
-    static JsonObject Ended(int code, string? message) =>
+    static JsonObject Terminated(int code, string? message) =>
         new()
         {
             ["terminated"] = new JsonObject { ["exitCode"] = code, ["message"] = message },

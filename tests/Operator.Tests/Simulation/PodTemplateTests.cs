@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>podTemplate is changed as people change it, and pods have to come back from what is made of it.</summary>
+/// <summary>Verifies that pods start successfully after typical changes to podTemplate.</summary>
 public sealed class PodTemplateTests
 {
     static readonly V1Volume Empty = new() { Name = "logs", EmptyDir = new V1EmptyDirVolumeSource() };
@@ -24,23 +24,23 @@ public sealed class PodTemplateTests
     static readonly V1Probe Tcp = new() { TcpSocket = new V1TCPSocketAction { Port = 2020 } };
 
     [Fact]
-    public void Another_kind_of_volume_takes_the_place_of_the_former_and_back() =>
-        Change(Sidecar(Empty, Http), Sidecar(Configured, Http));
+    public void The_type_of_a_volume_can_be_changed_and_reverted() =>
+        ChangeAndRevert(Sidecar(Empty, Http), Sidecar(Configured, Http));
 
     [Fact]
-    public void Another_kind_of_probe_takes_the_place_of_the_former_and_back() =>
-        Change(Sidecar(Empty, Http), Sidecar(Empty, Tcp));
+    public void The_type_of_a_probe_can_be_changed_and_reverted() =>
+        ChangeAndRevert(Sidecar(Empty, Http), Sidecar(Empty, Tcp));
 
     [Fact]
-    public void A_probe_that_is_taken_away_leaves_nothing_behind() =>
-        Change(Sidecar(Empty, Http), Sidecar(Empty, null));
+    public void A_removed_probe_leaves_no_fields_behind() =>
+        ChangeAndRevert(Sidecar(Empty, Http), Sidecar(Empty, null));
 
     [Fact]
-    public void A_variable_may_be_a_field_of_the_pod_and_then_a_text()
+    public void An_environment_variable_can_change_from_a_field_reference_to_a_literal_value()
     {
         static StoreClusterSpec Variable(V1EnvVar variable) =>
             With(new V1PodSpec { Containers = [new V1Container { Name = ContainerNames.Store, Env = [variable] }] });
-        Change(
+        ChangeAndRevert(
             Variable(
                 new V1EnvVar
                 {
@@ -56,7 +56,7 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
-    public void Nobody_is_restarted_for_a_template_of_which_Kubernetes_makes_no_pod()
+    public void No_member_is_restarted_for_a_template_that_Kubernetes_rejects()
     {
         using var simulation = new Simulation();
         simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
@@ -73,27 +73,27 @@ public sealed class PodTemplateTests
     }
 
     [Fact]
-    public void What_was_said_of_a_former_template_is_past()
+    public void Status_reports_the_error_of_the_current_template_and_not_a_previous_one()
     {
         using var simulation = new Simulation();
-        foreach (var wrong in new[] { "livenessProbe", "readinessProbe" })
+        foreach (var invalidProbe in new[] { "livenessProbe", "readinessProbe" })
         {
             var sidecar = new V1Container { Name = "tail", Image = "registry.example/tail:1" };
-            if (wrong == "livenessProbe")
+            if (invalidProbe == "livenessProbe")
                 sidecar.LivenessProbe = new V1Probe();
             else
                 sidecar.ReadinessProbe = new V1Probe();
             simulation.Apply(Scenario.Cluster, With(new V1PodSpec { Containers = [sidecar] }));
             simulation.Run(TimeSpan.FromMinutes(2));
             var ready = simulation.Cluster(Scenario.Cluster).Status!.Conditions!.Single(one => one.Type == "Ready");
-            Assert.Contains($"spec.containers[1].{wrong}", ready.Message, StringComparison.Ordinal);
+            Assert.Contains($"spec.containers[1].{invalidProbe}", ready.Message, StringComparison.Ordinal);
         }
     }
 
     static IReadOnlyList<string> Pods(Simulation simulation) =>
         [.. simulation.Table.List("pods").Select(pod => (string)pod["metadata"]!["uid"]!)];
 
-    static void Change(StoreClusterSpec before, StoreClusterSpec after)
+    static void ChangeAndRevert(StoreClusterSpec before, StoreClusterSpec after)
     {
         using var simulation = new Simulation();
         foreach (var spec in new[] { before, after, before })

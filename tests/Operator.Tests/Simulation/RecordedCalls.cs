@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 
 namespace Operator.Tests;
 
-/// <summary>Every kind of request that operators in this process have made of an API server, as a role names it: "patch
-/// apps/statefulsets".</summary>
+/// <summary>
+/// Records every kind of API request that operators in this process have made, in RBAC terms such as "patch
+/// apps/statefulsets".
+/// </summary>
 static class RecordedCalls
 {
     static readonly ConcurrentDictionary<string, byte> Calls = new(StringComparer.Ordinal);
@@ -12,7 +14,7 @@ static class RecordedCalls
 
     public static void Add(HttpRequestMessage request)
     {
-        // api/v1/namespaces/NS/PLURAL/NAME/SUBRESOURCE, or apis/GROUP/VERSION/...
+        // The path is api/v1/namespaces/NS/PLURAL/NAME/SUBRESOURCE or apis/GROUP/VERSION/...
         var parts = request.RequestUri!.AbsolutePath.Trim('/').Split('/');
         var (group, rest) = parts[0] == "api" ? ("", parts[2..]) : (parts[1], parts[3..]);
         if (rest is ["namespaces", _, ..])
@@ -26,7 +28,7 @@ static class RecordedCalls
                 "GET" => [rest.Length > 1 ? "get" : "list"],
                 "POST" => ["create"],
                 "PUT" => ["update"],
-                // What is applied and not there is created, which asks for that right, too.
+                // Server-side apply creates a missing object, so it also requires the create permission.
                 "PATCH" when query.Contains("force=true", StringComparison.Ordinal) => ["patch", "create"],
                 "PATCH" => ["patch"],
                 _ => ["delete"],

@@ -2,28 +2,30 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>What a kubelet knows of a pod.</summary>
+/// <summary>Tracks the kubelet's state for one pod.</summary>
 sealed class Sandbox
 {
     public required DateTimeOffset StartAt { get; set; }
-    public DateTimeOffset? EndAt { get; set; }
+    public DateTimeOffset? TerminateAt { get; set; }
     public StoreProcess? Process { get; set; }
     public SimulatedExit? LastExit { get; set; }
 
-    /// <summary>Of its container that restores: what it said when it failed, or nothing once it succeeded; null
-    /// where there is none, or it has not run yet.</summary>
-    public string? RestoreWords { get; set; }
+    /// <summary>
+    /// The termination message of the restore container. It is empty after a success, and <c>null</c> if the container
+    /// does not exist or has not run yet.
+    /// </summary>
+    public string? RestoreMessage { get; set; }
 
-    /// <summary>Of its container that copies an etcd, while that runs.</summary>
-    public string? CopyIp { get; set; }
+    /// <summary>The pod IP while the etcd migration container is running.</summary>
+    public string? MigrationIp { get; set; }
     public int Restarts { get; set; }
 
-    /// <summary>When its store began the run that will not last, or ended it.</summary>
-    public DateTimeOffset? CrashesSince { get; set; }
+    /// <summary>The time at which the store container started, if that container is going to crash.</summary>
+    public DateTimeOffset? CrashingSince { get; set; }
     public DateTimeOffset? CrashedAt { get; set; }
     public MountedSecrets? Certificates { get; set; }
     public JsonNode? Annotations { get; set; }
 
-    /// <summary>The pod as it was stored when its state was last told, and that state.</summary>
-    public (JsonObject Pod, PodState State)? Told { get; set; }
+    /// <summary>The last reported pod state, and the pod object that was stored as a result.</summary>
+    public (JsonObject Pod, PodState State)? LastReport { get; set; }
 }

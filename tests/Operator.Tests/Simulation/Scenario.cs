@@ -6,41 +6,44 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Something that people do with a cluster, from the first wish to the rest after it.</summary>
-/// <param name="Thinning">How many times fewer crash points are tried by default than of others: handshakes with
-/// certificates take their time.</param>
-sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
+/// <summary>
+/// Describes a sequence of user actions on a cluster, from the first apply until the cluster is idle.
+/// </summary>
+/// <param name="CrashStrideFactor">
+/// The factor by which the default number of crash points is reduced, for scenarios with slow TLS handshakes.
+/// </param>
+sealed record Scenario(string Name, Action<Simulation> Run, int CrashStrideFactor = 1)
 {
     public const string Cluster = "orders";
 
-    /// <summary>The names of all, or of the one that SCENARIO names.</summary>
-    public static IEnumerable<string> Played =>
+    /// <summary>The names of all scenarios, or only the name in the SCENARIO environment variable.</summary>
+    public static IEnumerable<string> SelectedNames =>
         Environment.GetEnvironmentVariable("SCENARIO") is { } one ? [one] : All.Select(scenario => scenario.Name);
 
     public static readonly IReadOnlyList<Scenario> All =
     [
-        new("bootstrap", simulation => Want(simulation, 3)),
+        new("bootstrap", simulation => ApplyAndSettle(simulation, 3)),
         new("scale", simulation =>
         {
             foreach (var replicas in new[] { 1, 3, 5, 3 })
-                Want(simulation, replicas);
+                ApplyAndSettle(simulation, replicas);
         }),
-        new("roll", simulation =>
+        new("rolling update", simulation =>
         {
-            Want(simulation, 3);
-            Want(simulation, 3, "localhost/store:next");
+            ApplyAndSettle(simulation, 3);
+            ApplyAndSettle(simulation, 3, "localhost/store:next");
         }),
         new("bad image", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.Run(TimeSpan.FromMinutes(3));
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
         }),
-        new("bad image, and another member's pod is deleted meanwhile", simulation =>
+        new("bad image while another member's pod is deleted", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.RunUntil(
@@ -53,7 +56,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             var other =
                 simulation.Cluster(Cluster).Status!.Members!.First(member => member.State == "Ready").Name + "-0";
             var before = simulation.Table.Get("pods", Simulation.Key(other))!["metadata"]!["uid"]!.ToString();
-            simulation.Conduct.Disturbed();
+            simulation.Safety.RecordDisruption();
             simulation.Delete("pods", other);
             simulation.RunUntil(
                 () =>
@@ -65,11 +68,11 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             );
             simulation.Run(TimeSpan.FromMinutes(3));
             Assert.True(simulation.Store.Groups[0].HasQuorum, simulation.Describe(Cluster));
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
         }),
-        new("bad image, and another member's StatefulSet is deleted meanwhile", simulation =>
+        new("bad image while another member's StatefulSet is deleted", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.RunUntil(
@@ -79,7 +82,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 () => simulation.Describe(Cluster)
             );
             simulation.Run(TimeSpan.FromSeconds(10));
-            simulation.Conduct.Disturbed();
+            simulation.Safety.RecordDisruption();
             simulation.Delete(
                 "statefulsets",
                 simulation.Cluster(Cluster).Status!.Members!.First(member => member.State == "Ready").Name
@@ -89,27 +92,27 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 simulation.Cluster(Cluster).Status is { ReadyReplicas: 2 } && simulation.Store.Groups[0].HasQuorum,
                 simulation.Describe(Cluster)
             );
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
         }),
         new("bad first image", simulation =>
         {
             simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
             simulation.Apply(Cluster, Spec(3, "localhost/store:typo"));
             simulation.Run(TimeSpan.FromMinutes(2));
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
         }),
         new("pods deleted", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Delete("pods", "orders-2-0");
             simulation.Run(TimeSpan.FromSeconds(20));
             simulation.RunUntilSettled(Cluster);
         }),
         new("rolled back", simulation =>
         {
-            Want(simulation, 3, change: RollingBack);
+            ApplyAndSettle(simulation, 3, change: WithRollback);
             simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
-            simulation.Apply(Cluster, RollingBack(Spec(3, "localhost/store:typo")));
+            simulation.Apply(Cluster, WithRollback(Spec(3, "localhost/store:typo")));
             simulation.RunUntil(
                 () => simulation.Cluster(Cluster).Status is { Phase: "RolledBack", ReadyReplicas: 3 },
                 TimeSpan.FromMinutes(5),
@@ -118,35 +121,36 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
         }),
         new("lost disk", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
             simulation.Delete("pods", "orders-2-0");
             simulation.RunUntil(
-                () => simulation.Has("orders-4"),
+                () => simulation.HasMember("orders-4"),
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe(Cluster)
             );
-            // The scheduler keeps its successor away from the members that stay, and from nobody else.
+            // The lost member's pod must be gone, so that pod anti-affinity separates the replacement only from the
+            // remaining members.
             Assert.Null(simulation.Table.Get("pods", Simulation.Key("orders-2-0")));
             simulation.RunUntilSettled(Cluster);
         }),
         new("lost node", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Kubernetes.KillNode(
                 SimulatedKubernetes.NodeOf(simulation.Table.Get("pods", Simulation.Key("orders-2-0"))!)
             );
             simulation.RunUntil(
-                () => simulation.Has("orders-4"),
+                () => simulation.HasMember("orders-4"),
                 TimeSpan.FromMinutes(10),
                 () => simulation.Describe(Cluster)
             );
             Assert.Null(simulation.Table.Get("pods", Simulation.Key("orders-2-0")));
             simulation.RunUntilSettled(Cluster);
         }),
-        new("lost leader's disk while it scales", simulation =>
+        new("leader's disk lost while scaling", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Apply(Cluster, Spec(5));
             simulation.RunUntil(
                 () => simulation.Cluster(Cluster).Status?.Operation is not null,
@@ -156,15 +160,15 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.Delete("persistentvolumeclaims", "data-orders-1-0");
             simulation.Delete("pods", "orders-1-0");
             simulation.RunUntil(
-                () => simulation.Has("orders-6"),
+                () => simulation.HasMember("orders-6"),
                 TimeSpan.FromMinutes(10),
                 () => simulation.Describe(Cluster)
             );
             simulation.RunUntilSettled(Cluster);
         }),
-        new("authentication with a Secret that comes late and changes, and off again", simulation =>
+        new("authentication enabled with a late Secret, password changed, then disabled", simulation =>
         {
-            simulation.Apply(Cluster, Asking(Spec(1)));
+            simulation.Apply(Cluster, WithAuth(Spec(1)));
             simulation.RunUntil(
                 () => simulation.Cluster(Cluster).Status is { ReadyReplicas: 1, Operation: null },
                 TimeSpan.FromMinutes(5),
@@ -179,13 +183,13 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 () => simulation.Describe(Cluster)
             );
             simulation.RunUntilSettled(Cluster);
-            Want(simulation, 1);
+            ApplyAndSettle(simulation, 1);
         }),
-        new("a login for backup agents, which take a backup and go", simulation =>
+        new("backup agent user created, used for a backup, then removed", simulation =>
         {
             simulation.Secret("root", "first");
             simulation.Store.Backups.Buckets.Add("backups");
-            simulation.Apply(Cluster, BackedUp(Asking(Spec(1)), "backups"));
+            simulation.Apply(Cluster, BackedUp(WithAuth(Spec(1)), "backups"));
             simulation.RunUntilSettled(Cluster);
             simulation.Backup("now", Cluster);
             simulation.RunUntil(
@@ -193,57 +197,59 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe(Cluster)
             );
-            // It says when it was taken, which a crash changes.
+            // Delete the StoreBackup, because it records when it was taken, and that time differs between runs with and
+            // without a crash.
             simulation.Delete("storebackups", "now");
-            Want(simulation, 1, change: Asking);
+            ApplyAndSettle(simulation, 1, change: WithAuth);
             Assert.DoesNotContain(SystemUser.Agents.User, simulation.Store.Groups[0].Users.Users.Keys);
         }),
-        new("lost disk under authentication", simulation =>
+        new("lost disk with authentication", simulation =>
         {
             simulation.Secret("root", "first");
-            Want(simulation, 3, change: Asking);
+            ApplyAndSettle(simulation, 3, change: WithAuth);
             simulation.Delete("persistentvolumeclaims", "data-orders-2-0");
             simulation.Delete("pods", "orders-2-0");
             simulation.RunUntil(
-                () => simulation.Has("orders-4"),
+                () => simulation.HasMember("orders-4"),
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe(Cluster)
             );
             simulation.RunUntilSettled(Cluster);
         }),
-        new("suspended and resumed, with another image", simulation =>
+        new("suspended and resumed with another image", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Apply(Cluster, Spec(3, "localhost/store:next") with { Suspend = true });
             simulation.RunUntil(
                 () => simulation.Table.List("pods").Count == 0 && simulation.ReasonOf(Cluster) == Reason.Suspended,
                 TimeSpan.FromMinutes(5),
                 () => simulation.Describe(Cluster)
             );
-            Want(simulation, 3, "localhost/store:next");
+            ApplyAndSettle(simulation, 3, "localhost/store:next");
         }),
         new(
-            "volumes of another StorageClass",
+            "StorageClass changed",
             simulation =>
             {
-                Want(simulation, 3);
-                Want(simulation, 3, change: spec =>
+                ApplyAndSettle(simulation, 3);
+                ApplyAndSettle(simulation, 3, change: spec =>
                     spec with
                     {
                         Storage = new StorageSpec { StorageClassName = "fast" },
                     }
                 );
-                // Two operators that both lead may add one member too many. Its volume is kept and listed.
+                // Two concurrent operator leaders may add one member too many. The extra member's volume is retained
+                // and listed in the status.
                 Assert.All(simulation.Table.List("persistentvolumeclaims"), claim =>
                     Assert.Equal("fast", (string?)claim["spec"]!["storageClassName"])
                 );
             },
-            Thinning: 6
+            CrashStrideFactor: 6
         ),
-        new("authorities replaced", simulation =>
+        new("CA rotation", simulation =>
         {
-            Want(simulation, 3);
-            string[] Authorities() =>
+            ApplyAndSettle(simulation, 3);
+            string[] ReadCAs() =>
                 [
                     .. TlsSides.All.Select(side =>
                         (string)
@@ -252,7 +258,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                             ]!
                     ),
                 ];
-            var before = Authorities();
+            var before = ReadCAs();
             simulation.Apply(
                 Cluster,
                 Spec(3) with
@@ -262,7 +268,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             );
             simulation.RunUntil(
                 () =>
-                    !Authorities().Intersect(before).Any()
+                    !ReadCAs().Intersect(before).Any()
                     && simulation.Cluster(Cluster).Status?.Tls is { ClientRotation: null, PeerRotation: null },
                 TimeSpan.FromMinutes(20),
                 () => simulation.Describe(Cluster)
@@ -270,7 +276,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.RunUntilSettled(Cluster);
             RunUntilLoaded(simulation);
         }),
-        new("backups turned on, moved elsewhere, and off again", simulation =>
+        new("backups enabled, moved to another bucket, then disabled", simulation =>
         {
             simulation.Store.Backups.Buckets.Add("first");
             simulation.Store.Backups.Buckets.Add("second");
@@ -280,24 +286,24 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 simulation.RunUntil(
                     () =>
                         simulation.IsSettled(Cluster)
-                        && simulation.Says(Cluster, ConditionTypes.BackupReady, "True")
+                        && simulation.HasCondition(Cluster, ConditionTypes.BackupReady, "True")
                         && simulation.Cluster(Cluster).Status!.Backup!.Location == $"s3://{bucket}/",
                     TimeSpan.FromMinutes(10),
                     () => simulation.Describe(Cluster)
                 );
             }
 
-            Want(simulation, 1);
+            ApplyAndSettle(simulation, 1);
         }),
         new(
-            "certificates of people that come late and are renewed",
+            "provided certificates created late and renewed",
             simulation =>
             {
-                var authority = ForeignAuthority.Root(simulation.Now.UtcDateTime);
+                var ca = ExternalCA.Root(simulation.Now.UtcDateTime);
                 void Sign() =>
                     simulation.Secret(
                         "corporate",
-                        authority.Secret("corporate", simulation.Now.UtcDateTime, "*.orders-peers.shop.svc").Data
+                        ca.Secret("corporate", simulation.Now.UtcDateTime, "*.orders-peers.shop.svc").Data
                     );
                 simulation.Apply(
                     Cluster,
@@ -321,10 +327,10 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 simulation.Run(TimeSpan.FromSeconds(15));
                 RunUntilLoaded(simulation);
             },
-            Thinning: 3
+            CrashStrideFactor: 3
         ),
         new(
-            "certificates of cert-manager, which comes late, signs other names, renews, and loses a member",
+            "cert-manager installed late, names changed, certificates renewed, then scaled down",
             simulation =>
             {
                 StoreClusterSpec Managed(int replicas, params string[] names) =>
@@ -358,7 +364,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                     () => simulation.Describe(Cluster)
                 );
             },
-            Thinning: 6
+            CrashStrideFactor: 6
         ),
         new("restored from a bucket that is missing first", simulation =>
         {
@@ -379,7 +385,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.RunUntilSettled(Cluster);
             Assert.Equal([null, "s3://backups"], simulation.Store.Groups.Select(group => group.RestoredFrom));
         }),
-        new("restored by the name of a StoreBackup that comes late, of a cluster that is gone", simulation =>
+        new("restored from a late StoreBackup of a deleted cluster", simulation =>
         {
             const string source = "source",
                 late = "late";
@@ -414,16 +420,16 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.RunUntilSettled(Cluster);
             Assert.Equal([null, "s3://backups"], simulation.Store.Groups.Select(group => group.RestoredFrom));
         }),
-        new("a running etcd is followed from where it is not first, and its place is taken", simulation =>
+        new("migrated from etcd after a wrong endpoint is corrected", simulation =>
         {
-            simulation.Apply(Cluster, Following(Spec(3), "http://typo:2379"));
+            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://typo:2379"));
             simulation.RunUntil(
                 () => simulation.ReasonOf(Cluster) == MigrationReasons.EtcdUnreachable,
                 TimeSpan.FromMinutes(1),
                 () => simulation.Describe(Cluster)
             );
             simulation.Store.Etcd.Running.Add("http://etcd:2379");
-            simulation.Apply(Cluster, Following(Spec(3), "http://etcd:2379"));
+            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://etcd:2379"));
             simulation.RunUntil(
                 () => simulation.ReasonOf(Cluster) == Reason.FollowingEtcd,
                 TimeSpan.FromMinutes(1),
@@ -432,11 +438,11 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             simulation.Run(TimeSpan.FromMinutes(5));
             Assert.Empty(simulation.Store.Groups);
             Assert.Empty(simulation.Store.Etcd.Frozen);
-            simulation.Apply(Cluster, Following(Spec(3), "http://etcd:2379", switchOver: true));
+            simulation.Apply(Cluster, MigratingFrom(Spec(3), "http://etcd:2379", switchOver: true));
             simulation.RunUntilSettled(Cluster);
             Assert.Equal(["http://etcd:2379"], simulation.Store.Groups.Select(group => group.RestoredFrom));
         }),
-        new("taken back in place, over volumes that stay until it has formed", simulation =>
+        new("restored in place", simulation =>
         {
             simulation.Store.Backups.Buckets.Add("backups");
             simulation.Apply(Cluster, BackedUp(Spec(3), "backups"));
@@ -452,7 +458,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)
             );
         }),
-        new("taken back from a bucket that is gone, given up, and from another one instead, twice", simulation =>
+        new("restore from a missing bucket canceled, then restored twice from another bucket", simulation =>
         {
             simulation.Store.Backups.Buckets.Add("first");
             simulation.Store.Backups.Buckets.Add("second");
@@ -462,7 +468,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 simulation.RunUntilBackedUp(Cluster, minutes: 10);
             }
 
-            void Back(string name, string bucket, int epoch) =>
+            void CreateRestore(string name, string bucket, int epoch) =>
                 simulation.Restore(
                     name,
                     new StoreRestoreSpec
@@ -473,7 +479,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                     }
                 );
             simulation.Store.Backups.Buckets.Remove("first");
-            Back("from-first", "first", epoch: 1);
+            CreateRestore("from-first", "first", epoch: 1);
             simulation.RunUntil(
                 () =>
                     simulation
@@ -483,22 +489,20 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
                 TimeSpan.FromMinutes(3),
                 () => $"{simulation.Restore("from-first").Status}"
             );
-            Back("from-second", "second", epoch: 2);
+            CreateRestore("from-second", "second", epoch: 2);
             simulation.RunUntil(
                 () =>
                     simulation
                         .Restore("from-second")
-                        .Status?.Message?.Contains(
-                            "from-first of StoreCluster orders is under way",
-                            StringComparison.Ordinal
-                        ) == true,
+                        .Status?.Message?.Contains("waiting for StoreRestore from-first", StringComparison.Ordinal)
+                    == true,
                 TimeSpan.FromMinutes(1),
                 () => $"{simulation.Restore("from-second").Status}"
             );
             simulation.Delete("storerestores", "from-first");
             simulation.RunUntilRestore("from-second", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
-            Back("again", "second", epoch: 3);
+            CreateRestore("again", "second", epoch: 3);
             simulation.RunUntilRestore("again", StoreRestoreStatus.Succeeded);
             simulation.RunUntilBackedUp(Cluster, minutes: 10);
             Assert.Equal(
@@ -508,35 +512,35 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             Assert.Single(simulation.Table.List("persistentvolumeclaims"));
         }),
         new(
-            "deleted and made anew at once, while the former members still answer",
+            "deleted and immediately recreated while the previous members still respond",
             simulation =>
             {
-                Want(simulation, 3);
+                ApplyAndSettle(simulation, 3);
                 simulation.Delete("storeclusters", Cluster);
-                Want(simulation, 3);
+                ApplyAndSettle(simulation, 3);
                 Assert.Single(simulation.Store.Groups);
             },
-            Thinning: 12
+            CrashStrideFactor: 12
         ),
-        new("deleted, and applied again a minute later", simulation =>
+        new("deleted and reapplied a minute later", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Delete("storeclusters", Cluster);
             simulation.Run(TimeSpan.FromMinutes(1));
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             Assert.Single(simulation.Store.Groups);
         }),
-        new("deleted without what it owns, and applied again", simulation =>
+        new("deleted with orphaned objects and reapplied", simulation =>
         {
-            Want(simulation, 3);
-            simulation.DeleteAlone(Cluster);
+            ApplyAndSettle(simulation, 3);
+            simulation.DeleteOrphaning(Cluster);
             simulation.Run(TimeSpan.FromMinutes(1));
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             Assert.Single(simulation.Store.Groups);
         }),
         new("delete", simulation =>
         {
-            Want(simulation, 3, change: spec =>
+            ApplyAndSettle(simulation, 3, change: spec =>
                 spec with
                 {
                     Storage = new StorageSpec
@@ -550,7 +554,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
         }),
         new("delete and keep volumes", simulation =>
         {
-            Want(simulation, 3);
+            ApplyAndSettle(simulation, 3);
             simulation.Delete("storeclusters", Cluster);
             simulation.Run(TimeSpan.FromSeconds(30));
         }),
@@ -561,13 +565,16 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
     public static StoreClusterSpec Spec(int replicas, string? image = null) =>
         new() { Replicas = replicas, Image = image };
 
-    public static StoreClusterSpec Asking(StoreClusterSpec spec) =>
+    public static StoreClusterSpec WithAuth(StoreClusterSpec spec) =>
         spec with
         {
             Auth = new AuthSpec { RootSecret = new SecretKeyReference { Name = "root" } },
         };
 
-    /// <summary>With an rpo so long that status need not follow the recoverable moment.</summary>
+    /// <summary>
+    /// Enables backups with a very long recovery point objective, so that the status does not need to track the latest
+    /// recovery point.
+    /// </summary>
     public static StoreClusterSpec BackedUp(StoreClusterSpec spec, string bucket) =>
         spec with
         {
@@ -579,7 +586,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             },
         };
 
-    /// <summary>Everything over TLS, with certificates of somebody else's.</summary>
+    /// <summary>Enables client and peer TLS with certificates from an external issuer.</summary>
     static StoreClusterSpec SignedBy(StoreClusterSpec spec, IssuerSpec issuer, params string[] names) =>
         spec with
         {
@@ -591,7 +598,9 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             },
         };
 
-    /// <summary>Every member was seen to show what its Secret holds.</summary>
+    /// <summary>
+    /// Runs until the operator has observed that every member presents the certificates from its Secrets.
+    /// </summary>
     static void RunUntilLoaded(Simulation simulation)
     {
         simulation.RunUntil(
@@ -604,7 +613,7 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
         simulation.RunUntilSettled(Cluster);
     }
 
-    public static StoreClusterSpec Following(StoreClusterSpec spec, string endpoint, bool switchOver = false) =>
+    public static StoreClusterSpec MigratingFrom(StoreClusterSpec spec, string endpoint, bool switchOver = false) =>
         spec with
         {
             Bootstrap = new BootstrapSpec
@@ -622,13 +631,13 @@ sealed record Scenario(string Name, Action<Simulation> Play, int Thinning = 1)
             },
         };
 
-    static StoreClusterSpec RollingBack(StoreClusterSpec spec) =>
+    static StoreClusterSpec WithRollback(StoreClusterSpec spec) =>
         spec with
         {
             Update = spec.Update with { OnFailure = UpdateSpec.Rollback, MemberTimeoutSeconds = 30 },
         };
 
-    static void Want(
+    static void ApplyAndSettle(
         Simulation simulation,
         int replicas,
         string? image = null,

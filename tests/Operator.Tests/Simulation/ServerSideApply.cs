@@ -2,12 +2,16 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>What an API server does with an apply patch of the one manager that applies here: sets the fields it holds,
-/// takes away those that the manager applied before and holds no longer, and leaves all others (defaults, status, other
-/// controllers' fields) alone, also below those that it takes away.</summary>
+/// <summary>
+/// Implements server-side apply for a single field manager. An apply sets the fields in the patch, and removes the
+/// fields that the manager applied previously but now omits. All other fields (defaults, status, and fields of other
+/// controllers) are preserved, even if they are nested in a removed field.
+/// </summary>
 static class ServerSideApply
 {
-    /// <summary>Lists that are merged item by item, and by what; all others are replaced as a whole.</summary>
+    /// <summary>
+    /// The merge keys of lists that are merged item by item. All other lists are replaced as a whole.
+    /// </summary>
     static readonly Dictionary<string, string> Keys = new(StringComparer.Ordinal)
     {
         ["containers"] = "name",
@@ -28,11 +32,11 @@ static class ServerSideApply
 
     static void MergeInto(JsonObject live, JsonObject applied, JsonObject? before)
     {
-        foreach (var (name, was) in before ?? [])
+        foreach (var (name, previous) in before ?? [])
         {
             if (applied.ContainsKey(name))
                 continue;
-            if (Rest(live[name], was) is { } rest)
+            if (Remainder(live[name], previous) is { } rest)
                 live[name] = rest;
             else
                 live.Remove(name);
@@ -42,9 +46,9 @@ static class ServerSideApply
         {
             live[name] = (value, live[name]) switch
             {
-                (JsonObject wanted, JsonObject there) => Merge(there, wanted, before?[name] as JsonObject),
-                (JsonArray wanted, JsonArray there) when Keys.TryGetValue(name, out var key) => MergeList(
-                    there,
+                (JsonObject wanted, JsonObject existing) => Merge(existing, wanted, before?[name] as JsonObject),
+                (JsonArray wanted, JsonArray existing) when Keys.TryGetValue(name, out var key) => MergeList(
+                    existing,
                     wanted,
                     before?[name] as JsonArray,
                     key
@@ -54,20 +58,23 @@ static class ServerSideApply
         }
     }
 
-    /// <summary>What stays of a field that is applied no more: whatever in it was not applied, defaults above all, and
-    /// what was applied empty.</summary>
-    static JsonNode? Rest(JsonNode? live, JsonNode? was)
+    /// <summary>
+    /// Returns the part of a field that is preserved when the manager stops applying that field. Nested fields that the
+    /// manager never applied, such as defaults, are preserved. Objects that the manager applied as empty objects are
+    /// also preserved.
+    /// </summary>
+    static JsonNode? Remainder(JsonNode? live, JsonNode? previous)
     {
-        if (live is not JsonObject there || was is not JsonObject applied)
+        if (live is not JsonObject existing || previous is not JsonObject applied)
             return null;
         if (applied.Count == 0)
-            return there.DeepClone();
-        var rest = there
+            return existing.DeepClone();
+        var rest = existing
             .Select(field =>
                 KeyValuePair.Create(
                     field.Key,
                     applied.TryGetPropertyValue(field.Key, out var value)
-                        ? Rest(field.Value, value)
+                        ? Remainder(field.Value, value)
                         : field.Value?.DeepClone()
                 )
             )
@@ -85,7 +92,9 @@ static class ServerSideApply
             .Select(item => item.DeepClone());
         var set = applied
             .OfType<JsonObject>()
-            .Select(item => Find(live, item) is { } there ? Merge(there, item, Find(before, item)) : item.DeepClone());
+            .Select(item =>
+                Find(live, item) is { } existing ? Merge(existing, item, Find(before, item)) : item.DeepClone()
+            );
         return new JsonArray([.. set.Concat(kept)]);
     }
 }

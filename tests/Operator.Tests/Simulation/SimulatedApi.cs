@@ -9,14 +9,18 @@ using Operator.Core.Model;
 
 namespace Operator.Tests;
 
-/// <summary>The API server as the operator's <see cref="KubeApi"/> meets it: versions and conflicts, server-side apply,
-/// merge patches, the status subresource, uid preconditions, immutable fields. It answers at once and on the caller's
-/// thread.</summary>
+/// <summary>
+/// Simulates the API server for the operator's <see cref="KubeApi"/>, including resource versions and conflicts,
+/// server-side apply, merge patches, the status subresource, UID preconditions and immutable fields. It responds
+/// synchronously on the caller's thread.
+/// </summary>
 sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandler
 {
     sealed record Route(string Plural, ObjectKey Key, string? Subresource)
     {
-        /// <summary>Reads api/v1/namespaces/NS/PLURAL/NAME/SUBRESOURCE and its like in apis/GROUP/VERSION.</summary>
+        /// <summary>
+        /// Parses api/v1/namespaces/NS/PLURAL/NAME/SUBRESOURCE, or the equivalent path under apis/GROUP/VERSION.
+        /// </summary>
         public static Route Of(Uri uri)
         {
             var parts = uri.AbsolutePath.Trim('/').Split('/');
@@ -30,11 +34,13 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
             );
         }
 
-        /// <summary>No namespace means all of them.</summary>
+        /// <summary>
+        /// Returns whether the key is in the route's namespace. An empty namespace matches all namespaces.
+        /// </summary>
         public bool IsIn(ObjectKey key) => Key.Namespace.Length == 0 || Key.Namespace == key.Namespace;
     }
 
-    sealed class Refusal(HttpStatusCode code, string reason, string message) : Exception(message)
+    sealed class Rejection(HttpStatusCode code, string reason, string message) : Exception(message)
     {
         public HttpStatusCode Code => code;
         public string Reason => reason;
@@ -48,40 +54,44 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
         RecordedCalls.Add(request);
         try
         {
-            var answer = Answer(request, Route.Of(request.RequestUri!));
-            return Task.FromResult(Respond(HttpStatusCode.OK, answer));
+            var response = Respond(request, Route.Of(request.RequestUri!));
+            return Task.FromResult(Respond(HttpStatusCode.OK, response));
         }
-        catch (Refusal refusal)
+        catch (Rejection rejection)
         {
             return Task.FromResult(
                 Respond(
-                    refusal.Code,
+                    rejection.Code,
                     new JsonObject
                     {
                         ["kind"] = "Status",
                         ["apiVersion"] = "v1",
                         ["status"] = "Failure",
-                        ["reason"] = refusal.Reason,
-                        ["message"] = refusal.Message,
-                        ["code"] = (int)refusal.Code,
+                        ["reason"] = rejection.Reason,
+                        ["message"] = rejection.Message,
+                        ["code"] = (int)rejection.Code,
                     }
                 )
             );
         }
     }
 
-    JsonObject Answer(HttpRequestMessage request, Route route)
+    JsonObject Respond(HttpRequestMessage request, Route route)
     {
         if (table.Unknown.Contains(route.Plural))
-            throw new Refusal(HttpStatusCode.NotFound, "NotFound", "the server could not find the requested resource");
+            throw new Rejection(
+                HttpStatusCode.NotFound,
+                "NotFound",
+                "the server could not find the requested resource"
+            );
         if (table.Forbidden.Contains($"{request.Method} {route.Plural}"))
-            throw new Refusal(
+            throw new Rejection(
                 HttpStatusCode.Forbidden,
                 "Forbidden",
                 $"{route.Plural} is forbidden: the operator cannot {request.Method} it"
             );
         if (table.Failing.Contains($"{request.Method} {route.Plural}"))
-            throw new Refusal(
+            throw new Rejection(
                 HttpStatusCode.InternalServerError,
                 "InternalError",
                 "Internal error occurred: failed calling webhook \"pods.example\": connection refused"
@@ -92,15 +102,15 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
             return route.Key.Name.Length > 0
                 ? Find(route)
                 : List(route, HttpUtility.ParseQueryString(request.RequestUri!.Query));
-        var isTrial = request.RequestUri!.Query.Contains("dryRun=All", StringComparison.Ordinal);
+        var isDryRun = request.RequestUri!.Query.Contains("dryRun=All", StringComparison.Ordinal);
         var content = JsonNode.Parse(request.Content!.ReadAsStringAsync().GetAwaiter().GetResult())!;
         var body = content as JsonObject ?? FromJsonPatch(content.AsArray());
-        var what =
+        var description =
             $"{request.Method}"
             + $" {route.Plural}/{route.Key.Name}{(route.Subresource is null ? "" : "/" + route.Subresource)}";
-        if (isTrial)
-            return Try(route, body);
-        return writes.Write(what, () => request.Method.Method switch
+        if (isDryRun)
+            return DryRun(route, body);
+        return writes.Write(description, () => request.Method.Method switch
             {
                 "POST" => Create(route, body),
                 "PUT" => Replace(route, body),
@@ -111,11 +121,11 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
                 ),
                 "PATCH" => MergePatch(route, body),
                 "DELETE" => Delete(route, body),
-                _ => throw new Refusal(HttpStatusCode.MethodNotAllowed, "MethodNotAllowed", what),
+                _ => throw new Rejection(HttpStatusCode.MethodNotAllowed, "MethodNotAllowed", description),
             });
     }
 
-    /// <summary>The fields that a JSON patch adds.</summary>
+    /// <summary>Returns the fields that a JSON patch adds.</summary>
     static JsonObject FromJsonPatch(JsonArray operations)
     {
         var added = new JsonObject();
@@ -131,10 +141,12 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
 
     JsonObject Find(Route route) =>
         table.Get(route.Plural, route.Key)
-        ?? throw new Refusal(HttpStatusCode.NotFound, "NotFound", $"{route.Plural} \"{route.Key.Name}\" not found");
+        ?? throw new Rejection(HttpStatusCode.NotFound, "NotFound", $"{route.Plural} \"{route.Key.Name}\" not found");
 
-    /// <summary>Page by page, by the last name of the page before; what changes meanwhile, a watch from the first
-    /// page's version tells.</summary>
+    /// <summary>
+    /// Returns one page of a list, starting after the last name of the previous page. A watch from the first page's
+    /// version reports any changes made in the meantime.
+    /// </summary>
     JsonObject List(Route route, NameValueCollection query)
     {
         var wanted = (query["labelSelector"] ?? "")
@@ -176,7 +188,7 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
     {
         var key = ObjectTable.KeyOf(body);
         if (table.Get(route.Plural, key) is not null)
-            throw new Refusal(
+            throw new Rejection(
                 HttpStatusCode.Conflict,
                 "AlreadyExists",
                 $"{route.Plural} \"{key.Name}\" already exists"
@@ -184,83 +196,85 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
         return table.Create(route.Plural, Defaults.Fill(route.Plural, body));
     }
 
-    JsonObject Try(Route route, JsonObject pod)
+    JsonObject DryRun(Route route, JsonObject pod)
     {
         var key = ObjectTable.KeyOf(pod);
-        if (route.Plural == "persistentvolumeclaims" && table.OverQuota(key.Name) is { } over)
-            throw new Refusal(HttpStatusCode.Forbidden, "Forbidden", over);
-        if (SimulatedPods.Refusal(key.Name, pod["spec"]!.AsObject()) is { } wrong)
-            throw new Refusal(HttpStatusCode.UnprocessableEntity, "Invalid", wrong);
+        if (route.Plural == "persistentvolumeclaims" && table.OverQuota(key.Name) is { } quotaError)
+            throw new Rejection(HttpStatusCode.Forbidden, "Forbidden", quotaError);
+        if (SimulatedPods.Rejection(key.Name, pod["spec"]!.AsObject()) is { } validationError)
+            throw new Rejection(HttpStatusCode.UnprocessableEntity, "Invalid", validationError);
         return table.Get(route.Plural, key) is null
             ? pod
-            : throw new Refusal(HttpStatusCode.Conflict, "AlreadyExists", $"pods \"{key.Name}\" already exists");
+            : throw new Rejection(HttpStatusCode.Conflict, "AlreadyExists", $"pods \"{key.Name}\" already exists");
     }
 
     JsonObject Replace(Route route, JsonObject body)
     {
-        var there = Find(route);
+        var existing = Find(route);
         if (
-            (string?)body["metadata"]!["resourceVersion"] is { } judged
-            && judged != (string)there["metadata"]!["resourceVersion"]!
+            (string?)body["metadata"]!["resourceVersion"] is { } expectedVersion
+            && expectedVersion != (string)existing["metadata"]!["resourceVersion"]!
         )
-            throw new Refusal(
+            throw new Rejection(
                 HttpStatusCode.Conflict,
                 "Conflict",
                 "the object has been modified; please apply your changes to the latest version and try again"
             );
-        if ((string?)body["metadata"]!["uid"] is { } uid && uid != (string)there["metadata"]!["uid"]!)
-            throw new Refusal(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID");
+        if ((string?)body["metadata"]!["uid"] is { } uid && uid != (string)existing["metadata"]!["uid"]!)
+            throw new Rejection(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID");
         if (route.Subresource == "status")
-            CrdAdmission.AssertStatusFits((string)there["kind"]!, body["status"]!);
-        var next = (JsonObject)(route.Subresource == "status" ? there : body).DeepClone();
-        next["status"] = (route.Subresource == "status" ? body : there)["status"]?.DeepClone();
+            CrdAdmission.AssertStatusIsValid((string)existing["kind"]!, body["status"]!);
+        var next = (JsonObject)(route.Subresource == "status" ? existing : body).DeepClone();
+        next["status"] = (route.Subresource == "status" ? body : existing)["status"]?.DeepClone();
         return table.Put(route.Plural, next);
     }
 
     JsonObject Apply(Route route, JsonObject body)
     {
         var path = $"{route.Plural}/{route.Key}";
-        if (table.Get(route.Plural, route.Key) is not { } there)
+        if (table.Get(route.Plural, route.Key) is not { } existing)
         {
             table.Applied[path] = body;
             return table.Create(route.Plural, Defaults.Fill(route.Plural, body));
         }
 
         var before = table.Applied.GetValueOrDefault(path);
-        var merged = ServerSideApply.Merge(there, body, before);
-        if (Defaults.ChangesImmutable(route.Plural, there, merged) is { } field)
-            throw new Refusal(
+        var merged = ServerSideApply.Merge(existing, body, before);
+        if (Defaults.ChangesImmutable(route.Plural, existing, merged) is { } field)
+            throw new Rejection(
                 HttpStatusCode.UnprocessableEntity,
                 "Invalid",
                 $"{route.Plural} \"{route.Key.Name}\" is invalid: {field}: Forbidden: field is immutable"
             );
         table.Applied[path] = body;
         table.Webhook?.Invoke(route.Plural, merged);
-        return table.Put(route.Plural, Changed(there, Defaults.Fill(route.Plural, merged)));
+        return table.Put(route.Plural, WithUpdateTime(existing, Defaults.Fill(route.Plural, merged)));
     }
 
     JsonObject MergePatch(Route route, JsonObject patch)
     {
-        var there = Find(route);
+        var existing = Find(route);
         if (
-            (string?)patch["metadata"]?["resourceVersion"] is { } judged
-            && judged != (string)there["metadata"]!["resourceVersion"]!
+            (string?)patch["metadata"]?["resourceVersion"] is { } expectedVersion
+            && expectedVersion != (string)existing["metadata"]!["resourceVersion"]!
         )
-            throw new Refusal(
+            throw new Rejection(
                 HttpStatusCode.Conflict,
                 "Conflict",
                 "the object has been modified; please apply your changes to the latest version and try again"
             );
-        if ((string?)patch["metadata"]?["uid"] is { } uid && uid != (string)there["metadata"]!["uid"]!)
-            throw new Refusal(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID");
-        var merged = (JsonObject)there.DeepClone();
+        if ((string?)patch["metadata"]?["uid"] is { } uid && uid != (string)existing["metadata"]!["uid"]!)
+            throw new Rejection(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID");
+        var merged = (JsonObject)existing.DeepClone();
         Patch(merged, patch);
         table.Webhook?.Invoke(route.Plural, merged);
-        return table.Put(route.Plural, Changed(there, Defaults.Fill(route.Plural, merged)));
+        return table.Put(route.Plural, WithUpdateTime(existing, Defaults.Fill(route.Plural, merged)));
     }
 
-    /// <summary>With the time, as far as somebody here reads it.</summary>
-    JsonObject Changed(JsonObject before, JsonObject after)
+    /// <summary>
+    /// Records the time of a StatefulSet spec change in managedFields. No other managedFields data is simulated.
+    /// </summary>
+    JsonObject WithUpdateTime(JsonObject before, JsonObject after)
     {
         if ((string?)after["kind"] == "StatefulSet" && !JsonNode.DeepEquals(before["spec"], after["spec"]))
             after["metadata"]!["managedFields"] = new JsonArray(
@@ -275,8 +289,8 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
         {
             if (value is null)
                 live.Remove(name);
-            else if (value is JsonObject nested && live[name] is JsonObject there)
-                Patch(there, nested);
+            else if (value is JsonObject nested && live[name] is JsonObject existing)
+                Patch(existing, nested);
             else
                 live[name] = value.DeepClone();
         }
@@ -284,15 +298,19 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
 
     JsonObject Delete(Route route, JsonObject options)
     {
-        var there = Find(route);
-        if ((string?)options["preconditions"]?["uid"] is { } uid && uid != (string)there["metadata"]!["uid"]!)
-            throw new Refusal(HttpStatusCode.Conflict, "Conflict", "Precondition failed: UID in precondition differs");
+        var existing = Find(route);
+        if ((string?)options["preconditions"]?["uid"] is { } uid && uid != (string)existing["metadata"]!["uid"]!)
+            throw new Rejection(
+                HttpStatusCode.Conflict,
+                "Conflict",
+                "Precondition failed: UID in precondition differs"
+            );
         if (
             (string?)options["preconditions"]?["resourceVersion"] is { } version
-            && version != (string)there["metadata"]!["resourceVersion"]!
+            && version != (string)existing["metadata"]!["resourceVersion"]!
         )
-            throw new Refusal(HttpStatusCode.Conflict, "Conflict", "Precondition failed: ResourceVersion differs");
-        // Without grace a pod is forgotten at once, whatever its kubelet is about.
+            throw new Rejection(HttpStatusCode.Conflict, "Conflict", "Precondition failed: ResourceVersion differs");
+        // With a grace period of zero, the pod object is removed immediately, regardless of the kubelet.
         if (route.Plural == "pods" && (int?)options["gracePeriodSeconds"] == 0)
             table.Remove(route.Plural, route.Key);
         else
@@ -309,11 +327,13 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
         new(code) { Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json") };
 }
 
-/// <summary>What Kubernetes adds to objects by itself, and what it lets nobody change: both make loops of operators
-/// that do not expect them.</summary>
+/// <summary>
+/// Simulates the defaults that Kubernetes adds and the fields that it treats as immutable. Both can cause endless
+/// reconcile loops in an operator that does not account for them.
+/// </summary>
 static class Defaults
 {
-    static readonly HashSet<string> Changeable =
+    static readonly HashSet<string> MutableFields =
     [
         "replicas",
         "template",
@@ -347,7 +367,7 @@ static class Defaults
         return
             old.Select(field => field.Key)
                 .Union(next.Select(field => field.Key))
-                .FirstOrDefault(name => !Changeable.Contains(name) && !JsonNode.DeepEquals(old[name], next[name]))
+                .FirstOrDefault(name => !MutableFields.Contains(name) && !JsonNode.DeepEquals(old[name], next[name]))
                 is { } changed
             ? $"spec.{changed}"
             : null;

@@ -4,7 +4,7 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Tests;
 
-/// <summary>What the members' gRPC says about users: the service Auth, and the door in front of the others.</summary>
+/// <summary>Simulates the members' gRPC Auth service and the authorization checks for all other services.</summary>
 static class SimulatedAuth
 {
     const int InvalidArgument = 3;
@@ -15,47 +15,47 @@ static class SimulatedAuth
 
     public const string Service = "/etcdserverpb.Auth/";
 
-    /// <summary>Whether a call is a change that the log carries.</summary>
-    public static bool Changes(string method) =>
+    /// <summary>Returns whether a call is a write that is replicated through the Raft log.</summary>
+    public static bool IsWrite(string method) =>
         method is not (Service + "AuthStatus" or Service + "UserGet" or Service + "UserList");
 
-    /// <summary>The store's --require-auth.</summary>
-    public static void Require(StoreProcess process, string method, string? setupPassword)
+    /// <summary>Enforces the store's --require-auth flag.</summary>
+    public static void EnforceRequireAuth(StoreProcess process, string method, string? setupPassword)
     {
         if (process.SetupPassword is null)
             return;
         if (method == Service + "AuthDisable")
-            throw new SimulatedRefusal(FailedPrecondition, "authentication cannot be disabled");
+            throw new SimulatedRejection(FailedPrecondition, "authentication cannot be disabled");
         if (!process.Group.Users.Enabled && setupPassword != process.SetupPassword)
-            throw new SimulatedRefusal(
+            throw new SimulatedRejection(
                 setupPassword is null ? Unavailable : PermissionDenied,
                 "etcdserver: authentication is required"
             );
     }
 
-    /// <summary>Lets nobody in whom the member does not know, and to changes nobody without the role root.</summary>
-    /// <param name="certified">The name in the caller's certificate, which counts where there is no token.</param>
-    public static void Pass(StoreProcess process, string method, string? token, string? certified = null)
+    /// <summary>Rejects unknown users, and rejects writes by users without the root role.</summary>
+    /// <param name="certificateName">The name in the caller's certificate, which is used if there is no token.</param>
+    public static void Authorize(StoreProcess process, string method, string? token, string? certificateName = null)
     {
         var users = process.Group.Users;
         if (!users.Enabled || method is Service + "AuthStatus" or Service + "Authenticate")
             return;
-        if (token is null && certified is null)
-            throw new SimulatedRefusal(InvalidArgument, "etcdserver: user name is empty");
-        var user = (token is null ? users.Users.GetValueOrDefault(certified!) : users.Find(process, token))
-            ?? throw new SimulatedRefusal(Unauthenticated, "etcdserver: invalid auth token");
+        if (token is null && certificateName is null)
+            throw new SimulatedRejection(InvalidArgument, "etcdserver: user name is empty");
+        var user = (token is null ? users.Users.GetValueOrDefault(certificateName!) : users.Find(process, token))
+            ?? throw new SimulatedRejection(Unauthenticated, "etcdserver: invalid auth token");
         if (
             !user.Root
             && method
                 is not ("/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Cluster/MemberList" or Service + "UserGet")
         )
-            throw new SimulatedRefusal(PermissionDenied, "etcdserver: permission denied");
+            throw new SimulatedRejection(PermissionDenied, "etcdserver: permission denied");
     }
 
-    public static IMessage Answer(StoreProcess process, string method, byte[] body)
+    public static IMessage Reply(StoreProcess process, string method, byte[] body)
     {
         if (process.Group.Find(process.MemberId) is { Learner: true })
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: rpc not supported for learner");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: rpc not supported for learner");
         var users = process.Group.Users;
         var before = users.Users.ToList();
         var response = Respond(process, method, body);
@@ -72,10 +72,10 @@ static class SimulatedAuth
             "AuthStatus" => new AuthStatusResponse { Enabled = users.Enabled, AuthRevision = users.Revision },
             "UserList" => new AuthUserListResponse { Users = { users.Users.Keys } },
             "AuthEnable" when AuthEnableRequest.Parser.ParseFrom(body).IfAuthRevision != users.Revision =>
-                throw new SimulatedRefusal(InvalidArgument, "etcdserver: revision of auth store is old"),
+                throw new SimulatedRejection(InvalidArgument, "etcdserver: revision of auth store is old"),
             "Authenticate" => LogIn(process, AuthenticateRequest.Parser.ParseFrom(body)),
-            "AuthEnable" => users.Enable() is { } refusal
-                ? throw new SimulatedRefusal(FailedPrecondition, refusal)
+            "AuthEnable" => users.Enable() is { } rejection
+                ? throw new SimulatedRejection(FailedPrecondition, rejection)
                 : new AuthEnableResponse(),
             "AuthDisable" => Disable(users),
             "UserAdd" => Add(users, AuthUserAddRequest.Parser.ParseFrom(body)),
@@ -84,7 +84,7 @@ static class SimulatedAuth
             "UserGrantRole" => Grant(process, AuthUserGrantRoleRequest.Parser.ParseFrom(body)),
             "UserRevokeRole" => Revoke(users, AuthUserRevokeRoleRequest.Parser.ParseFrom(body)),
             "UserGet" => Get(users, AuthUserGetRequest.Parser.ParseFrom(body).Name),
-            _ => throw new SimulatedRefusal(12, $"{method} is not simulated"),
+            _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
     }
 
@@ -92,15 +92,15 @@ static class SimulatedAuth
     {
         var group = process.Group;
         if (!group.Users.Enabled)
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: authentication is not enabled");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: authentication is not enabled");
         if (!group.Users.Users.TryGetValue(request.Name, out var user) || user.Password != request.Password)
-            throw new SimulatedRefusal(
+            throw new SimulatedRejection(
                 InvalidArgument,
                 "etcdserver: authentication failed, invalid user ID or password"
             );
         return new AuthenticateResponse
         {
-            Token = group.Users.LogIn(
+            Token = group.Users.Authenticate(
                 request.Name,
                 group.Members.Select(member => member.Process).OfType<StoreProcess>()
             ),
@@ -116,21 +116,21 @@ static class SimulatedAuth
     static AuthUserAddResponse Add(SimulatedUsers users, AuthUserAddRequest request)
     {
         if (!users.Users.TryAdd(request.Name, new(request.Password, Root: false)))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: user name already exists");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: user name already exists");
         return new AuthUserAddResponse();
     }
 
     static AuthUserDeleteResponse Delete(SimulatedUsers users, string name)
     {
         if (!users.Users.Remove(name))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: user name not found");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: user name not found");
         return new AuthUserDeleteResponse();
     }
 
     static AuthUserChangePasswordResponse Change(SimulatedUsers users, AuthUserChangePasswordRequest request)
     {
         if (!users.Users.ContainsKey(request.Name))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: user name not found");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: user name not found");
         users.SetPassword(request.Name, request.Password);
         return new AuthUserChangePasswordResponse();
     }
@@ -139,13 +139,13 @@ static class SimulatedAuth
     {
         var users = process.Group.Users.Users;
         if (!users.TryGetValue(request.User, out var user))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: user name not found");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: user name not found");
         users[request.User] = request.Role switch
         {
             "root" => user with { Root = true },
-            SystemUser.BackupRole => user with { BacksUp = true },
-            SystemUser.ReadWriteRole => user with { ReadsAndWrites = true },
-            _ => throw new SimulatedRefusal(FailedPrecondition, "etcdserver: role name not found"),
+            SystemUser.BackupRole => user with { HasBackupRole = true },
+            SystemUser.ReadWriteRole => user with { HasReadWriteRole = true },
+            _ => throw new SimulatedRejection(FailedPrecondition, "etcdserver: role name not found"),
         };
         return new AuthUserGrantRoleResponse();
     }
@@ -154,26 +154,27 @@ static class SimulatedAuth
     {
         var user = users.Users[request.Name];
         if (!RolesOf(user).Contains(request.Role))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: role is not granted to the user");
-        users.Users[request.Name] = request.Role == "root" ? user with { Root = false } : user with { BacksUp = false };
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: role is not granted to the user");
+        users.Users[request.Name] =
+            request.Role == "root" ? user with { Root = false } : user with { HasBackupRole = false };
         return new AuthUserRevokeRoleResponse();
     }
 
     static AuthUserGetResponse Get(SimulatedUsers users, string name) =>
         users.Users.TryGetValue(name, out var user)
             ? new AuthUserGetResponse { Roles = { RolesOf(user) } }
-            : throw new SimulatedRefusal(FailedPrecondition, "etcdserver: user name not found");
+            : throw new SimulatedRejection(FailedPrecondition, "etcdserver: user name not found");
 
     public static IEnumerable<string> RolesOf(SimulatedUsers.User user) =>
         [
             .. user.Root ? ["root"] : Array.Empty<string>(),
-            .. user.BacksUp ? [SystemUser.BackupRole] : Array.Empty<string>(),
-            .. user.ReadsAndWrites ? [SystemUser.ReadWriteRole] : Array.Empty<string>(),
+            .. user.HasBackupRole ? [SystemUser.BackupRole] : Array.Empty<string>(),
+            .. user.HasReadWriteRole ? [SystemUser.ReadWriteRole] : Array.Empty<string>(),
         ];
 }
 
-/// <summary>A gRPC status that is not OK.</summary>
-sealed class SimulatedRefusal(int code, string text) : Exception(text)
+/// <summary>Represents a gRPC status other than OK.</summary>
+sealed class SimulatedRejection(int code, string text) : Exception(text)
 {
     public int Code => code;
 }

@@ -5,46 +5,52 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>Buckets, and what agents find in them. An agent takes a full backup when it looks at a bucket without one
-/// of its cluster, and is never behind.</summary>
+/// <summary>
+/// Simulates buckets and backup agents. An agent takes a full backup whenever its bucket has no full backup of the
+/// cluster. Simulated agents never lag behind the cluster.
+/// </summary>
 sealed class SimulatedBackups(TimeProvider time)
 {
-    /// <param name="First">The time of the oldest one that is still there.</param>
-    sealed record Full(string Id, long Revision, DateTimeOffset Time, DateTimeOffset First);
+    /// <summary>Describes the latest full backup.</summary>
+    /// <param name="First">The time of the oldest retained full backup.</param>
+    sealed record FullBackup(string Id, long Revision, DateTimeOffset Time, DateTimeOffset First);
 
-    readonly Dictionary<(string Location, StoreGroup Group), Full> taken = [];
+    readonly Dictionary<(string Location, StoreGroup Group), FullBackup> fullBackups = [];
 
-    /// <summary>Those that are there, and let agents in.</summary>
+    /// <summary>The buckets that exist and are accessible to agents.</summary>
     public HashSet<string> Buckets { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>URLs that lead to a snapshot of etcd.</summary>
+    /// <summary>The URLs at which an etcd snapshot exists.</summary>
     public HashSet<string> Snapshots { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What `store snapshot restore` says; nothing when it succeeds.</summary>
+    /// <summary>Returns the error output of <c>store snapshot restore</c>, or an empty string on success.</summary>
     public string Restore(string location) =>
         Snapshots.Contains(location) ? ""
         : location.StartsWith("https://", StringComparison.Ordinal) ? $"store: {location}: there is no such file (404)"
         : !Buckets.Contains(new Uri(location).Host) ? $"store: {location}: there is no such bucket"
-        : taken.Keys.Any(taken => taken.Location == location) ? ""
+        : fullBackups.Keys.Any(fullBackups => fullBackups.Location == location) ? ""
         : $"store: {location}: there are no backups";
 
-    /// <summary>What the agent beside a store process answers over HTTP.</summary>
-    public HttpResponseMessage Answer(StoreProcess process, HttpRequestMessage request, WriteLog writes, bool inClear)
+    /// <summary>Returns the HTTP response of the agent sidecar of a store process.</summary>
+    public HttpResponseMessage Respond(
+        StoreProcess process,
+        HttpRequestMessage request,
+        WriteLog writes,
+        bool isPlaintext
+    )
     {
         var path = request.RequestUri!.AbsolutePath;
         if (process.Agent is not { } flags)
             throw new HttpRequestException($"connection refused: no agent at {process.Ip}");
-        if (!inClear && !flags.ContainsKey("listen-control-urls"))
-            throw new HttpRequestException(
-                $"connection refused: the agent at {process.Ip} does not listen for requests by TLS"
-            );
-        if (path == "/full" && inClear && flags.ContainsKey("cert"))
-            return new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = new StringContent("over TLS only") };
-        if (path == "/full" && !IsProven(process, flags, request))
+        if (!isPlaintext && !flags.ContainsKey("listen-control-urls"))
+            throw new HttpRequestException($"connection refused: the agent at {process.Ip} has no TLS listener");
+        if (path == "/full" && isPlaintext && flags.ContainsKey("cert"))
+            return new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = new StringContent("TLS is required") };
+        if (path == "/full" && !IsAuthenticated(process, flags, request))
             return new HttpResponseMessage(HttpStatusCode.Unauthorized) { Content = new StringContent("") };
         if (path == "/full")
             return writes.Write("POST /full", () =>
-                Ask(process, flags["location"], request.RequestUri.Query["?after=".Length..])
+                RequestFullBackup(process, flags["location"], request.RequestUri.Query["?after=".Length..])
             );
         return path == "/status"
             ? new HttpResponseMessage(HttpStatusCode.OK)
@@ -58,16 +64,22 @@ sealed class SimulatedBackups(TimeProvider time)
             : new HttpResponseMessage(HttpStatusCode.NotFound);
     }
 
-    /// <summary>Who asks has to know the password that the agent logs in with. Where it has none, he has to know its
-    /// token, or to show a certificate.</summary>
-    static bool IsProven(StoreProcess process, IReadOnlyDictionary<string, string> flags, HttpRequestMessage request)
+    /// <summary>
+    /// Returns whether the request is signed with the agent's password. An agent that has no user accepts every
+    /// request, because its token and certificate checks are not simulated.
+    /// </summary>
+    static bool IsAuthenticated(
+        StoreProcess process,
+        IReadOnlyDictionary<string, string> flags,
+        HttpRequestMessage request
+    )
     {
         if (flags.TryGetValue("user", out var user))
-            return process.Group.Users.Users.TryGetValue(user, out var known) && Knows(known.Password, request);
+            return process.Group.Users.Users.TryGetValue(user, out var known) && IsSignedWith(known.Password, request);
         return true;
     }
 
-    static bool Knows(string secret, HttpRequestMessage request) =>
+    static bool IsSignedWith(string secret, HttpRequestMessage request) =>
         request.Headers.Authorization?.Parameter
         == Convert.ToHexStringLower(
             HMACSHA256.HashData(
@@ -76,27 +88,31 @@ sealed class SimulatedBackups(TimeProvider time)
             )
         );
 
-    /// <summary>Somebody has taken over the agent beside this process, and it says that it takes one backup after the
-    /// other; null while all are honest.</summary>
-    public StoreProcess? Liar { get; set; }
+    /// <summary>
+    /// The store process whose backup agent is compromised, or <c>null</c> if no agent is compromised. That agent
+    /// continually reports new backups that do not exist.
+    /// </summary>
+    public StoreProcess? Compromised { get; set; }
 
-    /// <summary>Agents take no more backups, whoever asks.</summary>
+    /// <summary>Whether agents ignore all requests for a backup.</summary>
     public bool Stuck { get; set; }
 
-    /// <summary>How many full backups were taken, of whatever cluster.</summary>
-    public int Taken { get; private set; }
+    /// <summary>The number of full backups taken across all clusters.</summary>
+    public int FullBackupCount { get; private set; }
 
-    /// <summary>Takes one at once, unless there is a newer one than that already.</summary>
-    HttpResponseMessage Ask(StoreProcess process, string location, string after)
+    /// <summary>
+    /// Takes a full backup immediately, unless a backup newer than <paramref name="after"/> already exists.
+    /// </summary>
+    HttpResponseMessage RequestFullBackup(StoreProcess process, string location, string after)
     {
-        if (!Stuck && taken.TryGetValue((location, process.Group), out var full) && full.Id == after)
-            taken[(location, process.Group)] = Take(process) with { First = full.First };
+        if (!Stuck && fullBackups.TryGetValue((location, process.Group), out var full) && full.Id == after)
+            fullBackups[(location, process.Group)] = TakeFullBackup(process) with { First = full.First };
         return new HttpResponseMessage(HttpStatusCode.Accepted) { Content = new StringContent("") };
     }
 
-    Full Take(StoreProcess process) =>
+    FullBackup TakeFullBackup(StoreProcess process) =>
         new(
-            $"{time.GetUtcNow():yyyyMMdd'T'HHmmss'Z'}-{Taken++:x8}",
+            $"{time.GetUtcNow():yyyyMMdd'T'HHmmss'Z'}-{FullBackupCount++:x8}",
             process.Group.Revision,
             time.GetUtcNow(),
             time.GetUtcNow()
@@ -107,7 +123,7 @@ sealed class SimulatedBackups(TimeProvider time)
         var status = new JsonObject
         {
             ["location"] = location,
-            ["turn"] = process.Group.Leader?.Id != process.MemberId,
+            ["active"] = process.Group.Leader?.Id != process.MemberId,
         };
         if (!location.StartsWith("s3://", StringComparison.Ordinal) || !Buckets.Contains(new Uri(location).Host))
         {
@@ -120,17 +136,17 @@ sealed class SimulatedBackups(TimeProvider time)
             return status;
         }
 
-        if (!taken.TryGetValue((location, process.Group), out var full))
-            taken[(location, process.Group)] = full = Take(process);
+        if (!fullBackups.TryGetValue((location, process.Group), out var full))
+            fullBackups[(location, process.Group)] = full = TakeFullBackup(process);
         status["location"] = $"{location}/";
         status["clusterId"] = "cafe";
         status["recoverableFrom"] = Text(full.First);
         status["recoverableTo"] = Text(time.GetUtcNow());
         status["recoverableRevision"] = process.Group.Revision;
-        status["fulls"] = 1;
+        status["fullBackups"] = 1;
         status["lastFull"] = new JsonObject
         {
-            ["id"] = process == Liar ? $"claimed-{time.GetUtcNow().Ticks}" : full.Id,
+            ["id"] = process == Compromised ? $"claimed-{time.GetUtcNow().Ticks}" : full.Id,
             ["revision"] = full.Revision,
             ["time"] = Text(full.Time),
             ["bytes"] = 1000,

@@ -6,32 +6,36 @@ using Operator.Core.Tls;
 
 namespace Operator.Tests;
 
-/// <summary>cert-manager as the operator meets it: some time after a Certificate was made or changed, its Secret holds
-/// what it asks for, and its status says so. The Secret of a Certificate that is deleted stays, and one that is deleted
-/// is made again.</summary>
+/// <summary>
+/// Simulates cert-manager. Shortly after a Certificate is created or changed, its Secret contains the requested
+/// certificate and the Certificate becomes Ready. Deleting a Certificate does not delete its Secret. If only the Secret
+/// is deleted, it is recreated.
+/// </summary>
 sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
 {
-    static readonly TimeSpan Takes = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan IssueDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>Of the 30 days that it signs for.</summary>
+    /// <summary>The time after which a 30-day certificate is renewed.</summary>
     static readonly TimeSpan RenewsAfter = TimeSpan.FromDays(20);
 
-    readonly ForeignAuthority authority = ForeignAuthority.Root(time.GetUtcNow().UtcDateTime);
+    readonly ExternalCA ca = ExternalCA.Root(time.GetUtcNow().UtcDateTime);
     readonly Dictionary<(string Uid, int Generation), DateTimeOffset> due = [];
 
-    /// <summary>What it says of every Certificate instead of signing it; null when its issuers are well.</summary>
-    public string? Refusal { get; set; }
+    /// <summary>
+    /// The error to report for every Certificate instead of issuing it, or <c>null</c> if the issuers are ready.
+    /// </summary>
+    public string? Rejection { get; set; }
 
     public void Tick()
     {
         foreach (var item in table.List("certificates"))
         {
             var wanted = ((string)item["metadata"]!["uid"]!, item["metadata"]!["generation"]!.GetValue<int>());
-            var soon = time.GetUtcNow() + Takes;
+            var dueAt = time.GetUtcNow() + IssueDelay;
             if (
                 !due.TryGetValue(wanted, out var at)
                 || (
-                    at > soon
+                    at > dueAt
                     && table.Get(
                         "secrets",
                         new ObjectKey(ObjectTable.KeyOf(item).Namespace, (string)item["spec"]!["secretName"]!)
@@ -39,19 +43,19 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
                         is null
                 )
             )
-                due[wanted] = at = soon;
+                due[wanted] = at = dueAt;
             if (time.GetUtcNow() < at)
                 continue;
-            if (Refusal is null)
+            if (Rejection is null)
                 due[wanted] = time.GetUtcNow() + RenewsAfter;
-            if (Refusal is { } refusal)
-                Say(item, "False", "IssuerNotReady", refusal);
+            if (Rejection is { } rejection)
+                SetReadyCondition(item, "False", "IssuerNotReady", rejection);
             else
                 Sign(item);
         }
     }
 
-    /// <summary>As if two thirds of their lives were over.</summary>
+    /// <summary>Makes all certificates due for renewal, as if two thirds of their lifetime had passed.</summary>
     public void RenewAll()
     {
         foreach (var wanted in due.Keys.ToList())
@@ -62,7 +66,7 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
     {
         var certificate = KubernetesJson.Deserialize<ManagedCertificate>(item.ToJsonString());
         var (spec, key) = (certificate.Spec, ObjectTable.KeyOf(item));
-        var secret = authority.Secret(
+        var secret = ca.Secret(
             spec.SecretName,
             time.GetUtcNow().UtcDateTime,
             [.. spec.DnsNames ?? [], .. spec.IpAddresses ?? []]
@@ -73,22 +77,22 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
         {
             [ManagedCertificates.NameAnnotation] = key.Name,
         };
-        var made = (JsonObject)JsonNode.Parse(KubernetesJson.Serialize(secret))!;
-        if (table.Get("secrets", new ObjectKey(key.Namespace, spec.SecretName)) is { } there)
+        var issued = (JsonObject)JsonNode.Parse(KubernetesJson.Serialize(secret))!;
+        if (table.Get("secrets", new ObjectKey(key.Namespace, spec.SecretName)) is { } existing)
         {
-            var changed = (JsonObject)there.DeepClone();
-            changed["data"] = made["data"]!.DeepClone();
+            var changed = (JsonObject)existing.DeepClone();
+            changed["data"] = issued["data"]!.DeepClone();
             table.Put("secrets", changed);
         }
         else
         {
-            table.Create("secrets", made);
+            table.Create("secrets", issued);
         }
 
-        Say(item, "True", "Ready", "signed");
+        SetReadyCondition(item, "True", "Ready", "signed");
     }
 
-    void Say(JsonObject item, string status, string reason, string message)
+    void SetReadyCondition(JsonObject item, string status, string reason, string message)
     {
         var generation = item["metadata"]!["generation"]!.GetValue<int>();
         var before = (item["status"]?["conditions"] as JsonArray)?.FirstOrDefault();
@@ -103,10 +107,10 @@ sealed class SimulatedCertManager(ObjectTable table, TimeProvider time)
             ObservedGeneration = generation,
             LastTransitionTime = time.GetUtcNow().UtcDateTime,
         };
-        var told = (JsonObject)item.DeepClone();
-        told["status"] = JsonNode.Parse(
+        var updated = (JsonObject)item.DeepClone();
+        updated["status"] = JsonNode.Parse(
             KubernetesJson.Serialize(new ManagedCertificateStatus { Conditions = [condition] })
         );
-        table.Put("certificates", told);
+        table.Put("certificates", updated);
     }
 }

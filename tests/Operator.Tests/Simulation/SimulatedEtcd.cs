@@ -4,23 +4,27 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>Etcds that clusters begin as copies of, and the pods that copy them.</summary>
+/// <summary>
+/// Simulates the etcd clusters that are the source of a migration, and the pods that copy data from them.
+/// </summary>
 sealed class SimulatedEtcd
 {
     readonly Dictionary<string, string> copies = new(StringComparer.Ordinal);
 
-    /// <summary>Client URLs that answer.</summary>
+    /// <summary>The client URLs at which etcd is running.</summary>
     public HashSet<string> Running { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Those that take no more writes, as a copy has taken their place.</summary>
+    /// <summary>The client URLs of the etcd clusters that no longer accept writes after a switchover.</summary>
     public HashSet<string> Frozen { get; } = new(StringComparer.Ordinal);
 
-    /// <param name="from">Its --from.</param>
+    /// <summary>Starts a migration in the pod with the given IP address.</summary>
+    /// <param name="from">The value of the migration's --from flag.</param>
     public void Begin(string ip, string from) => copies[ip] = from;
 
     public void End(string ip) => copies.Remove(ip);
 
-    /// <returns>Whether the copy has taken etcd's place.</returns>
+    /// <summary>Attempts the switchover for the pod with the given IP address.</summary>
+    /// <returns>Whether the switchover from etcd to the migrated copy has completed.</returns>
     public bool SwitchOver(string ip)
     {
         if (!Running.Contains(copies[ip]))
@@ -30,8 +34,8 @@ sealed class SimulatedEtcd
         return true;
     }
 
-    /// <summary>Null where nobody copies.</summary>
-    public HttpResponseMessage? Answer(string ip)
+    /// <summary>Returns the migration report of a pod, or <c>null</c> if the pod is not running a migration.</summary>
+    public HttpResponseMessage? Respond(string ip)
     {
         if (!copies.TryGetValue(ip, out var from))
             return null;
@@ -48,7 +52,7 @@ sealed class SimulatedEtcd
             {
                 ["stage"] = "Copying",
                 ["reason"] = "Unreachable",
-                ["message"] = "etcd does not answer: Connection refused",
+                ["message"] = "cannot connect to etcd: Connection refused",
             };
         return new HttpResponseMessage(HttpStatusCode.OK)
         {

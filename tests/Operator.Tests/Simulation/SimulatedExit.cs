@@ -1,6 +1,6 @@
 namespace Operator.Tests;
 
-/// <summary>How a store exited. The codes are those in store/docs/trouble.md.</summary>
+/// <summary>Describes how a store process exited. The exit codes are listed in store/docs/troubleshooting.md.</summary>
 sealed record SimulatedExit(int Code, string Message)
 {
     public static readonly SimulatedExit Removed = new(0, "the member has been permanently removed from the cluster");

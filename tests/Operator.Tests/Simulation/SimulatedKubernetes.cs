@@ -4,84 +4,92 @@ using Operator.Core.Model;
 
 namespace Operator.Tests;
 
-/// <summary>The controllers and the kubelets: StatefulSets get pods and volumes, pods get nodes and processes, what
-/// lost its owner goes.</summary>
-sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimeProvider time, Random? chance)
+/// <summary>
+/// Simulates the Kubernetes controllers and kubelets. It creates pods and PVCs for StatefulSets, schedules and runs
+/// pods, and garbage collects objects whose owners are gone.
+/// </summary>
+sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimeProvider time, Random? random)
 {
     const string Pods = "pods";
     const string Claims = "persistentvolumeclaims";
 
     readonly Dictionary<string, Sandbox> sandboxes = new(StringComparer.Ordinal);
-    readonly HashSet<string> silent = new(StringComparer.Ordinal);
+    readonly HashSet<string> failedNodes = new(StringComparer.Ordinal);
     readonly string[] nodes = ["node-1", "node-2", "node-3", "node-4"];
     int addresses;
     int collected;
 
-    /// <summary>The first half of every pod's address.</summary>
+    /// <summary>The first two octets of every pod IP.</summary>
     public string Network { get; init; } = "10.1";
 
-    /// <summary>Images that no registry has.</summary>
+    /// <summary>The images that cannot be pulled.</summary>
     public HashSet<string> MissingImages { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What is said against any new pod, as a quota does; null when they may be made.</summary>
-    public string? RefusesPods { get; set; }
+    /// <summary>
+    /// The error that rejects every new pod, such as a quota error, or <c>null</c> if pods can be created.
+    /// </summary>
+    public string? PodRejection { get; set; }
 
-    /// <summary>StorageClasses that somebody has named and nobody made.</summary>
+    /// <summary>The StorageClasses that are referenced but do not exist.</summary>
     public HashSet<string> MissingClasses { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>StorageClasses that provide a volume only once its pod is scheduled.</summary>
-    public HashSet<string> WaitingClasses { get; } = new(StringComparer.Ordinal);
+    /// <summary>The StorageClasses that provision a volume only after its pod is scheduled.</summary>
+    public HashSet<string> WaitForFirstConsumerClasses { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Pods whose store ends by itself some seconds after each start.</summary>
+    /// <summary>The pods in which the store process crashes a few seconds after each start.</summary>
     public HashSet<string> Crashing { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>How it exits then.</summary>
-    public SimulatedExit CrashExit { get; set; } = new(1, "panic: out of luck");
+    /// <summary>The exit code and message that the pods in <see cref="Crashing"/> report.</summary>
+    public SimulatedExit CrashExit { get; set; } = new(1, "panic: simulated crash");
 
     readonly LocalVolumes volumes = new(table);
 
-    public GrowingVolumes Growth { get; } = new(table, time);
+    public VolumeExpansion Expansion { get; } = new(table, time);
 
-    /// <summary>From now on a volume is a disk of the node on which its first pod runs.</summary>
-    public void UseLocalVolumes() => volumes.Use(nodes);
+    /// <summary>Makes each new volume local to the node on which its first pod runs.</summary>
+    public void UseLocalVolumes() => volumes.Enable(nodes);
 
-    /// <summary>Nodes that take no new pod: full, tainted or cordoned.</summary>
-    public HashSet<string> Closed { get; } = new(StringComparer.Ordinal);
+    /// <summary>The nodes that accept no new pods because they are full, tainted or cordoned.</summary>
+    public HashSet<string> UnschedulableNodes { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The node's power is cut: its processes end, its kubelet says nothing any more, and Kubernetes calls its
-    /// pods unready.</summary>
+    /// <summary>
+    /// Powers off a node. Its processes stop, its kubelet stops reporting, and Kubernetes marks its pods as not ready.
+    /// </summary>
     public void KillNode(string node)
     {
-        silent.Add(node);
-        volumes.Tell(node, ready: false);
+        failedNodes.Add(node);
+        volumes.SetNodeReady(node, ready: false);
     }
 
-    /// <summary>What the node's controller does five minutes later. Nobody on the node hears of it.</summary>
+    /// <summary>
+    /// Evicts the pods of a node, as the node controller does after five minutes. An unreachable kubelet does not
+    /// notice the eviction.
+    /// </summary>
     public void EvictFrom(string node)
     {
         foreach (var pod in table.List(Pods).Where(pod => NodeOf(pod) == node))
             table.Delete(Pods, ObjectTable.KeyOf(pod));
     }
 
-    /// <summary>Its power is back: its kubelet starts the pods that are still there.</summary>
-    public void ReviveNode(string node)
+    /// <summary>Powers a node back on. Its kubelet starts the pods that still exist.</summary>
+    public void PowerOnNode(string node)
     {
-        silent.Remove(node);
-        volumes.Tell(node, ready: true);
+        failedNodes.Remove(node);
+        volumes.SetNodeReady(node, ready: true);
     }
 
-    /// <summary>An object is gone at once, with the process that it stood for.</summary>
-    public void Forget(string plural, JsonObject item)
+    /// <summary>Removes an object immediately, and stops its process if it is a pod.</summary>
+    public void ForceRemove(string plural, JsonObject item)
     {
         if (sandboxes.Remove((string)item["metadata"]!["uid"]!, out var sandbox) && sandbox.Process is { } process)
             store.Stop(process);
         table.Remove(plural, ObjectTable.KeyOf(item));
     }
 
-    /// <summary>The node that a pod was put on.</summary>
+    /// <summary>Returns the node that a pod is scheduled on, or an empty string.</summary>
     public static string NodeOf(JsonObject pod) => (string?)pod["spec"]!["nodeName"] ?? "";
 
-    /// <summary>Everybody has one turn.</summary>
+    /// <summary>Runs every controller and kubelet once.</summary>
     public void Tick()
     {
         CollectGarbage();
@@ -89,13 +97,13 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             Sync(Observe(set));
         foreach (var pod in table.List(Pods))
             Run(pod);
-        Balance();
+        AssignLoadBalancerAddresses();
         ReleaseClaims();
-        Growth.Tick();
+        Expansion.Tick();
     }
 
-    /// <summary>A cloud gives every load balancer an address.</summary>
-    void Balance()
+    /// <summary>Assigns an address to every LoadBalancer Service, as a cloud provider does.</summary>
+    void AssignLoadBalancerAddresses()
     {
         foreach (var service in table.List("services"))
         {
@@ -109,7 +117,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     void CollectGarbage()
     {
-        // Where nothing has changed nobody lost an owner.
+        // Objects can only become orphaned through a change, so skip the scan if nothing has changed.
         if (collected == table.History.Count)
             return;
         collected = table.History.Count;
@@ -124,7 +132,9 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         }
     }
 
-    /// <summary>Equal templates have the same revision.</summary>
+    /// <summary>
+    /// Updates the status of a StatefulSet. Identical pod templates produce the same update revision.
+    /// </summary>
     JsonObject Observe(JsonObject set)
     {
         var generation = (int)set["metadata"]!["generation"]!;
@@ -139,8 +149,10 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         return table.Put("statefulsets", observed);
     }
 
-    /// <summary>One pod and its volume for each StatefulSet (all have one replica); a pod that is still going is waited
-    /// for.</summary>
+    /// <summary>
+    /// Creates the pod and the PVC of a single-replica StatefulSet. A replacement pod is created only after the old pod
+    /// has terminated.
+    /// </summary>
     void Sync(JsonObject set)
     {
         if (set["metadata"]!["deletionTimestamp"] is not null)
@@ -157,64 +169,65 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         if (table.Get(Pods, pod) is not null)
             return;
         var claim = new ObjectKey(key.Namespace, $"data-{pod.Name}");
-        if (table.Get(Claims, claim) is { } there)
+        if (table.Get(Claims, claim) is { } existing)
         {
-            if (there["metadata"]!["deletionTimestamp"] is not null)
+            if (existing["metadata"]!["deletionTimestamp"] is not null)
                 return;
         }
-        else if (table.OverQuota(claim.Name) is { } over)
+        else if (table.OverQuota(claim.Name) is { } quotaError)
         {
-            Complain(
+            RecordWarning(
                 "StatefulSet",
                 set,
                 "FailedCreate",
-                $"create Claim {claim.Name} for Pod {pod.Name} in StatefulSet {key.Name} failed error: {over}"
+                $"create Claim {claim.Name} for Pod {pod.Name} in StatefulSet {key.Name} failed error: {quotaError}"
             );
             return;
         }
         else
         {
             var template = set["spec"]!["volumeClaimTemplates"]![0]!;
-            var asked = table.Create(Claims, Named(claim, template["metadata"]!, template["spec"]!));
+            var created = table.Create(Claims, CreateObject(claim, template["metadata"]!, template["spec"]!));
             if (
                 (string?)template["spec"]!["storageClassName"] is { } name
-                && MissingClasses.Union(WaitingClasses).Contains(name)
+                && MissingClasses.Union(WaitForFirstConsumerClasses).Contains(name)
             )
             {
-                var pending = (JsonObject)asked.DeepClone();
+                var pending = (JsonObject)created.DeepClone();
                 pending["status"] = new JsonObject { ["phase"] = "Pending" };
                 table.Put(Claims, pending);
-                var said = $"storageclass.storage.k8s.io \"{name}\" not found";
+                var message = $"storageclass.storage.k8s.io \"{name}\" not found";
                 if (MissingClasses.Contains(name))
-                    Complain("PersistentVolumeClaim", asked, "ProvisioningFailed", said);
+                    RecordWarning("PersistentVolumeClaim", created, "ProvisioningFailed", message);
             }
         }
 
-        if (RefusesPods is { } why)
+        if (PodRejection is { } rejection)
         {
-            Complain(
+            RecordWarning(
                 "StatefulSet",
                 set,
                 "FailedCreate",
-                $"create Pod {pod.Name} in StatefulSet {key.Name} failed error: pods \"{pod.Name}\" is forbidden: {why}"
+                $"create Pod {pod.Name} in StatefulSet {key.Name} failed error: pods \"{pod.Name}\" is forbidden:"
+                    + $" {rejection}"
             );
             return;
         }
 
-        var made = Named(pod, set["spec"]!["template"]!["metadata"]!, set["spec"]!["template"]!["spec"]!);
-        if (SimulatedPods.Refusal(pod.Name, made["spec"]!.AsObject()) is { } wrong)
+        var newPod = CreateObject(pod, set["spec"]!["template"]!["metadata"]!, set["spec"]!["template"]!["spec"]!);
+        if (SimulatedPods.Rejection(pod.Name, newPod["spec"]!.AsObject()) is { } validationError)
         {
-            Complain(
+            RecordWarning(
                 "StatefulSet",
                 set,
                 "FailedCreate",
-                $"create Pod {pod.Name} in StatefulSet {key.Name} failed error: {wrong}"
+                $"create Pod {pod.Name} in StatefulSet {key.Name} failed error: {validationError}"
             );
             return;
         }
 
-        made["metadata"]!["labels"]![PodRevision.Label] = set["status"]!["updateRevision"]!.DeepClone();
-        made["metadata"]!["ownerReferences"] = new JsonArray(
+        newPod["metadata"]!["labels"]![PodRevision.Label] = set["status"]!["updateRevision"]!.DeepClone();
+        newPod["metadata"]!["ownerReferences"] = new JsonArray(
             new JsonObject
             {
                 ["apiVersion"] = "apps/v1",
@@ -224,14 +237,16 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
                 ["controller"] = true,
             }
         );
-        table.Create(Pods, made);
+        table.Create(Pods, newPod);
     }
 
-    /// <summary>An event. What is said again is counted there, and has a new time: once a minute, so that history stays
-    /// short.</summary>
-    void Complain(string kind, JsonObject about, string reason, string message)
+    /// <summary>
+    /// Records a Warning event. To keep the history short, the timestamp of a repeated event is updated at most once a
+    /// minute.
+    /// </summary>
+    void RecordWarning(string kind, JsonObject involvedObject, string reason, string message)
     {
-        var (key, uid) = (ObjectTable.KeyOf(about), (string)about["metadata"]!["uid"]!);
+        var (key, uid) = (ObjectTable.KeyOf(involvedObject), (string)involvedObject["metadata"]!["uid"]!);
         var name = $"{key.Name}.{uid}.{reason}.{Fingerprint.Of(message)}";
         if (table.Get("events", key with { Name = name }) is { } before)
         {
@@ -265,7 +280,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         );
     }
 
-    static JsonObject Named(ObjectKey key, JsonNode metadata, JsonNode spec)
+    static JsonObject CreateObject(ObjectKey key, JsonNode metadata, JsonNode spec)
     {
         var named = (JsonObject)metadata.DeepClone();
         named["namespace"] = key.Namespace;
@@ -275,35 +290,35 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
 
     void Run(JsonObject pod)
     {
-        if (silent.Contains(NodeOf(pod)))
+        if (failedNodes.Contains(NodeOf(pod)))
         {
-            FallSilent(pod);
+            MarkUnreachable(pod);
             return;
         }
 
         if (
             NodeOf(pod).Length == 0
             && pod["metadata"]!["deletionTimestamp"] is null
-            && (Place(pod) is null || (string?)volumes.Claim(pod)?["status"]?["phase"] == "Pending")
+            && (Schedule(pod) is null || (string?)volumes.Claim(pod)?["status"]?["phase"] == "Pending")
         )
         {
-            Wait(pod);
+            MarkUnschedulable(pod);
             return;
         }
 
         var uid = (string)pod["metadata"]!["uid"]!;
         if (!sandboxes.TryGetValue(uid, out var sandbox))
-            sandboxes[uid] = sandbox = new Sandbox { StartAt = Soon(1) };
+            sandboxes[uid] = sandbox = new Sandbox { StartAt = JitteredTimeAfter(1) };
         if (pod["metadata"]!["deletionTimestamp"] is not null)
         {
-            End(pod, sandbox);
+            Terminate(pod, sandbox);
             return;
         }
 
         if (sandbox.Process is { } process && process.Group.Find(process.MemberId) is null)
         {
             store.Stop(process);
-            (sandbox.Process, sandbox.LastExit, sandbox.StartAt) = (null, SimulatedExit.Removed, Soon(10));
+            (sandbox.Process, sandbox.LastExit, sandbox.StartAt) = (null, SimulatedExit.Removed, JitteredTimeAfter(10));
             sandbox.Restarts++;
         }
 
@@ -321,30 +336,32 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         )
         {
             sandbox.Annotations = AnnotationsOf(pod)?.DeepClone();
-            certificates.Refresh(table, Soon(20));
+            certificates.Refresh(table, JitteredTimeAfter(20));
         }
 
         Report(pod, sandbox, image);
     }
 
-    /// <summary>It runs for some seconds, exits, and is restarted with a growing delay.</summary>
+    /// <summary>
+    /// Simulates a crash loop: the store runs for a few seconds, exits, and is restarted with exponential backoff.
+    /// </summary>
     void Crash(Sandbox sandbox)
     {
         if (sandbox.Process is { } process)
             store.Stop(process);
-        if (sandbox.Process is null && sandbox.CrashesSince is null && time.GetUtcNow() < sandbox.StartAt)
+        if (sandbox.Process is null && sandbox.CrashingSince is null && time.GetUtcNow() < sandbox.StartAt)
             return;
-        (sandbox.Process, sandbox.CrashesSince) = (null, sandbox.CrashesSince ?? time.GetUtcNow());
-        if (time.GetUtcNow() - sandbox.CrashesSince < TimeSpan.FromSeconds(4))
+        (sandbox.Process, sandbox.CrashingSince) = (null, sandbox.CrashingSince ?? time.GetUtcNow());
+        if (time.GetUtcNow() - sandbox.CrashingSince < TimeSpan.FromSeconds(4))
             return;
-        (sandbox.LastExit, sandbox.CrashesSince, sandbox.CrashedAt) = (CrashExit, null, time.GetUtcNow());
-        sandbox.StartAt = Soon(Math.Min(300, 10 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
+        (sandbox.LastExit, sandbox.CrashingSince, sandbox.CrashedAt) = (CrashExit, null, time.GetUtcNow());
+        sandbox.StartAt = JitteredTimeAfter(Math.Min(300, 10 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
     }
 
-    /// <summary>Each start of a store process takes the next one.</summary>
+    /// <summary>Returns the pod IP with the given number. Each start of a store process uses the next number.</summary>
     public string AddressOf(int number) => $"{Network}.{number / 250}.{number % 250 + 1}";
 
-    /// <summary>A kubelet comes to a pod when that changes.</summary>
+    /// <summary>Returns the annotations of a pod. Changing them makes the kubelet refresh the pod's volumes.</summary>
     static JsonNode? AnnotationsOf(JsonObject pod) => pod["metadata"]!["annotations"];
 
     void Start(JsonObject pod, Sandbox sandbox)
@@ -357,38 +374,41 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             return;
         sandbox.Certificates ??= MountedSecrets.Of(pod);
         sandbox.Annotations = AnnotationsOf(pod)?.DeepClone();
-        // A pod whose Secret is missing does not start; its kubelet looks again.
-        if (sandbox.Certificates?.Refresh(table, Soon(20)) == false)
+        // A pod does not start while its Secret is missing. The kubelet retries later.
+        if (sandbox.Certificates?.Refresh(table, JitteredTimeAfter(20)) == false)
             return;
         if (!Restore(pod, sandbox, out var restored))
             return;
-        if (!Copy(pod, sandbox, (string)claim["metadata"]!["uid"]!, ref restored))
+        if (!Migrate(pod, sandbox, (string)claim["metadata"]!["uid"]!, ref restored))
             return;
         var containers = pod["spec"]!["containers"]!.AsArray();
-        var known = FlagsOf(containers[0]!);
+        var parsedFlags = FlagsOf(containers[0]!);
         if ((containers[0]!["env"] as JsonArray)?.Any(one => (string?)one!["name"] == "STORE_PEER_NAMESPACE") == true)
-            known["peer-namespace"] = ObjectTable.KeyOf(pod).Namespace;
-        if (known.ContainsKey("require-auth"))
+            parsedFlags["peer-namespace"] = ObjectTable.KeyOf(pod).Namespace;
+        if (parsedFlags.ContainsKey("require-auth"))
         {
             if (SecretVariable(pod, "STORE_AUTH_SETUP_PASSWORD") is not { } password)
                 return;
-            known["auth-setup-password"] = password;
+            parsedFlags["auth-setup-password"] = password;
         }
         var agent = containers.FirstOrDefault(container => (string)container!["name"]! == ContainerNames.Agent);
         (sandbox.Process, sandbox.LastExit) = store.Start(
             AddressOf(++addresses),
             (string)claim["metadata"]!["uid"]!,
-            known,
+            parsedFlags,
             sandbox.Certificates,
             agent is null ? null : FlagsOf(agent),
             restored
         );
         if (sandbox.Process is not null)
             return;
-        sandbox.StartAt = Soon(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
+        sandbox.StartAt = JitteredTimeAfter(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
     }
 
-    /// <summary>Null while the Secret or its key is missing, and then the container does not start.</summary>
+    /// <summary>
+    /// Returns the value of an environment variable that is read from a Secret. Returns <c>null</c> if the Secret or
+    /// the key is missing, which prevents the container from starting.
+    /// </summary>
     string? SecretVariable(JsonObject pod, string name)
     {
         var variables = pod["spec"]!["containers"]![0]!["env"]!.AsArray();
@@ -399,8 +419,8 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             : null;
     }
 
-    /// <summary>Runs the init container that restores, if there is one.</summary>
-    /// <returns>False when it failed: it is started again, and the store is not.</returns>
+    /// <summary>Runs the restore init container, if the pod has one.</summary>
+    /// <returns><c>false</c> if the restore failed. The store does not start until a retry succeeds.</returns>
     bool Restore(JsonObject pod, Sandbox sandbox, out IReadOnlyDictionary<string, string>? flags)
     {
         flags = null;
@@ -411,20 +431,20 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             is not { } restore
         )
             return true;
-        var known = FlagsOf(restore);
-        // A snapshot is named without a flag, before all others.
-        known.TryAdd("from", (string)restore["args"]![0]!);
-        flags = known;
-        sandbox.RestoreWords = store.Backups.Restore(flags["from"]);
-        if (sandbox.RestoreWords.Length == 0)
+        var parsedFlags = FlagsOf(restore);
+        // A snapshot is passed as the first positional argument.
+        parsedFlags.TryAdd("from", (string)restore["args"]![0]!);
+        flags = parsedFlags;
+        sandbox.RestoreMessage = store.Backups.Restore(flags["from"]);
+        if (sandbox.RestoreMessage.Length == 0)
             return true;
-        sandbox.StartAt = Soon(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
+        sandbox.StartAt = JitteredTimeAfter(Math.Min(300, 5 * Math.Pow(2, Math.Min(sandbox.Restarts++, 10))));
         return false;
     }
 
-    /// <summary>Runs the init container that copies an etcd, if there is one.</summary>
-    /// <returns>False while it follows.</returns>
-    bool Copy(JsonObject pod, Sandbox sandbox, string claim, ref IReadOnlyDictionary<string, string>? flags)
+    /// <summary>Runs the etcd migration init container, if the pod has one.</summary>
+    /// <returns><c>false</c> while the container is still replicating data from etcd.</returns>
+    bool Migrate(JsonObject pod, Sandbox sandbox, string claim, ref IReadOnlyDictionary<string, string>? flags)
     {
         if (
             (pod["spec"]!["initContainers"] as JsonArray)?.FirstOrDefault(container =>
@@ -435,32 +455,35 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         )
             return true;
         flags = FlagsOf(copy);
-        if (sandbox.CopyIp is null)
-            store.Etcd.Begin(sandbox.CopyIp = AddressOf(++addresses), flags["from"]);
-        if ((string?)AnnotationsOf(pod)?[Annotations.SwitchOver] != "true" || !store.Etcd.SwitchOver(sandbox.CopyIp))
+        if (sandbox.MigrationIp is null)
+            store.Etcd.Begin(sandbox.MigrationIp = AddressOf(++addresses), flags["from"]);
+        if (
+            (string?)AnnotationsOf(pod)?[Annotations.SwitchOver] != "true"
+            || !store.Etcd.SwitchOver(sandbox.MigrationIp)
+        )
             return false;
-        sandbox.CopyIp = null;
+        sandbox.MigrationIp = null;
         return true;
     }
 
-    /// <summary>An agent's flags, and what it has from a variable.</summary>
+    /// <summary>Parses the flags in a container's arguments.</summary>
     static Dictionary<string, string> FlagsOf(JsonNode container) =>
         SimulatedStore.Flags(container["args"]!.AsArray().Select(argument => (string)argument!));
 
-    void End(JsonObject pod, Sandbox sandbox)
+    void Terminate(JsonObject pod, Sandbox sandbox)
     {
-        sandbox.EndAt ??= Soon(2);
-        if (time.GetUtcNow() < sandbox.EndAt)
+        sandbox.TerminateAt ??= JitteredTimeAfter(2);
+        if (time.GetUtcNow() < sandbox.TerminateAt)
             return;
         if (sandbox.Process is not null)
             store.Stop(sandbox.Process);
-        if (sandbox.CopyIp is { } copying)
+        if (sandbox.MigrationIp is { } copying)
             store.Etcd.End(copying);
         sandboxes.Remove((string)pod["metadata"]!["uid"]!);
         table.Remove(Pods, ObjectTable.KeyOf(pod));
     }
 
-    /// <summary>A volume that a pod uses stays until the pod is gone.</summary>
+    /// <summary>Removes terminating PVCs that no pod uses anymore.</summary>
     void ReleaseClaims()
     {
         foreach (var claim in table.List(Claims).Where(claim => claim["metadata"]!["deletionTimestamp"] is not null))
@@ -479,35 +502,42 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
             Ready = sandbox.Process is { } process && store.Ready(process),
             Restarts = sandbox.Restarts,
             LastExit = sandbox.LastExit,
-            CrashesSince = sandbox.CrashesSince,
+            CrashingSince = sandbox.CrashingSince,
             JustCrashed = time.GetUtcNow() - sandbox.CrashedAt < TimeSpan.FromSeconds(2),
             ImageIsMissing = MissingImages.Contains(image),
-            RestoreWords = sandbox.RestoreWords,
-            CopyIp = sandbox.CopyIp,
+            RestoreMessage = sandbox.RestoreMessage,
+            MigrationIp = sandbox.MigrationIp,
         };
-        if (sandbox.Told is { } told && told.Pod == pod && told.State == state)
+        if (sandbox.LastReport is { } last && last.Pod == pod && last.State == state)
         {
             volumes.Bind(pod, NodeOf(pod));
             return;
         }
 
         var next = (JsonObject)pod.DeepClone();
-        next["spec"]!["nodeName"] ??= Place(pod);
+        next["spec"]!["nodeName"] ??= Schedule(pod);
         volumes.Bind(pod, NodeOf(next));
         next["status"] = state.Status(pod, table.Now);
-        sandbox.Told = (table.Put(Pods, next), state);
+        sandbox.LastReport = (table.Put(Pods, next), state);
     }
 
-    /// <summary>Who has the fewest pods, is alive and has the pod's volume; null when nobody does.</summary>
-    string? Place(JsonObject pod) =>
+    /// <summary>
+    /// Selects a node for a pod. Among the available nodes that can access the pod's volume, the node with the fewest
+    /// pods is chosen. Returns <c>null</c> if no node qualifies.
+    /// </summary>
+    string? Schedule(JsonObject pod) =>
         nodes
-            .Where(node => !silent.Contains(node) && !Closed.Contains(node) && volumes.Allow(pod, node))
+            .Where(node =>
+                !failedNodes.Contains(node) && !UnschedulableNodes.Contains(node) && volumes.CanSchedule(pod, node)
+            )
             .MinBy(node => table.List(Pods).Count(other => NodeOf(other) == node && other != pod));
 
-    /// <summary>In the scheduler's words of today, which are others tomorrow.</summary>
-    void Wait(JsonObject pod)
+    /// <summary>
+    /// Marks a pod as unschedulable. The message uses the scheduler's current wording, which may change.
+    /// </summary>
+    void MarkUnschedulable(JsonObject pod)
     {
-        if (PodState.Says(pod, "PodScheduled", false))
+        if (PodState.HasCondition(pod, "PodScheduled", false))
             return;
         var next = (JsonObject)pod.DeepClone();
         var scheduled = PodState.Condition(pod, "PodScheduled", false, table.Now);
@@ -516,13 +546,15 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         table.Put(Pods, next);
     }
 
-    /// <summary>What the node's controller writes in the kubelet's stead, and nothing else: containers are still said
-    /// to run.</summary>
-    void FallSilent(JsonObject pod)
+    /// <summary>
+    /// Marks a pod on a failed node as not ready, as the node controller does. Its containers are still reported as
+    /// running.
+    /// </summary>
+    void MarkUnreachable(JsonObject pod)
     {
         if (sandboxes.Remove((string)pod["metadata"]!["uid"]!, out var sandbox) && sandbox.Process is { } process)
             store.Stop(process);
-        if (pod["status"]?["conditions"] is null || PodState.Says(pod, "Ready", false))
+        if (pod["status"]?["conditions"] is null || PodState.HasCondition(pod, "Ready", false))
             return;
         var next = (JsonObject)pod.DeepClone();
         next["status"]!["conditions"] = new JsonArray(
@@ -532,7 +564,7 @@ sealed class SimulatedKubernetes(ObjectTable table, SimulatedStore store, TimePr
         table.Put(Pods, next);
     }
 
-    /// <summary>After about so many seconds.</summary>
-    DateTimeOffset Soon(double seconds) =>
-        time.GetUtcNow() + TimeSpan.FromSeconds(seconds * (0.5 + (chance?.NextDouble() ?? 0.5)));
+    /// <summary>Returns a time approximately the given number of seconds from now.</summary>
+    DateTimeOffset JitteredTimeAfter(double seconds) =>
+        time.GetUtcNow() + TimeSpan.FromSeconds(seconds * (0.5 + (random?.NextDouble() ?? 0.5)));
 }

@@ -11,16 +11,18 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Tests;
 
-/// <summary>The members' gRPC, as bytes on no wire: the operator's real client speaks to the
-/// <see cref="SimulatedStore"/> through it.</summary>
-/// <param name="tls">Null if a real handshake has taken place.</param>
-/// <param name="shown">Is told the certificates that a member shows.</param>
+/// <summary>
+/// Simulates the members' gRPC API in memory, so that the operator's real client can call the
+/// <see cref="SimulatedStore"/>.
+/// </summary>
+/// <param name="tls">The simulated TLS layer, or <c>null</c> if a real handshake has already taken place.</param>
+/// <param name="onCertificate">A callback that receives the certificates that a member presents.</param>
 sealed class SimulatedMembers(
     SimulatedStore store,
     SimulatedTls? tls,
     WriteLog writes,
     MemberEndpoint endpoint,
-    Action<string>? shown
+    Action<string>? onCertificate
 ) : HttpMessageHandler
 {
     const int FailedPrecondition = 9;
@@ -33,52 +35,52 @@ sealed class SimulatedMembers(
         CancellationToken cancellationToken
     )
     {
-        if (endpoint.Port == Ports.Agent && store.Etcd.Answer(endpoint.Ip) is { } copy)
+        if (endpoint.Port == Ports.Agent && store.Etcd.Respond(endpoint.Ip) is { } copy)
             return copy;
-        if (store.At(endpoint.Ip) is not { } process || store.Loses())
+        if (store.At(endpoint.Ip) is not { } process || store.ShouldDrop())
             throw new HttpRequestException($"connection refused: {endpoint.Ip}");
         if (endpoint.Port == Ports.Agent)
-            return store.Backups.Answer(process, request, writes, inClear: true);
-        if (tls?.Handshake(process, endpoint, shown) is { } refusal)
-            throw new HttpRequestException($"TLS: {refusal}");
+            return store.Backups.Respond(process, request, writes, isPlaintext: true);
+        if (tls?.Handshake(process, endpoint, onCertificate) is { } rejection)
+            throw new HttpRequestException($"TLS: {rejection}");
         if (endpoint.Port == Ports.AgentControl)
-            return store.Backups.Answer(process, request, writes, inClear: false);
+            return store.Backups.Respond(process, request, writes, isPlaintext: false);
         if (request.RequestUri!.AbsolutePath == "/version")
             return new HttpResponseMessage(HttpStatusCode.OK);
         var body = (await request.Content!.ReadAsByteArrayAsync(cancellationToken))[5..];
         try
         {
             var method = request.RequestUri.AbsolutePath;
-            if (process.Pretence?.Invoke(method) is { } pretended)
-                return Respond(pretended, 0, "");
-            SimulatedAuth.Require(
+            if (process.ForgeResponse?.Invoke(method) is { } forged)
+                return Respond(forged, 0, "");
+            SimulatedAuth.EnforceRequireAuth(
                 process,
                 method,
                 request.Headers.TryGetValues(Store.Protocol.AuthSetup.PasswordHeader, out var setup)
                     ? setup.First()
                     : null
             );
-            SimulatedAuth.Pass(
+            SimulatedAuth.Authorize(
                 process,
                 method,
                 request.Headers.TryGetValues("token", out var token) ? token.First() : null,
                 process.RequiresClientCertificate
-                    ? endpoint.Tls?.Shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
+                    ? endpoint.Tls?.ClientCertificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)
                     : null
             );
-            var answer = Answer(process, method, body);
-            return store.Loses() ? throw new HttpRequestException("connection reset") : Respond(answer, 0, "");
+            var response = Respond(process, method, body);
+            return store.ShouldDrop() ? throw new HttpRequestException("connection reset") : Respond(response, 0, "");
         }
-        catch (SimulatedRefusal refused)
+        catch (SimulatedRejection rejected)
         {
-            return Respond(null, refused.Code, refused.Message);
+            return Respond(null, rejected.Code, rejected.Message);
         }
     }
 
-    IMessage Answer(StoreProcess process, string method, byte[] body) =>
+    IMessage Respond(StoreProcess process, string method, byte[] body) =>
         method switch
         {
-            "/etcdserverpb.Maintenance/Status" => process.Nonsense ?? Status(process),
+            "/etcdserverpb.Maintenance/Status" => process.ForgedStatus ?? Status(process),
             "/etcdserverpb.Cluster/MemberList" => List(process, MemberListRequest.Parser.ParseFrom(body)),
             "/etcdserverpb.Cluster/MemberAdd" => writes.Write("MemberAdd", () =>
                 Add(process, MemberAddRequest.Parser.ParseFrom(body))
@@ -90,19 +92,23 @@ sealed class SimulatedMembers(
                 Remove(process, MemberRemoveRequest.Parser.ParseFrom(body).ID)
             ),
             "/etcdserverpb.Maintenance/MoveLeader" => writes.Write("MoveLeader", () =>
-                Move(process, MoveLeaderRequest.Parser.ParseFrom(body).TargetID)
+                MoveLeader(process, MoveLeaderRequest.Parser.ParseFrom(body).TargetID)
             ),
             "/storecluster.backup.Backup/Role" => new RoleResponse { Name = SystemUser.BackupRole },
-            _ when method.StartsWith(SimulatedAuth.Service, StringComparison.Ordinal) => Users(process, method, body),
-            _ => throw new SimulatedRefusal(12, $"{method} is not simulated"),
+            _ when method.StartsWith(SimulatedAuth.Service, StringComparison.Ordinal) => HandleAuth(
+                process,
+                method,
+                body
+            ),
+            _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
 
-    IMessage Users(StoreProcess process, string method, byte[] body)
+    IMessage HandleAuth(StoreProcess process, string method, byte[] body)
     {
         RequireLeader(process);
-        return SimulatedAuth.Changes(method)
-            ? writes.Write(method[SimulatedAuth.Service.Length..], () => SimulatedAuth.Answer(process, method, body))
-            : SimulatedAuth.Answer(process, method, body);
+        return SimulatedAuth.IsWrite(method)
+            ? writes.Write(method[SimulatedAuth.Service.Length..], () => SimulatedAuth.Reply(process, method, body))
+            : SimulatedAuth.Reply(process, method, body);
     }
 
     static StatusResponse Status(StoreProcess process)
@@ -112,12 +118,12 @@ sealed class SimulatedMembers(
         {
             Header = Header(process),
             Version = "3.6.0",
-            Leader = Follows(process)?.Id ?? 0,
+            Leader = LeaderOf(process)?.Id ?? 0,
             IsLearner = group.Find(process.MemberId)?.Learner ?? false,
             RaftIndex = group.Leader?.Id == process.MemberId ? group.Committed : process.Disk.Applied,
             RaftAppliedIndex = process.Disk.Applied,
             RaftTerm = group.Term,
-            LastWriteMs = Follows(process) is null ? process.Disk.Written.ToUnixTimeMilliseconds() : 0,
+            LastWriteMs = LeaderOf(process) is null ? process.Disk.Written.ToUnixTimeMilliseconds() : 0,
         };
     }
 
@@ -125,8 +131,8 @@ sealed class SimulatedMembers(
     {
         if (request.Linearizable)
             RequireLeader(process);
-        var said = process.Lie?.Invoke(process.Group.Members) ?? process.Group.Members;
-        return new MemberListResponse { Header = Header(process), Members = { said.Select(Say) } };
+        var members = process.ForgeMemberList?.Invoke(process.Group.Members) ?? process.Group.Members;
+        return new MemberListResponse { Header = Header(process), Members = { members.Select(ToProto) } };
     }
 
     MemberAddResponse Add(StoreProcess process, MemberAddRequest request)
@@ -134,9 +140,9 @@ sealed class SimulatedMembers(
         RequireLeader(process);
         var group = process.Group;
         if (group.Members.Any(member => request.PeerURLs.Contains(member.PeerUrl)))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: Peer URLs already exists");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: Peer URLs already exists");
         if (request.IsLearner && group.Members.Any(member => member.Learner))
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: too many learner members in cluster");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: too many learner members in cluster");
         var added = new GroupMember
         {
             Id = store.NewMemberId(group, request.PeerURLs[0], group.Token),
@@ -144,18 +150,18 @@ sealed class SimulatedMembers(
             Learner = request.IsLearner,
         };
         group.Members.Add(added);
-        return new MemberAddResponse { Header = Header(process), Member = Say(added) };
+        return new MemberAddResponse { Header = Header(process), Member = ToProto(added) };
     }
 
     static MemberPromoteResponse Promote(StoreProcess process, ulong id)
     {
         RequireLeader(process);
         var group = process.Group;
-        var member = group.Find(id) ?? throw new SimulatedRefusal(NotFound, "etcdserver: member not found");
+        var member = group.Find(id) ?? throw new SimulatedRejection(NotFound, "etcdserver: member not found");
         if (!member.Learner)
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: can only promote a learner member");
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: can only promote a learner member");
         if (member.Process is null || member.Process.Disk.Applied * 10 < group.Committed * 9)
-            throw new SimulatedRefusal(
+            throw new SimulatedRejection(
                 FailedPrecondition,
                 "etcdserver: can only promote a learner member which is in sync with leader"
             );
@@ -167,10 +173,10 @@ sealed class SimulatedMembers(
     {
         RequireLeader(process);
         var group = process.Group;
-        var member = group.Find(id) ?? throw new SimulatedRefusal(NotFound, "etcdserver: member not found");
+        var member = group.Find(id) ?? throw new SimulatedRejection(NotFound, "etcdserver: member not found");
         var left = group.Voters.Where(voter => voter != member).ToList();
         if (!member.Learner && left.Count(voter => voter.Process is not null) < left.Count / 2 + 1)
-            throw new SimulatedRefusal(
+            throw new SimulatedRejection(
                 Unknown,
                 "etcdserver: re-configuration failed due to not enough started members"
             );
@@ -178,28 +184,30 @@ sealed class SimulatedMembers(
         return new MemberRemoveResponse { Header = Header(process) };
     }
 
-    static MoveLeaderResponse Move(StoreProcess process, ulong target)
+    static MoveLeaderResponse MoveLeader(StoreProcess process, ulong target)
     {
         if (process.Group.Leader?.Id != process.MemberId)
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: not leader");
-        if (process.Group.Find(target) is not { Learner: false, Process: not null } heir)
-            throw new SimulatedRefusal(FailedPrecondition, "etcdserver: bad leader transferee");
-        process.Group.Leader = heir;
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: not leader");
+        if (process.Group.Find(target) is not { Learner: false, Process: not null } transferee)
+            throw new SimulatedRejection(FailedPrecondition, "etcdserver: bad leader transferee");
+        process.Group.Leader = transferee;
         process.Group.Term++;
         return new MoveLeaderResponse { Header = Header(process) };
     }
 
-    /// <summary>A process that was removed from its cluster hears of no leader any more.</summary>
-    static GroupMember? Follows(StoreProcess process) =>
+    /// <summary>
+    /// Returns the leader as seen by a process. A process that was removed from its cluster has no leader.
+    /// </summary>
+    static GroupMember? LeaderOf(StoreProcess process) =>
         process.Group.Find(process.MemberId) is null ? null : process.Group.Leader;
 
     static void RequireLeader(StoreProcess process)
     {
-        if (Follows(process) is null)
-            throw new SimulatedRefusal(Unavailable, "etcdserver: no leader");
+        if (LeaderOf(process) is null)
+            throw new SimulatedRejection(Unavailable, "etcdserver: no leader");
     }
 
-    static Member Say(GroupMember member) =>
+    static Member ToProto(GroupMember member) =>
         new()
         {
             ID = member.Id,

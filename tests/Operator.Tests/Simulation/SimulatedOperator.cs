@@ -18,39 +18,47 @@ using Operator.Core.Network;
 
 namespace Operator.Tests;
 
-/// <summary>How far behind the truth an operator's caches are.</summary>
-enum Watches
+/// <summary>Specifies how far an operator's caches lag behind the API server.</summary>
+enum WatchMode
 {
-    /// <summary>Every event at once.</summary>
-    Prompt,
+    /// <summary>Every event is delivered immediately.</summary>
+    Immediate,
 
-    /// <summary>Each kind for itself stands still for a while (<see cref="SimulatedOperator.LagsAtMost"/>), and then
-    /// has several events of one object as one.</summary>
+    /// <summary>
+    /// The watch for each resource kind stalls independently for up to <see cref="SimulatedOperator.MaxLag"/>. When the
+    /// watch resumes, multiple events for the same object are coalesced.
+    /// </summary>
     Lagging,
 }
 
-/// <summary>One process of the operator: the real controller over the simulated API server and members. A new instance
-/// is a restarted process.</summary>
+/// <summary>
+/// Represents one operator process, which runs the real controllers against the simulated API server and members.
+/// Creating a new instance simulates an operator restart.
+/// </summary>
 sealed class SimulatedOperator : IDisposable
 {
-    /// <summary>So that who waits for a world at rest need not fear that its last event has yet to arrive.</summary>
-    public static readonly TimeSpan LagsAtMost = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// The maximum watch lag. A test that has waited this long knows that all earlier events have been delivered.
+    /// </summary>
+    public static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(30);
 
-    /// <summary>An API server writes whatever it stores.</summary>
-    static readonly JsonSerializerOptions Deep = new() { MaxDepth = 10_000 };
+    /// <summary>
+    /// Serializer options that allow any depth, because the API server returns whatever it has stored.
+    /// </summary>
+    static readonly JsonSerializerOptions UnlimitedDepth = new() { MaxDepth = 10_000 };
 
     readonly ObjectTable table;
     readonly TimeProvider time;
-    readonly Random? chance;
+    readonly Random? random;
 
-    /// <summary>Nothing comes into them, as nothing is watched here.</summary>
+    /// <summary>The work queues, which stay empty because the simulation runs no real watches.</summary>
     readonly WorkQueues queues;
     readonly Caches caches;
     readonly MemberClient members;
     readonly Fence fence;
     readonly EventRecorder events;
     readonly NamespaceLeaderFilter<StoreCluster> controller;
-    readonly FailureStatusWriter notice;
+    readonly FailureStatusWriter failureWriter;
     readonly StoreBackupController backups;
     readonly StoreBackupScheduleController schedules;
     readonly StoreRestoreController restores;
@@ -61,24 +69,24 @@ sealed class SimulatedOperator : IDisposable
     readonly Dictionary<(Type Kind, ObjectKey Key), int> failures = [];
     readonly List<Feed> feeds = [];
 
-    sealed record Feed(string Plural, Action<Change> Take)
+    sealed record Feed(string Plural, Action<Change> Handle)
     {
-        /// <summary>The labels of those that the operator has been shown.</summary>
-        public Dictionary<ObjectKey, JsonNode?> Shown { get; } = [];
+        /// <summary>The labels of the objects that have been delivered to the operator.</summary>
+        public Dictionary<ObjectKey, JsonNode?> Delivered { get; } = [];
 
-        public void Show(Change change)
+        public void Deliver(Change change)
         {
             if (change.Deleted)
-                Shown.Remove(change.Key);
+                Delivered.Remove(change.Key);
             else
-                Shown[change.Key] = change.Object["metadata"]!["labels"];
-            Take(change);
+                Delivered[change.Key] = change.Object["metadata"]!["labels"];
+            Handle(change);
         }
 
         public int Read { get; set; }
 
-        /// <summary>When everything was last read.</summary>
-        public DateTimeOffset CurrentAt { get; set; }
+        /// <summary>The time at which this watch last had no undelivered events.</summary>
+        public DateTimeOffset LastSyncedAt { get; set; }
     }
 
     public SimulatedOperator(
@@ -88,34 +96,34 @@ sealed class SimulatedOperator : IDisposable
         WriteLog writes,
         string image,
         TimeProvider time,
-        Random? chance,
+        Random? random,
         PlatformPolicy? platform = null,
-        NetworkPolicyPeers? neighbours = null
+        NetworkPolicyPeers? neighbors = null
     )
     {
-        (this.table, this.time, this.chance) = (table, time, chance);
+        (this.table, this.time, this.random) = (table, time, random);
         queues = new WorkQueues(time);
         var log = NullLogger.Instance;
         var api = new KubeApi(new HttpClient(new SimulatedApi(table, writes)), new Uri("http://simulated/"), null);
         caches = new Caches(api, [], queues, time, log);
         Metrics = new ClusterMetrics(caches.Clusters, caches.Schedules);
-        HttpMessageHandler Dial(MemberEndpoint endpoint, Action<string>? shown) =>
-            new SimulatedMembers(store, tls, writes, endpoint, shown);
+        HttpMessageHandler Dial(MemberEndpoint endpoint, Action<string>? onCertificate) =>
+            new SimulatedMembers(store, tls, writes, endpoint, onCertificate);
         members = new MemberClient(time, Dial, deadlines: false);
         fence = Fence.Open(time, CancellationToken.None);
         events = new EventRecorder(api, "simulated", time, log);
-        notice = new FailureStatusWriter(api, fence, time);
+        failureWriter = new FailureStatusWriter(api, fence, time);
         var tokens = new LoginTokens(time);
         var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
-        var fulls = new FullBackupRequester(api, members, agents, authentication, fence, time);
-        backups = new StoreBackupController(statuses, caches, agents, fulls, time);
+        var fullBackups = new FullBackupRequester(api, members, agents, authentication, fence, time);
+        backups = new StoreBackupController(statuses, caches, agents, fullBackups, time);
         schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
         restores = new StoreRestoreController(
             statuses,
             caches,
             agents,
-            fulls,
+            fullBackups,
             key => Schedule(due, key, time.GetUtcNow()),
             events,
             time
@@ -132,7 +140,7 @@ sealed class SimulatedOperator : IDisposable
                 image,
                 time,
                 platform ?? new PlatformPolicy(),
-                neighbours
+                neighbors
             ),
             new Executor(api, caches, members, authentication, tokens, events, fence),
             new StatusWriter(statuses, events, log),
@@ -157,44 +165,46 @@ sealed class SimulatedOperator : IDisposable
         Watch("storebackupschedules", caches.Schedules, dueSchedules);
         Watch("storerestores", caches.Restores, dueRestores);
         foreach (var feed in feeds)
-            Begin(feed);
+            ListInitial(feed);
     }
 
     public ClusterMetrics Metrics { get; }
 
     public Caches Caches => caches;
 
-    /// <summary>Events up to now, or as many as the watches happen to give.</summary>
-    public void Deliver(Watches watches)
+    /// <summary>Delivers all pending events, or a random number of them if watches lag.</summary>
+    public void Deliver(WatchMode watches)
     {
         foreach (var feed in feeds)
         {
             if (feed.Read == table.History.Count)
-                feed.CurrentAt = time.GetUtcNow();
-            var late = time.GetUtcNow() - feed.CurrentAt >= LagsAtMost;
-            if (watches == Watches.Lagging && !late && chance!.NextDouble() < 0.8)
+                feed.LastSyncedAt = time.GetUtcNow();
+            var late = time.GetUtcNow() - feed.LastSyncedAt >= MaxLag;
+            if (watches == WatchMode.Lagging && !late && random!.NextDouble() < 0.8)
                 continue;
             Deliver(
                 feed,
-                watches == Watches.Prompt || late
+                watches == WatchMode.Immediate || late
                     ? table.History.Count
-                    : feed.Read + chance!.Next(table.History.Count - feed.Read + 1)
+                    : feed.Read + random!.Next(table.History.Count - feed.Read + 1)
             );
         }
     }
 
-    /// <summary>Has the controllers look at everything that is due.</summary>
-    public void Work()
+    /// <summary>Reconciles every object that is due.</summary>
+    public void ReconcileDue()
     {
         var now = time.GetUtcNow();
-        WorkOn(caches.Clusters, controller, due, now);
-        WorkOn(caches.Backups, backups, dueBackups, now);
-        WorkOn(caches.Schedules, schedules, dueSchedules, now);
-        WorkOn(caches.Restores, restores, dueRestores, now);
+        ReconcileKind(caches.Clusters, controller, due, now);
+        ReconcileKind(caches.Backups, backups, dueBackups, now);
+        ReconcileKind(caches.Schedules, schedules, dueSchedules, now);
+        ReconcileKind(caches.Restores, restores, dueRestores, now);
     }
 
-    /// <summary>Those that wait to be sent. They are no part of the conduct of an operator, so nobody does it
-    /// otherwise.</summary>
+    /// <summary>
+    /// Sends the queued Kubernetes events. Events do not affect the operator's behavior, so they are sent only when a
+    /// test requests it.
+    /// </summary>
     public void SendEvents()
     {
         using var stop = new CancellationTokenSource();
@@ -203,8 +213,8 @@ sealed class SimulatedOperator : IDisposable
         sending.GetAwaiter().GetResult();
     }
 
-    /// <summary>As <see cref="ReconcileLoop{T}"/> does.</summary>
-    void WorkOn<T>(
+    /// <summary>Reconciles the due objects of one kind, in the same way as <see cref="ReconcileLoop{T}"/>.</summary>
+    void ReconcileKind<T>(
         ObjectCache<T> store,
         IReconciler<T> controller,
         Dictionary<ObjectKey, DateTimeOffset> due,
@@ -219,10 +229,10 @@ sealed class SimulatedOperator : IDisposable
         )
         {
             due.Remove(key);
-            if (store.UnreadableAt(key) is { } flaw)
+            if (store.UnreadableAt(key) is { } error)
             {
-                notice
-                    .WriteAsync<T>(key, Reason.ObjectUnreadable, flaw.Why, CancellationToken.None)
+                failureWriter
+                    .WriteAsync<T>(key, Reason.ObjectUnreadable, error.Message, CancellationToken.None)
                     .GetAwaiter()
                     .GetResult();
                 continue;
@@ -236,7 +246,7 @@ sealed class SimulatedOperator : IDisposable
             }
 
             var result = Reconcile(controller, item);
-            if (result.Again is { } again)
+            if (result.RequeueAfter is { } again)
                 Schedule(due, key, now + again);
             if (result.Error is null)
                 failures.Remove((typeof(T), key));
@@ -275,18 +285,18 @@ sealed class SimulatedOperator : IDisposable
     void Watch<T>(string plural, ObjectCache<T> store, Dictionary<ObjectKey, DateTimeOffset>? due = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        void Take(Change change)
+        void Handle(Change change)
         {
-            using var text = JsonDocument.Parse(change.Object.ToJsonString(Deep), ObjectReader.Documents);
+            using var text = JsonDocument.Parse(change.Object.ToJsonString(UnlimitedDepth), ObjectReader.Documents);
             var read = ObjectReader.Read<T>(text.RootElement);
-            if (read.Flaw is { } flaw)
+            if (read.Error is { } error)
             {
                 if (change.Deleted)
-                    store.Remove(flaw);
+                    store.Remove(error);
                 else
-                    store.Reject(flaw);
-                if (flaw.Cluster is { } concerned)
-                    Schedule(due ?? this.due, concerned, time.GetUtcNow());
+                    store.Reject(error);
+                if (error.Cluster is { } cluster)
+                    Schedule(due ?? this.due, cluster, time.GetUtcNow());
                 return;
             }
 
@@ -299,41 +309,42 @@ sealed class SimulatedOperator : IDisposable
                 Schedule(due ?? this.due, owner, time.GetUtcNow());
         }
 
-        feeds.Add(new Feed(plural, Take));
+        feeds.Add(new Feed(plural, Handle));
     }
 
-    /// <summary>A process begins with everything that is there now.</summary>
-    void Begin(Feed feed)
+    /// <summary>Delivers the initial list of objects, as at process start.</summary>
+    void ListInitial(Feed feed)
     {
         foreach (var item in table.List(feed.Plural))
         {
-            var there = new Change(table.Version, feed.Plural, ObjectTable.KeyOf(item), item, Deleted: false);
-            if (IsSelected(there))
-                feed.Show(there);
+            var existing = new Change(table.Version, feed.Plural, ObjectTable.KeyOf(item), item, Deleted: false);
+            if (IsSelected(existing))
+                feed.Deliver(existing);
         }
 
         feed.Read = table.History.Count;
     }
 
-    /// <summary>Of several events of one object, the last: so a watch that fell behind and lists again sees
-    /// it.</summary>
+    /// <summary>Delivers only the last event of each object, like a watch that fell behind and relisted.</summary>
     void Deliver(Feed feed, int upTo)
     {
         var last = new Dictionary<ObjectKey, Change>();
         for (; feed.Read < upTo; feed.Read++)
         {
             var change = table.History[feed.Read];
-            if (change.Plural == feed.Plural && (IsSelected(change) || feed.Shown.ContainsKey(change.Key)))
+            if (change.Plural == feed.Plural && (IsSelected(change) || feed.Delivered.ContainsKey(change.Key)))
                 last[change.Key] = change;
         }
 
         foreach (var change in last.Values.OrderBy(change => change.Version))
-            feed.Show(IsSelected(change) ? change : Unselected(change, feed.Shown[change.Key]));
+            feed.Deliver(IsSelected(change) ? change : ToDeletionIfUnselected(change, feed.Delivered[change.Key]));
     }
 
-    /// <summary>Whoever watches by a label hears of an object that has lost it as of one that was deleted, as it was
-    /// before.</summary>
-    static Change Unselected(Change change, JsonNode? labels)
+    /// <summary>
+    /// Converts an update into a deletion if the object no longer matches the label selector, as a real watch does. The
+    /// deletion event carries the object's previous labels.
+    /// </summary>
+    static Change ToDeletionIfUnselected(Change change, JsonNode? labels)
     {
         var before = (JsonObject)change.Object.DeepClone();
         before["metadata"]!["labels"] = labels?.DeepClone();
@@ -346,7 +357,7 @@ sealed class SimulatedOperator : IDisposable
 
     static void Schedule(Dictionary<ObjectKey, DateTimeOffset> due, ObjectKey key, DateTimeOffset at)
     {
-        if (!due.TryGetValue(key, out var there) || at < there)
+        if (!due.TryGetValue(key, out var existing) || at < existing)
             due[key] = at;
     }
 }

@@ -2,8 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>What an API server adds to a pod's spec, and what it has against one. A StatefulSet's template gets the
-/// first and is not asked about the second: only its pod is.</summary>
+/// <summary>
+/// Simulates how the API server applies defaults to pod specs and validates them. The pod template of a StatefulSet
+/// receives defaults, but is not validated until a pod is created from it.
+/// </summary>
 static class SimulatedPods
 {
     static readonly string[] Probes = ["livenessProbe", "readinessProbe", "startupProbe"];
@@ -45,24 +47,26 @@ static class SimulatedPods
         }
     }
 
-    /// <summary>Null when a pod of this spec may be made.</summary>
-    public static string? Refusal(string pod, JsonObject spec)
+    /// <summary>Returns the validation error for a pod spec, or <c>null</c> if it is valid.</summary>
+    public static string? Rejection(string pod, JsonObject spec)
     {
-        var wrong = Items(spec, "volumes").Select(volume => Volume(volume.Path, volume.Item)).FirstOrDefault(Said)
+        var error = Items(spec, "volumes")
+            .Select(volume => ValidateVolume(volume.Path, volume.Item))
+            .FirstOrDefault(IsError)
             ?? Items(spec, "initContainers", "containers")
-                .Select(container => Container(container.Path, container.Item))
-                .FirstOrDefault(Said);
-        return wrong is null ? null : $"Pod \"{pod}\" is invalid: {wrong}";
+                .Select(container => ValidateContainer(container.Path, container.Item))
+                .FirstOrDefault(IsError);
+        return error is null ? null : $"Pod \"{pod}\" is invalid: {error}";
     }
 
-    static bool Said(string? wrong) => wrong is not null;
+    static bool IsError(string? error) => error is not null;
 
-    static string? Volume(string path, JsonObject volume) =>
+    static string? ValidateVolume(string path, JsonObject volume) =>
         volume.Select(field => field.Key).Where(field => field != "name").Skip(1).FirstOrDefault() is { } second
             ? $"{path}.{second}: Forbidden: may not specify more than 1 volume type"
             : null;
 
-    static string? Container(string path, JsonObject container)
+    static string? ValidateContainer(string path, JsonObject container)
     {
         if ((string?)container["image"] is not { Length: > 0 })
             return $"{path}.image: Required value";

@@ -14,15 +14,17 @@ using Store.Tls;
 
 namespace Operator.Tests;
 
-/// <summary>Puts a <see cref="Simulation"/> behind sockets, so that a process of the operator can work in it: its API
-/// server on a port, and its members at their pods' addresses, which are loopback's. From here on the simulation goes
-/// by the clock.</summary>
+/// <summary>
+/// Serves a <see cref="Simulation"/> over sockets so that a real operator process can run against it. The API server
+/// listens on a port, and the members listen on their pod IPs, which are loopback addresses. The simulation then
+/// advances in real time.
+/// </summary>
 sealed class SimulatedServer : IAsyncDisposable
 {
-    static readonly TimeSpan Turn = TimeSpan.FromSeconds(0.5);
+    static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>As often as an API server tells those who watch what is seldom written.</summary>
-    static readonly TimeSpan Bookmark = TimeSpan.FromMinutes(1);
+    /// <summary>The interval at which the API server sends bookmarks on an idle watch.</summary>
+    static readonly TimeSpan BookmarkInterval = TimeSpan.FromMinutes(1);
 
     readonly Lock gate = new();
     readonly CancellationTokenSource stop = new();
@@ -30,7 +32,7 @@ sealed class SimulatedServer : IAsyncDisposable
     readonly SimulatedWatches watches;
     readonly HttpMessageInvoker api;
     readonly WebApplication app;
-    Task turning = Task.CompletedTask;
+    Task tickLoop = Task.CompletedTask;
 
     SimulatedServer(Simulation simulation, int addresses)
     {
@@ -51,17 +53,18 @@ sealed class SimulatedServer : IAsyncDisposable
         });
         app = builder.Build();
         app.Run(context =>
-            context.Connection.LocalPort == Ports.Client ? AskMemberAsync(context)
+            context.Connection.LocalPort == Ports.Client ? HandleMemberAsync(context)
             : context.Request.Query.ContainsKey("watch") ? WatchAsync(context)
-            : AskApiAsync(context)
+            : HandleApiAsync(context)
         );
     }
 
-    /// <summary>Where its API server is.</summary>
+    /// <summary>The URL of the API server.</summary>
     public Uri Url { get; private set; } = null!;
 
-    /// <param name="simulation">Without operators of its own.</param>
-    /// <param name="addresses">How many pods' addresses are listened at.</param>
+    /// <summary>Starts serving a simulation.</summary>
+    /// <param name="simulation">A simulation without in-process operators.</param>
+    /// <param name="addresses">The number of pod IPs to listen on.</param>
     public static async Task<SimulatedServer> StartAsync(Simulation simulation, int addresses)
     {
         var server = new SimulatedServer(simulation, addresses);
@@ -69,39 +72,39 @@ sealed class SimulatedServer : IAsyncDisposable
         server.Url = new Uri(
             server.app.Urls.Single(url => !url.EndsWith($":{Ports.Client}", StringComparison.Ordinal))
         );
-        server.turning = Task.Run(server.TurnAsync);
+        server.tickLoop = Task.Run(server.RunTicksAsync);
         return server;
     }
 
-    /// <summary>Looks at the simulation, or changes it, between two turns.</summary>
-    public T Look<T>(Func<Simulation, T> look)
+    /// <summary>Reads or modifies the simulation between two ticks.</summary>
+    public T WithSimulation<T>(Func<Simulation, T> action)
     {
         lock (gate)
         {
-            var seen = look(simulation);
-            watches.Tell();
-            return seen;
+            var result = action(simulation);
+            watches.Notify();
+            return result;
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await stop.CancelAsync();
-        await turning;
+        await tickLoop;
         await app.StopAsync();
         await app.DisposeAsync();
         api.Dispose();
         stop.Dispose();
     }
 
-    async Task TurnAsync()
+    async Task RunTicksAsync()
     {
-        using var timer = new PeriodicTimer(Turn);
+        using var timer = new PeriodicTimer(TickInterval);
         try
         {
             while (await timer.WaitForNextTickAsync(stop.Token))
             {
-                Look(simulation =>
+                WithSimulation(simulation =>
                 {
                     simulation.RunTo(DateTimeOffset.UtcNow);
                     return true;
@@ -110,24 +113,24 @@ sealed class SimulatedServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The test is over.
+            // The test has finished.
         }
     }
 
-    async Task AskApiAsync(HttpContext context)
+    async Task HandleApiAsync(HttpContext context)
     {
         using var request = await ReadAsync(context.Request);
-        using var answer = Send(api, request);
-        context.Response.StatusCode = (int)answer.StatusCode;
+        using var response = Send(api, request);
+        context.Response.StatusCode = (int)response.StatusCode;
         context.Response.ContentType = "application/json";
-        await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
+        await response.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
     }
 
     ValueTask<SslServerAuthenticationOptions> HandshakeAsync(TlsHandshakeCallbackContext context)
     {
         var address = ((IPEndPoint)context.Connection.LocalEndPoint!).Address.ToString();
-        var files = Look(world => world.Store.At(address)?.Certificates)
-            ?? throw new IOException($"no member runs at {address}");
+        var files = WithSimulation(world => world.Store.At(address)?.Certificates)
+            ?? throw new IOException($"no member is running at {address}");
         string File(string entry) => files.File(SimulatedTls.Client, entry)!;
         var trusted = new X509Certificate2Collection();
         trusted.ImportFromPem(File("ca.crt"));
@@ -142,10 +145,10 @@ sealed class SimulatedServer : IAsyncDisposable
         );
     }
 
-    async Task AskMemberAsync(HttpContext context)
+    async Task HandleMemberAsync(HttpContext context)
     {
         var address = context.Connection.LocalIpAddress!.ToString();
-        if (Look(world => world.Store.Mute.Contains(address)))
+        if (WithSimulation(world => world.Store.Unresponsive.Contains(address)))
         {
             await Task.Delay(Timeout.Infinite, context.RequestAborted)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -158,28 +161,30 @@ sealed class SimulatedServer : IAsyncDisposable
                 tls: null,
                 simulation.Writes,
                 new MemberEndpoint(address, Ports.Client, address, Tls: null),
-                shown: null
+                onCertificate: null
             )
         );
         using var request = await ReadAsync(context.Request);
         try
         {
-            using var answer = Send(member, request);
+            using var response = Send(member, request);
             context.Response.ContentType = "application/grpc";
-            await answer.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
-            foreach (var (name, values) in answer.TrailingHeaders)
+            await response.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
+            foreach (var (name, values) in response.TrailingHeaders)
                 context.Response.AppendTrailer(name, values.Single());
         }
         catch (HttpRequestException)
         {
-            // Nobody runs there.
+            // No member is running at this address.
             context.Abort();
         }
     }
 
-    /// <summary>To the simulation as to its own operators: one request at a time.</summary>
+    /// <summary>
+    /// Sends a request to the simulation. As with in-process operators, requests are handled one at a time.
+    /// </summary>
     HttpResponseMessage Send(HttpMessageInvoker to, HttpRequestMessage request) =>
-        Look(_ => to.SendAsync(request, CancellationToken.None).GetAwaiter().GetResult());
+        WithSimulation(_ => to.SendAsync(request, CancellationToken.None).GetAwaiter().GetResult());
 
     static async Task<HttpRequestMessage> ReadAsync(HttpRequest request)
     {
@@ -207,46 +212,46 @@ sealed class SimulatedServer : IAsyncDisposable
                 int.Parse(context.Request.Query["timeoutSeconds"]!, System.Globalization.CultureInfo.InvariantCulture)
             )
         );
-        var watch = Look(_ => watches.Open(context.Request));
+        var watch = WithSimulation(_ => watches.Open(context.Request));
         context.Response.ContentType = "application/json";
         try
         {
             await context.Response.Body.FlushAsync(end.Token);
             while (true)
             {
-                var (lines, more) = Look(_ => watch.Read());
+                var (lines, more) = WithSimulation(_ => watch.Read());
                 foreach (var line in lines)
                     await context.Response.WriteAsync(line + "\n", end.Token);
                 await context.Response.Body.FlushAsync(end.Token);
                 try
                 {
-                    await more.WaitAsync(Bookmark, end.Token);
+                    await more.WaitAsync(BookmarkInterval, end.Token);
                 }
                 catch (TimeoutException)
                 {
-                    await context.Response.WriteAsync(Look(_ => watch.Bookmark()) + "\n", end.Token);
+                    await context.Response.WriteAsync(WithSimulation(_ => watch.Bookmark()) + "\n", end.Token);
                 }
             }
         }
         catch (OperationCanceledException)
         {
-            // Its time is over, or nobody reads it any more.
+            // The watch timed out, or the client disconnected.
         }
     }
 }
 
-/// <summary>Everybody who reads the history of a simulated API server as it grows.</summary>
+/// <summary>Manages the watches on the history of a simulated API server.</summary>
 sealed class SimulatedWatches(ObjectTable table)
 {
     TaskCompletionSource more = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    int told;
+    int notified;
 
-    /// <summary>Wakes those who wait, if something has happened.</summary>
-    public void Tell()
+    /// <summary>Wakes the waiting watches if there are new events.</summary>
+    public void Notify()
     {
-        if (told == table.History.Count)
+        if (notified == table.History.Count)
             return;
-        told = table.History.Count;
+        notified = table.History.Count;
         more.SetResult();
         more = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
     }
@@ -265,13 +270,16 @@ sealed class SimulatedWatches(ObjectTable table)
         );
     }
 
-    /// <param name="space">Null for all namespaces.</param>
-    /// <param name="selector">A label, as name=value; null for all objects.</param>
+    /// <summary>Represents one open watch.</summary>
+    /// <param name="space">The namespace, or <c>null</c> for all namespaces.</param>
+    /// <param name="selector">A label selector of the form name=value, or <c>null</c> for all objects.</param>
     public sealed class SimulatedWatch(SimulatedWatches all, string plural, string? space, string? selector, long from)
     {
         int read;
 
-        /// <summary>What has happened since the last time, a line each, and what ends when there is more.</summary>
+        /// <summary>
+        /// Returns the events since the last call, one per line, and a task that completes when more are available.
+        /// </summary>
         public (IReadOnlyList<string> Lines, Task More) Read()
         {
             var lines = new List<string>();

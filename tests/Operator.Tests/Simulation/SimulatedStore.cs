@@ -5,7 +5,7 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Operator.Tests;
 
-/// <summary>What a volume holds: nothing, or one member's data.</summary>
+/// <summary>Represents the contents of a volume. A volume is either empty or contains the data of one member.</summary>
 sealed class Disk
 {
     public StoreGroup? Group { get; set; }
@@ -14,40 +14,47 @@ sealed class Disk
     public DateTimeOffset Written { get; set; }
 }
 
-/// <summary>A store process that runs in a pod.</summary>
+/// <summary>Represents a store process that runs in a pod.</summary>
 sealed record StoreProcess(string Ip, string Name, StoreGroup Group, ulong MemberId, Disk Disk)
 {
-    /// <summary>Its certificates as files, which it reads at every handshake.</summary>
+    /// <summary>The mounted certificate files, which the process reads for every handshake.</summary>
     public MountedSecrets? Certificates { get; init; }
 
     public required IReadOnlyDictionary<string, string> Flags { get; init; }
 
-    /// <summary>Whether its client port serves this scheme.</summary>
+    /// <summary>Returns whether the client port serves the given URL scheme.</summary>
     public bool Listens(string scheme) =>
         Flags["listen-client-urls"].Contains($"{scheme}://", StringComparison.Ordinal);
 
     public bool RequiresClientCertificate => Flags.ContainsKey("trusted-ca-file");
 
-    /// <summary>Null unless it runs with --require-auth.</summary>
+    /// <summary>The setup password, or <c>null</c> unless the process runs with --require-auth.</summary>
     public string? SetupPassword { get; init; }
 
-    /// <summary>The flags of the backup agent beside it; null where there is none.</summary>
+    /// <summary>The flags of the backup agent sidecar, or <c>null</c> if the pod has no agent.</summary>
     public IReadOnlyDictionary<string, string>? Agent { get; init; }
 
-    /// <summary>Whether it finds the others: they are in its namespace by their log, or it looks for them there in any
-    /// case.</summary>
-    public bool FindsOthers { get; init; } = true;
+    /// <summary>
+    /// Whether the process can reach its peers. This requires that the peer URLs refer to the namespace of the process,
+    /// or that the process overrides the peer namespace.
+    /// </summary>
+    public bool CanReachPeers { get; init; } = true;
 
-    /// <summary>Somebody has taken it over: what it tells of the member list, made from the real one. Null while it is
-    /// honest.</summary>
-    public Func<IReadOnlyList<GroupMember>, IReadOnlyList<GroupMember>>? Lie { get; set; }
+    /// <summary>
+    /// A function that falsifies the member list to simulate a compromised member, or <c>null</c> for a normal member.
+    /// </summary>
+    public Func<IReadOnlyList<GroupMember>, IReadOnlyList<GroupMember>>? ForgeMemberList { get; set; }
 
-    /// <summary>What it says of itself in place of the truth. Null while it is honest.</summary>
-    public StatusResponse? Nonsense { get; set; }
+    /// <summary>
+    /// A forged status response that simulates a compromised member, or <c>null</c> for a normal member.
+    /// </summary>
+    public StatusResponse? ForgedStatus { get; set; }
 
-    /// <summary>What it answers to a method in place of the truth; null for the truth. Null while it is
-    /// honest.</summary>
-    public Func<string, IMessage?>? Pretence { get; set; }
+    /// <summary>
+    /// A function that forges gRPC responses to simulate a compromised member, or <c>null</c> for a normal member. If
+    /// the function returns <c>null</c>, the real response is sent.
+    /// </summary>
+    public Func<string, IMessage?>? ForgeResponse { get; set; }
 }
 
 sealed class GroupMember
@@ -60,7 +67,7 @@ sealed class GroupMember
     public bool Started => Name.Length > 0;
 }
 
-/// <summary>One cluster of the store, seen from above: its members, its log's end and who leads.</summary>
+/// <summary>Represents the global state of one store cluster: its members, commit index and leader.</summary>
 sealed class StoreGroup(string token, ulong id, TimeProvider time)
 {
     public string Token { get; } = token;
@@ -69,17 +76,21 @@ sealed class StoreGroup(string token, ulong id, TimeProvider time)
     public SimulatedUsers Users { get; } = new(time);
     public ulong Committed { get; set; } = 5000;
 
-    /// <summary>What its revisions were raised by when it began with a backup.</summary>
-    public ulong Raised { get; init; }
+    /// <summary>The revision bump that was applied when the cluster was restored from a backup.</summary>
+    public ulong RevisionBump { get; init; }
 
-    public long Revision => (long)(Raised + Committed);
+    public long Revision => (long)(RevisionBump + Committed);
 
-    /// <summary>Where the backup was that it began with; null when it began empty.</summary>
+    /// <summary>
+    /// The location of the backup that the cluster was restored from, or <c>null</c> if it started empty.
+    /// </summary>
     public string? RestoredFrom { get; init; }
 
-    /// <summary>Its StoreCluster was deleted: what is left of it is nobody's, and another one of the name begins again
-    /// at revision 1.</summary>
-    public bool Ended { get; set; }
+    /// <summary>
+    /// Whether the StoreCluster was deleted. Any remaining resources then have no owner, and a new cluster with the
+    /// same name starts at revision 1.
+    /// </summary>
+    public bool IsDeleted { get; set; }
 
     public ulong Term { get; set; } = 1;
     public GroupMember? Leader { get; set; }
@@ -90,26 +101,31 @@ sealed class StoreGroup(string token, ulong id, TimeProvider time)
     public IEnumerable<GroupMember> Voters => Members.Where(member => !member.Learner);
 
     public bool HasQuorum =>
-        Voters.Count(member => member.Process is { } process && (process.FindsOthers || Voters.Count() == 1))
+        Voters.Count(member => member.Process is { } process && (process.CanReachPeers || Voters.Count() == 1))
         > Voters.Count() / 2;
 }
 
-/// <summary>The store's members at the level that an operator can tell apart: how a process starts from its flags and
-/// its disk, who may vote, elections that take a while, learners that catch up. Clients write all the time; an
-/// acknowledged write that no possible leader holds is a violation.</summary>
-sealed class SimulatedStore(TimeProvider time, Random? chance)
+/// <summary>
+/// Simulates the member behavior that an operator can observe: startup from flags and disk, voting, election delays and
+/// learner catch-up. Simulated clients write continuously. A safety violation is recorded if an acknowledged write is
+/// missing from every member that could become the leader.
+/// </summary>
+sealed class SimulatedStore(TimeProvider time, Random? random)
 {
-    /// <summary>Addresses of processes that accept connections and never answer; only sockets know them.</summary>
-    public HashSet<string> Mute { get; } = new(StringComparer.Ordinal);
+    /// <summary>
+    /// The addresses of processes that accept connections but never respond. This setting applies only when the
+    /// simulation is served over real sockets.
+    /// </summary>
+    public HashSet<string> Unresponsive { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Of a hundred requests to members and of their answers, so many are lost on the way.</summary>
-    public int LostPercent { get; set; }
+    /// <summary>The percentage of requests to members, and of their responses, that are dropped.</summary>
+    public int DropPercent { get; set; }
 
-    public bool Loses() => LostPercent > 0 && chance!.Next(100) < LostPercent;
+    public bool ShouldDrop() => DropPercent > 0 && random!.Next(100) < DropPercent;
 
     const ulong WritesPerTick = 20;
     const ulong CatchUpPerTick = 2000;
-    static readonly TimeSpan Election = TimeSpan.FromSeconds(1.2);
+    static readonly TimeSpan ElectionDuration = TimeSpan.FromSeconds(1.2);
 
     readonly List<StoreGroup> groups = [];
     readonly Dictionary<string, Disk> disks = new(StringComparer.Ordinal);
@@ -121,7 +137,7 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
 
     public SimulatedEtcd Etcd { get; } = new();
 
-    /// <summary>Broken promises: none may ever be in here.</summary>
+    /// <summary>The safety violations found so far. The list must stay empty.</summary>
     public List<string> Violations { get; } = [];
 
     public IEnumerable<StoreProcess> Processes => processes.Values;
@@ -131,14 +147,15 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
     public Disk DiskOf(string claimUid) =>
         disks.TryGetValue(claimUid, out var disk) ? disk : disks[claimUid] = new Disk();
 
-    /// <summary>The volume of one claim is another's now.</summary>
+    /// <summary>Moves a volume from one PVC to another.</summary>
     public void MoveDisk(string from, string to)
     {
         if (disks.Remove(from, out var disk))
             disks[to] = disk;
     }
 
-    /// <returns>The running process, or how it exited.</returns>
+    /// <summary>Starts a store process.</summary>
+    /// <returns>The running process, or its exit status.</returns>
     public (StoreProcess? Process, SimulatedExit? Exit) Start(
         string ip,
         string claimUid,
@@ -150,10 +167,10 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
     {
         var disk = DiskOf(claimUid);
         var name = flags["name"];
-        if (disk.Group is null && Enter(disk, flags, restore) is { } refusal)
-            return (null, refusal);
+        if (disk.Group is null && InitializeDisk(disk, flags, restore) is { } rejection)
+            return (null, rejection);
         if (flags.ContainsKey("force-new-cluster"))
-            Force(disk);
+            ForceNewCluster(disk);
         if (disk.Group!.Find(disk.MemberId) is not { } member)
             return (null, SimulatedExit.Removed);
         member.Name = name;
@@ -163,7 +180,7 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
             Flags = flags,
             Agent = agent,
             SetupPassword = flags.ContainsKey("require-auth") ? flags["auth-setup-password"] : null,
-            FindsOthers =
+            CanReachPeers =
                 flags.ContainsKey("peer-namespace")
                 || disk.Group.Members.All(other =>
                     other.PeerUrl.Contains($".{Simulation.Namespace}.svc", StringComparison.Ordinal)
@@ -174,8 +191,11 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         return (process, null);
     }
 
-    /// <summary>Everybody else is removed. What only they had is lost, and somebody has said that it may be.</summary>
-    static void Force(Disk disk)
+    /// <summary>
+    /// Simulates --force-new-cluster, which removes all other members. Writes that were stored only on the removed
+    /// members are lost. The user has already confirmed this data loss.
+    /// </summary>
+    static void ForceNewCluster(Disk disk)
     {
         var group = disk.Group!;
         if (group.Members.RemoveAll(other => other.Id != disk.MemberId) == 0)
@@ -216,8 +236,8 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
     public ulong NewMemberId(StoreGroup? group, string peerUrl, string token) =>
         Hash($"{token} {peerUrl} {group?.Committed}");
 
-    /// <summary>What an empty disk may become, from the flags alone.</summary>
-    SimulatedExit? Enter(
+    /// <summary>Initializes an empty disk from the flags, by bootstrapping or joining a cluster.</summary>
+    SimulatedExit? InitializeDisk(
         Disk disk,
         IReadOnlyDictionary<string, string> flags,
         IReadOnlyDictionary<string, string>? restore
@@ -226,24 +246,29 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         var (token, own) = (flags["initial-cluster-token"], flags["initial-advertise-peer-urls"]);
         var initial = flags["initial-cluster"].Split(',').Select(entry => entry.Split('=', 2)[1]).ToList();
         return flags["initial-cluster-state"] == "new"
-            ? Form(disk, token, initial, restore)
+            ? Bootstrap(disk, token, initial, restore)
             : Join(disk, token, own, initial);
     }
 
-    SimulatedExit? Form(Disk disk, string token, List<string> initial, IReadOnlyDictionary<string, string>? restore)
+    SimulatedExit? Bootstrap(
+        Disk disk,
+        string token,
+        List<string> initial,
+        IReadOnlyDictionary<string, string>? restore
+    )
     {
         if (groups.Any(group => group.Token == token))
-            Violations.Add($"a second cluster was formed with the token {token}");
+            Violations.Add($"a second cluster was bootstrapped with the token {token}");
         var group = new StoreGroup(token, Hash(token), time)
         {
             RestoredFrom = restore?["from"],
-            Raised = RaisedBy(restore),
+            RevisionBump = RevisionBumpOf(restore),
         };
         if (
             restore is not null
-            && groups.FirstOrDefault(other => !other.Ended && other.Revision >= group.Revision) is { } ahead
+            && groups.FirstOrDefault(other => !other.IsDeleted && other.Revision >= group.Revision) is { } ahead
         )
-            Violations.Add($"revision {group.Revision} was given out by {ahead.Token} before");
+            Violations.Add($"revision {group.Revision} was already used by {ahead.Token}");
         group.Members.AddRange(
             initial.Select(url => new GroupMember { Id = NewMemberId(null, url, token), PeerUrl = url })
         );
@@ -252,8 +277,11 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         return null;
     }
 
-    /// <summary>As `store snapshot restore` does: above what was given out before, as far as it is told.</summary>
-    static ulong RaisedBy(IReadOnlyDictionary<string, string>? restore) =>
+    /// <summary>
+    /// Returns the amount by which <c>store snapshot restore</c> increases the revision. The result exceeds every
+    /// earlier revision that is known to the command.
+    /// </summary>
+    static ulong RevisionBumpOf(IReadOnlyDictionary<string, string>? restore) =>
         restore is null
             ? 0
             : 1_000_000_000
@@ -263,19 +291,21 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
                         : 0
                 );
 
-    /// <summary>Any of the others tells who the members are now: --initial-cluster may name some that have
-    /// gone.</summary>
+    /// <summary>
+    /// Joins a cluster. The current member list comes from any peer, because --initial-cluster may name members that
+    /// have since been removed.
+    /// </summary>
     SimulatedExit? Join(Disk disk, string token, string own, List<string> initial)
     {
         if (initial.All(url => url == own))
             return SimulatedExit.DataMissing;
         var group = groups.LastOrDefault(group => group.Token == token && group.Leader is not null);
         if (group is null)
-            return new(1, "cannot fetch cluster info from peer urls: no member answers");
+            return new(1, "cannot fetch cluster info from peer urls: no member responded");
         if (group.Members.FirstOrDefault(member => member.PeerUrl == own) is not { } member)
             return new(1, "couldn't find local name in the initial cluster configuration");
         if (member.Started)
-            Violations.Add($"{own} joined a second time under its old id, with an empty log");
+            Violations.Add($"{own} rejoined with its old ID and an empty log");
         (disk.Group, disk.MemberId, disk.Applied) = (group, member.Id, 0);
         return null;
     }
@@ -300,13 +330,13 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         }
 
         var now = time.GetUtcNow();
-        group.ElectionAt ??= now + Election;
+        group.ElectionAt ??= now + ElectionDuration;
         if (now < group.ElectionAt)
             return;
-        Win(group);
+        ChooseLeader(group);
     }
 
-    void Win(StoreGroup group)
+    void ChooseLeader(StoreGroup group)
     {
         var running = group
             .Voters.Where(member => member.Process is not null)
@@ -315,10 +345,11 @@ sealed class SimulatedStore(TimeProvider time, Random? chance)
         var best = running.Max(member => member.Process!.Disk.Applied);
         if (best < group.Committed)
             Violations.Add(
-                $"writes {best + 1} to {group.Committed} were acknowledged, and a majority without them elects a leader"
+                $"writes {best + 1} to {group.Committed} were acknowledged, but a majority that lacks them elected a"
+                    + $" leader"
             );
-        var able = running.Where(member => member.Process!.Disk.Applied == best).ToList();
-        group.Leader = able[chance?.Next(able.Count) ?? 0];
+        var candidates = running.Where(member => member.Process!.Disk.Applied == best).ToList();
+        group.Leader = candidates[random?.Next(candidates.Count) ?? 0];
         group.Term++;
         group.ElectionAt = null;
     }

@@ -6,40 +6,51 @@ using Operator.Controller.Members;
 
 namespace Operator.Tests;
 
-/// <summary>Who trusts whom, by real certificates at virtual time. Members among themselves, and an application that
-/// reads its Secret late, must be able to shake hands at any moment of a rotation.</summary>
+/// <summary>
+/// Validates real certificates against the virtual clock. Handshakes between members must succeed throughout a
+/// rotation. Handshakes with an application must also succeed, even if the application is slow to reload its Secret.
+/// </summary>
 sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider time)
 {
     public const string Client = "tls-client";
 
     const string Peer = "tls-peer",
         Application = "application";
-    static readonly TimeSpan EverySoOften = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
     readonly Dictionary<string, MountedSecrets> applications = new(StringComparer.Ordinal);
 
-    /// <summary>The uid of the StoreCluster that an application uses.</summary>
+    /// <summary>The UID of the StoreCluster that each application uses.</summary>
     readonly Dictionary<string, string> served = new(StringComparer.Ordinal);
 
-    /// <summary>A chain of certificates is built in milliseconds, and the same few are asked for again and again: what
-    /// became of it holds until a date in one of them passes.</summary>
-    readonly ConcurrentDictionary<(string Trusted, string Shown), Judged> judged = [];
+    /// <summary>
+    /// A cache of chain validation results. Building a chain takes milliseconds, and the same few chains are validated
+    /// repeatedly. A cached result can be reused until a certificate in the chain expires or becomes valid.
+    /// </summary>
+    readonly ConcurrentDictionary<(string Trusted, string Presented), ValidationResult> validations = [];
 
-    /// <summary>By their text. The same few are shown again and again.</summary>
+    /// <summary>
+    /// A cache of host name checks, keyed by the certificate's PEM text. The same few certificates are presented
+    /// repeatedly.
+    /// </summary>
     readonly ConcurrentDictionary<(string Leaf, string Host), (string Serial, bool Matches)> names = [];
 
-    sealed record Judged(string? Refusal, DateTime Until);
+    sealed record ValidationResult(string? Rejection, DateTime Until);
 
     int seen;
     long startedAt;
     DateTimeOffset checkAt;
 
-    /// <summary>Somebody else than the operator has put something wrong into a Secret, and kubelets may still bring it:
-    /// who cannot shake hands then is not the operator's doing.</summary>
-    public bool Excused { get; set; }
+    /// <summary>
+    /// Whether handshake failures are tolerated. Failures are expected while kubelets may still mount an invalid Secret
+    /// that was not written by the operator.
+    /// </summary>
+    public bool AllowsFailures { get; set; }
 
-    /// <summary>Whether an application of every cluster, and each member with the others, would get through now. It is
-    /// asked when something changed, and every minute because certificates grow old.</summary>
+    /// <summary>
+    /// Checks that each cluster's application and members can complete their handshakes. The check runs after every
+    /// change, and once a minute because certificates expire.
+    /// </summary>
     public void Tick()
     {
         if (table.Version != startedAt)
@@ -54,13 +65,13 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             .Aggregate(0, (hash, mounted) => HashCode.Combine(hash, mounted, mounted.Version));
         if (seen == this.seen && time.GetUtcNow() < checkAt)
             return;
-        (this.seen, checkAt) = (seen, time.GetUtcNow() + EverySoOften);
+        (this.seen, checkAt) = (seen, time.GetUtcNow() + CheckInterval);
         foreach (var group in processes.GroupBy(process => process.Group))
         foreach (var process in group)
         {
             foreach (var other in group.Where(other => other.Name != process.Name))
                 Require(
-                    Refusal(process.Certificates!.File(Peer, "ca.crt"), other.Certificates!.File(Peer, "tls.crt")),
+                    Rejection(process.Certificates!.File(Peer, "ca.crt"), other.Certificates!.File(Peer, "tls.crt")),
                     $"{process.Name} and {other.Name}"
                 );
             RequireApplication(process);
@@ -78,15 +89,17 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         )
             return;
         Require(
-            Refusal(application.File(Application, "ca.crt"), process.Certificates!.File(Client, "tls.crt"))
-                ?? Refusal(process.Certificates!.File(Client, "ca.crt"), application.File(Application, "tls.crt")),
+            Rejection(application.File(Application, "ca.crt"), process.Certificates!.File(Client, "tls.crt"))
+                ?? Rejection(process.Certificates!.File(Client, "ca.crt"), application.File(Application, "tls.crt")),
             $"{process.Name} and an application of {cluster}"
         );
     }
 
-    /// <summary>Why the operator's connection does not come about; null when it does. <paramref name="shown"/> is told
-    /// the member's certificate.</summary>
-    public string? Handshake(StoreProcess process, MemberEndpoint endpoint, Action<string>? shown)
+    /// <summary>
+    /// Returns the reason why the operator's handshake fails, or <c>null</c> if it succeeds.
+    /// <paramref name="onCertificate"/> receives the serial number of the member's certificate.
+    /// </summary>
+    public string? Handshake(StoreProcess process, MemberEndpoint endpoint, Action<string>? onCertificate)
     {
         var volume = endpoint.Port == Core.Model.Ports.Peer ? Peer : Client;
         var isClientPort = endpoint.Port == Core.Model.Ports.Client;
@@ -95,23 +108,23 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         if (process.Certificates is null || (isClientPort && !process.Listens("https")))
             return "the member serves only plaintext";
         if (process.Certificates.File(volume, "tls.crt") is not { } leaf || !IsCertificate(leaf))
-            return "the member has no certificate to show";
+            return "the member has no certificate";
         var (serial, matches) = names.GetOrAdd((leaf, endpoint.Host), _ =>
         {
             using var server = X509Certificate2.CreateFromPem(leaf);
             return (server.SerialNumber.ToLowerInvariant(), server.MatchesHostname(endpoint.Host));
         });
         if (!matches)
-            return $"the certificate is not for {endpoint.Host}";
-        if (Refusal(tls.TrustedPem, leaf) is { } refusal)
-            return refusal;
-        shown?.Invoke(serial);
+            return $"the certificate is not valid for {endpoint.Host}";
+        if (Rejection(tls.TrustedPem, leaf) is { } rejection)
+            return rejection;
+        onCertificate?.Invoke(serial);
         return isClientPort && !process.RequiresClientCertificate
             ? null
-            : Refusal(process.Certificates.File(volume, "ca.crt"), tls.ShownPem);
+            : Rejection(process.Certificates.File(volume, "ca.crt"), tls.ClientCertificatePem);
     }
 
-    /// <summary>A client that starts now with the cluster's Secret.</summary>
+    /// <summary>Returns a client that is configured from the current content of the cluster's Secret.</summary>
     public SimulatedClient ClientOf(string cluster)
     {
         var data = Find("secrets", Core.Model.SecretNames.Applications(cluster))!["data"]!;
@@ -119,11 +132,16 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         return new SimulatedClient(Entry("ca.crt"), Entry("tls.crt"));
     }
 
-    /// <summary>Why this client cannot connect to one of the running members; null if it can connect to all.</summary>
-    public string? RefusalOf(SimulatedClient client) =>
-        store.Processes.Select(process => RefusalOf(client, process)).FirstOrDefault(refusal => refusal is not null);
+    /// <summary>
+    /// Returns the reason why the client cannot connect to a running member, or <c>null</c> if it can connect to all of
+    /// them.
+    /// </summary>
+    public string? RejectionOf(SimulatedClient client) =>
+        store
+            .Processes.Select(process => RejectionOf(client, process))
+            .FirstOrDefault(rejection => rejection is not null);
 
-    string? RefusalOf(SimulatedClient client, StoreProcess process)
+    string? RejectionOf(SimulatedClient client, StoreProcess process)
     {
         var scheme = client.Trusted is null ? "http" : "https";
         if (!process.Listens(scheme))
@@ -131,13 +149,13 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         if (client.Trusted is null)
             return null;
         var files = process.Certificates!;
-        return Refusal(client.Trusted, files.File(Client, "tls.crt"))
-            ?? (process.RequiresClientCertificate ? Refusal(files.File(Client, "ca.crt"), client.Certificate) : null);
+        return Rejection(client.Trusted, files.File(Client, "tls.crt"))
+            ?? (process.RequiresClientCertificate ? Rejection(files.File(Client, "ca.crt"), client.Certificate) : null);
     }
 
     void StartApplications()
     {
-        // Who used a StoreCluster that was deleted begins anew with the next one of that name.
+        // When a StoreCluster is deleted and recreated with the same name, its application restarts.
         foreach (
             var gone in served
                 .Where(pair => (string?)Find("storeclusters", pair.Key)?["metadata"]!["uid"] != pair.Value)
@@ -166,7 +184,10 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
 
     JsonObject? Find(string plural, string name) => table.Get(plural, Simulation.Key(name));
 
-    /// <summary>The uid of the StoreCluster: of what cert-manager signs, its Certificate says it.</summary>
+    /// <summary>
+    /// Returns the UID of the StoreCluster that a Secret belongs to. For a cert-manager Secret, the UID comes from the
+    /// owner of its Certificate.
+    /// </summary>
     string? OwnerOf(JsonObject secret)
     {
         var owned = secret["metadata"]!["ownerReferences"]
@@ -181,35 +202,35 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
         return (string?)(owned?[0]?["uid"] ?? (isInUse ? cluster!["metadata"]!["uid"] : null));
     }
 
-    void Require(string? refusal, string who)
+    void Require(string? rejection, string parties)
     {
-        if (refusal is not null && !Excused)
-            store.Violations.Add($"{who} cannot shake hands: {refusal}");
+        if (rejection is not null && !AllowsFailures)
+            store.Violations.Add($"the TLS handshake between {parties} failed: {rejection}");
     }
 
-    string? Refusal(string? authorities, string? leaf)
+    string? Rejection(string? trustBundle, string? leaf)
     {
-        if (authorities is null || leaf is null)
+        if (trustBundle is null || leaf is null)
             return "a file is missing";
         if (!IsCertificate(leaf))
-            return "a file holds no certificate";
-        return Remembered((authorities.Trim(), leaf), () =>
+            return "a file contains no certificate";
+        return GetOrValidate((trustBundle.Trim(), leaf), () =>
         {
             var trusted = new X509Certificate2Collection();
-            trusted.ImportFromPem(authorities);
+            trusted.ImportFromPem(trustBundle);
             using var certificate = X509Certificate2.CreateFromPem(leaf);
-            return Judge(trusted, certificate);
+            return Validate(trusted, certificate);
         });
     }
 
-    string? Remembered((string Trusted, string Shown) asked, Func<Judged> judge)
+    string? GetOrValidate((string Trusted, string Presented) key, Func<ValidationResult> validate)
     {
-        if (!judged.TryGetValue(asked, out var before) || time.GetUtcNow().UtcDateTime >= before.Until)
-            judged[asked] = before = judge();
-        return before.Refusal;
+        if (!validations.TryGetValue(key, out var before) || time.GetUtcNow().UtcDateTime >= before.Until)
+            validations[key] = before = validate();
+        return before.Rejection;
     }
 
-    Judged Judge(X509Certificate2Collection trusted, X509Certificate2 certificate)
+    ValidationResult Validate(X509Certificate2Collection trusted, X509Certificate2 certificate)
     {
         var now = time.GetUtcNow().UtcDateTime;
         using var chain = new X509Chain();
@@ -224,7 +245,7 @@ sealed class SimulatedTls(ObjectTable table, SimulatedStore store, TimeProvider 
             .Where(date => date > now)
             .DefaultIfEmpty(DateTime.MaxValue)
             .Min();
-        return new Judged(
+        return new ValidationResult(
             chain.Build(certificate)
                 ? null
                 : $"{certificate.Subject} of {certificate.Issuer}:"

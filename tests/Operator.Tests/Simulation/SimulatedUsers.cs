@@ -2,30 +2,36 @@ using System.Globalization;
 
 namespace Operator.Tests;
 
-/// <summary>Users of a simulated store, as far as an operator can tell: passwords, who has the role root, whether
-/// anybody is asked, and which process knows which token. A process forgets its tokens when it stops, and one that
-/// nobody showed for five minutes.</summary>
+/// <summary>
+/// Simulates the authentication state that an operator can observe: passwords, the root role, whether authentication is
+/// enabled, and the tokens that each process accepts. A process loses its tokens when it stops, and a token expires
+/// after five minutes without use.
+/// </summary>
 sealed class SimulatedUsers(TimeProvider time)
 {
     static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);
 
-    /// <param name="BacksUp">Has the role of backup agents.</param>
-    /// <param name="ReadsAndWrites">Has the role of the client certificate's user.</param>
-    internal sealed record User(string Password, bool Root, bool BacksUp = false, bool ReadsAndWrites = false);
+    /// <summary>Describes one user.</summary>
+    /// <param name="HasBackupRole">Whether the user has the role that backup agents use.</param>
+    /// <param name="HasReadWriteRole">
+    /// Whether the user has the read-write role that is granted to the client certificate user.
+    /// </param>
+    internal sealed record User(string Password, bool Root, bool HasBackupRole = false, bool HasReadWriteRole = false);
 
-    readonly Dictionary<string, Dictionary<string, (string User, DateTimeOffset Seen)>> known = new(
+    readonly Dictionary<string, Dictionary<string, (string User, DateTimeOffset Seen)>> tokensByProcess = new(
         StringComparer.Ordinal
     );
     int tokens;
 
     public bool Enabled { get; private set; }
 
-    /// <summary>Advances with every change of users through the API.</summary>
+    /// <summary>The auth revision, which increases with every change to users through the API.</summary>
     public ulong Revision { get; set; } = 1;
 
     public SortedDictionary<string, User> Users { get; } = new(StringComparer.Ordinal);
 
-    /// <returns>Null, or why not.</returns>
+    /// <summary>Enables authentication.</summary>
+    /// <returns>The error message, or <c>null</c> on success.</returns>
     public string? Enable()
     {
         if (!Users.TryGetValue("root", out var root))
@@ -33,42 +39,46 @@ sealed class SimulatedUsers(TimeProvider time)
         if (!root.Root)
             return "etcdserver: root user does not have root role";
         if (!Enabled)
-            known.Clear();
+            tokensByProcess.Clear();
         Enabled = true;
         return null;
     }
 
     public void Disable() => Enabled = false;
 
-    /// <summary>Every process that runs learns of the token by the log.</summary>
-    public string LogIn(string user, IEnumerable<StoreProcess> processes)
+    /// <summary>Issues a token, which every running process receives through the Raft log.</summary>
+    public string Authenticate(string user, IEnumerable<StoreProcess> processes)
     {
         var token = string.Create(CultureInfo.InvariantCulture, $"token.{++tokens}");
         foreach (var process in processes)
-            Known(process)[token] = (user, time.GetUtcNow());
+            TokensOf(process)[token] = (user, time.GetUtcNow());
         return token;
     }
 
-    /// <summary>Who has shown this token to this process; null when it does not know it.</summary>
+    /// <summary>
+    /// Returns the user that a token belongs to, or <c>null</c> if the process does not know the token.
+    /// </summary>
     public User? Find(StoreProcess process, string token)
     {
-        if (!Known(process).TryGetValue(token, out var login) || time.GetUtcNow() - login.Seen >= TimeToLive)
+        if (!TokensOf(process).TryGetValue(token, out var login) || time.GetUtcNow() - login.Seen >= TimeToLive)
             return null;
-        Known(process)[token] = (login.User, time.GetUtcNow());
+        TokensOf(process)[token] = (login.User, time.GetUtcNow());
         return Users.GetValueOrDefault(login.User);
     }
 
-    /// <summary>Whoever logged in with the old password is logged out.</summary>
+    /// <summary>Changes a user's password and invalidates the user's tokens.</summary>
     public void SetPassword(string user, string password)
     {
         Users[user] = Users[user] with { Password = password };
-        foreach (var tokens in known.Values)
+        foreach (var tokens in tokensByProcess.Values)
         {
             foreach (var token in tokens.Where(token => token.Value.User == user).Select(token => token.Key).ToList())
                 tokens.Remove(token);
         }
     }
 
-    Dictionary<string, (string User, DateTimeOffset Seen)> Known(StoreProcess process) =>
-        known.TryGetValue(process.Ip, out var tokens) ? tokens : known[process.Ip] = new(StringComparer.Ordinal);
+    Dictionary<string, (string User, DateTimeOffset Seen)> TokensOf(StoreProcess process) =>
+        tokensByProcess.TryGetValue(process.Ip, out var tokens)
+            ? tokens
+            : tokensByProcess[process.Ip] = new(StringComparer.Ordinal);
 }

@@ -13,57 +13,61 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A Kubernetes with a store in it and the operator at work on it, in one thread and on virtual time. With a
-/// seed, who leads, how long things take and what watches deliver is thrown; without one it is always the
-/// same.</summary>
+/// <summary>
+/// Simulates Kubernetes, the store and the operator on a single thread in virtual time. If a seed is given, leader
+/// elections, delays and watch deliveries are randomized. Without a seed, every run is identical.
+/// </summary>
 sealed class Simulation : IDisposable
 {
     public const string Namespace = "shop";
     public const string Image = "localhost/store:dev";
     readonly FakeTimeProvider time;
     readonly ObjectTable table;
-    readonly Random? chance;
+    readonly Random? random;
     readonly List<SimulatedOperator> operators = [];
 
-    /// <summary>StoreClusters as last read: who waits for one looks at every turn.</summary>
+    /// <summary>A cache of deserialized StoreClusters, because wait conditions read them on every tick.</summary>
     readonly Dictionary<string, (JsonObject Stored, StoreCluster Cluster)> read = new(StringComparer.Ordinal);
-    readonly Watches watches;
+    readonly WatchMode watches;
     readonly TimeSpan tick;
     readonly PlatformPolicy? platform;
-    readonly NetworkPolicyPeers? neighbours;
+    readonly NetworkPolicyPeers? neighbors;
 
-    /// <param name="tick">How long everybody waits between two turns; a fifth of a second when absent.</param>
-    /// <param name="begin">When it begins; some day when absent.</param>
-    /// <param name="network">The first half of pods' addresses.</param>
-    /// <param name="platform">The operator's flags; no restrictions when null.</param>
-    /// <param name="neighbours">Whom NetworkPolicies let in; there are none when null.</param>
+    /// <summary>Creates a simulation.</summary>
+    /// <param name="tick">The virtual time between two ticks. The default is 200 ms.</param>
+    /// <param name="begin">The start time. The default is a fixed date.</param>
+    /// <param name="network">The first two octets of pod IPs.</param>
+    /// <param name="platform">The restrictions set by the operator's flags, or <c>null</c> for no restrictions.</param>
+    /// <param name="neighbors">
+    /// The peers that NetworkPolicies admit, or <c>null</c> to create no NetworkPolicies.
+    /// </param>
     public Simulation(
         int? seed = null,
-        Watches watches = Watches.Prompt,
+        WatchMode watches = WatchMode.Immediate,
         int operators = 1,
         TimeSpan? tick = null,
         DateTimeOffset? begin = null,
         string network = "10.1",
         PlatformPolicy? platform = null,
-        NetworkPolicyPeers? neighbours = null
+        NetworkPolicyPeers? neighbors = null
     )
     {
-        (this.platform, this.neighbours) = (platform, neighbours);
+        (this.platform, this.neighbors) = (platform, neighbors);
         time = new FakeTimeProvider(begin ?? new DateTimeOffset(2026, 11, 23, 10, 0, 0, TimeSpan.Zero));
         this.tick = tick ?? TimeSpan.FromMilliseconds(200);
-        chance = seed is { } given ? new Random(given) : null;
+        random = seed is { } given ? new Random(given) : null;
         this.watches = watches;
         table = new ObjectTable(time);
-        Store = new SimulatedStore(time, chance);
+        Store = new SimulatedStore(time, random);
         Tls = new SimulatedTls(table, Store, time);
-        Kubernetes = new SimulatedKubernetes(table, Store, time, chance) { Network = network };
-        Conduct = new OperatorConduct(this, time);
-        Writes.Watcher = Conduct.Watch;
+        Kubernetes = new SimulatedKubernetes(table, Store, time, random) { Network = network };
+        Safety = new SafetyChecker(this, time);
+        Writes.Watcher = Safety.Watch;
         for (var number = 0; number < operators; number++)
             this.operators.Add(NewOperator());
     }
 
-    /// <summary>Of operators that are started from now on.</summary>
+    /// <summary>The default store image. A change affects only operators that start afterward.</summary>
     public string DefaultImage { get; set; } = Image;
 
     public WriteLog Writes { get; } = new();
@@ -74,45 +78,46 @@ sealed class Simulation : IDisposable
 
     public SimulatedTls Tls { get; }
 
-    /// <summary>Null while it is not installed.</summary>
+    /// <summary>The simulated cert-manager, or <c>null</c> if it is not installed.</summary>
     public SimulatedCertManager? CertManager { get; private set; }
 
     public ObjectTable Table => table;
 
     public DateTimeOffset Now => time.GetUtcNow();
 
-    /// <summary>How often the operator died.</summary>
+    /// <summary>The number of operator crashes.</summary>
     public int Crashes { get; private set; }
 
     public static ObjectKey Key(string name) => new(Namespace, name);
 
-    /// <summary>What operators tell people arrives.</summary>
+    /// <summary>Sends the Kubernetes events that the operators have queued.</summary>
     public void SendEvents() => operators.ForEach(one => one.SendEvents());
 
-    /// <summary>Those of the first operator.</summary>
+    /// <summary>The metrics of the first operator.</summary>
     public ClusterMetrics Metrics => operators[0].Metrics;
 
-    /// <summary>Those of the first operator, up to date.</summary>
-    public Caches CachesOfOperator()
+    /// <summary>Returns the caches of the first operator, after delivering all pending events.</summary>
+    public Caches OperatorCaches()
     {
-        operators[0].Deliver(Watches.Prompt);
+        operators[0].Deliver(WatchMode.Immediate);
         return operators[0].Caches;
     }
 
-    /// <summary>What operators did that they must not do, whatever is wanted.</summary>
-    public OperatorConduct Conduct { get; }
+    /// <summary>The checker that records unsafe operator actions. Its rules apply regardless of the spec.</summary>
+    public SafetyChecker Safety { get; }
 
-    /// <summary>kubectl apply: makes the StoreCluster or changes its spec.</summary>
+    /// <summary>Creates the StoreCluster or updates its spec, like <c>kubectl apply</c>.</summary>
     public void Apply(string name, StoreClusterSpec spec) =>
         Apply(name, JsonNode.Parse(KubernetesJson.Serialize(spec))!);
 
-    /// <param name="wanted">With the schema's defaults filled in.</param>
-    public void Apply(string name, JsonNode wanted)
+    /// <summary>Creates the StoreCluster or updates its spec from JSON.</summary>
+    /// <param name="spec">The spec, with the schema's defaults applied.</param>
+    public void Apply(string name, JsonNode spec)
     {
-        if (table.Get("storeclusters", Key(name)) is { } there)
+        if (table.Get("storeclusters", Key(name)) is { } existing)
         {
-            var changed = (JsonObject)there.DeepClone();
-            changed["spec"] = wanted.DeepClone();
+            var changed = (JsonObject)existing.DeepClone();
+            changed["spec"] = spec.DeepClone();
             table.Put("storeclusters", changed);
             return;
         }
@@ -124,7 +129,7 @@ sealed class Simulation : IDisposable
                 ["apiVersion"] = StoreCluster.ApiVersionText,
                 ["kind"] = StoreCluster.KindText,
                 ["metadata"] = new JsonObject { ["name"] = name, ["namespace"] = Namespace },
-                ["spec"] = wanted.DeepClone(),
+                ["spec"] = spec.DeepClone(),
             }
         );
     }
@@ -135,7 +140,7 @@ sealed class Simulation : IDisposable
         CertManager = new SimulatedCertManager(table, time);
     }
 
-    /// <summary>Has a backup taken.</summary>
+    /// <summary>Creates a StoreBackup.</summary>
     public void Backup(string name, string cluster) =>
         table.Create(
             "storebackups",
@@ -148,7 +153,7 @@ sealed class Simulation : IDisposable
             }
         );
 
-    /// <summary>Has backups taken at the times of a cron expression.</summary>
+    /// <summary>Creates a StoreBackupSchedule with a cron expression.</summary>
     public void Schedule(string name, string cluster, string cron, int succeeded) =>
         table.Create(
             "storebackupschedules",
@@ -166,7 +171,9 @@ sealed class Simulation : IDisposable
             }
         );
 
-    /// <summary>Asks to take a cluster back; with the words of its status it is confirmed later.</summary>
+    /// <summary>
+    /// Creates a StoreRestore. A test can confirm the restore later by using the confirmation value from its status.
+    /// </summary>
     public void Restore(string name, StoreRestoreSpec spec) =>
         table.Create(
             "storerestores",
@@ -179,8 +186,10 @@ sealed class Simulation : IDisposable
             }
         );
 
-    /// <summary>Asks to go on with what one member has; <see cref="StoreRestoreSpec.Best"/> leaves it to the operator
-    /// which.</summary>
+    /// <summary>
+    /// Creates a StoreRestore that repairs the cluster from one member. <see cref="StoreRestoreSpec.Best"/> lets the
+    /// operator choose the member.
+    /// </summary>
     public void Repair(string name, string cluster, string member) =>
         Restore(
             name,
@@ -191,10 +200,10 @@ sealed class Simulation : IDisposable
             }
         );
 
-    public void Confirm(string name, string words)
+    public void Confirm(string name, string confirmation)
     {
         var changed = (JsonObject)table.Get("storerestores", Key(name))!.DeepClone();
-        changed["spec"]!["confirm"] = words;
+        changed["spec"]!["confirm"] = confirmation;
         table.Put("storerestores", changed);
     }
 
@@ -216,21 +225,24 @@ sealed class Simulation : IDisposable
     public void Delete(string plural, string @namespace, string name) =>
         table.Delete(plural, new ObjectKey(@namespace, name));
 
-    /// <summary>A member's disk is gone; runs until another member has taken its place.</summary>
+    /// <summary>Deletes a member's disk, and runs until the member has been replaced.</summary>
     public void LoseDisk(string cluster, int member, int successor)
     {
-        Conduct.Disturbed();
+        Safety.RecordDisruption();
         Delete("persistentvolumeclaims", $"data-{cluster}-{member}-0");
         Delete("pods", $"{cluster}-{member}-0");
         RunUntil(
-            () => Cluster(cluster).Status is { ReadyReplicas: 3, Operation: null } && Has($"{cluster}-{successor}"),
+            () =>
+                Cluster(cluster).Status is { ReadyReplicas: 3, Operation: null } && HasMember($"{cluster}-{successor}"),
             TimeSpan.FromMinutes(5),
             () => Describe(cluster)
         );
     }
 
-    /// <summary>kubectl delete storecluster --cascade=orphan: what it owned stays and has no owner.</summary>
-    public void DeleteAlone(string name)
+    /// <summary>
+    /// Deletes a StoreCluster and orphans its objects, like <c>kubectl delete storecluster --cascade=orphan</c>.
+    /// </summary>
+    public void DeleteOrphaning(string name)
     {
         var uid = (string)table.Get("storeclusters", Key(name))!["metadata"]!["uid"]!;
         foreach (var (plural, item) in table.All)
@@ -247,22 +259,25 @@ sealed class Simulation : IDisposable
         table.Delete("storeclusters", Key(name));
     }
 
-    /// <summary>velero restore, into a namespace where nothing is left: every object is made again from its name,
-    /// labels, annotations and spec, without owner and
-    /// status, and volumes hold what they held.</summary>
-    /// <param name="filled">False when a file-system backup fills them later: until then no claim has one.</param>
-    /// <param name="from">The namespace that it was saved in, if that was another one.</param>
-    public void RestoreAllByVelero(bool filled = true, string? from = null)
+    /// <summary>
+    /// Simulates <c>velero restore</c> into an empty namespace. Every object is recreated from its name, labels,
+    /// annotations and spec, without owner references or status. Volumes keep their data.
+    /// </summary>
+    /// <param name="filled">
+    /// <c>false</c> if the volumes are populated later from a file system backup. The PVCs remain unbound until then.
+    /// </param>
+    /// <param name="from">The namespace in which the backup was taken, if it differs from the target namespace.</param>
+    public void RestoreWithVelero(bool filled = true, string? from = null)
     {
         var saved = table.All.Where(item => item.Plural is not ("events" or "nodes" or "persistentvolumes")).ToList();
         foreach (var (plural, item) in saved)
-            Kubernetes.Forget(plural, item);
+            Kubernetes.ForceRemove(plural, item);
         if (from is not null)
-            saved = BringFrom(from, saved);
+            saved = MoveFromNamespace(from, saved);
         foreach (var (plural, item) in saved.OrderBy(item => item.Plural is "storeclusters"))
         {
             var metadata = item["metadata"]!.AsObject();
-            var again = new JsonObject
+            var recreated = new JsonObject
             {
                 ["metadata"] = new JsonObject(
                     metadata
@@ -271,31 +286,39 @@ sealed class Simulation : IDisposable
                 ),
             };
             foreach (var (field, value) in item.Where(field => field.Key is not ("metadata" or "status")))
-                again[field] = value?.DeepClone();
-            // It is bound again.
+                recreated[field] = value?.DeepClone();
+            // Restore the binding of the PVC.
             if (plural == "persistentvolumeclaims")
-                again["status"] = filled ? item["status"]?.DeepClone() : new JsonObject { ["phase"] = "Pending" };
+                recreated["status"] = filled ? item["status"]?.DeepClone() : new JsonObject { ["phase"] = "Pending" };
             if (plural == "pods")
                 continue;
-            var made = table.Create(plural, again);
+            var created = table.Create(plural, recreated);
             if (plural == "persistentvolumeclaims")
-                Store.MoveDisk((string)metadata["uid"]!, (string)made["metadata"]!["uid"]!);
+                Store.MoveDisk((string)metadata["uid"]!, (string)created["metadata"]!["uid"]!);
         }
     }
 
-    /// <summary>As if all had been in that namespace: what is in objects, and on disks, has addresses there.</summary>
-    List<(string Plural, JsonObject Object)> BringFrom(string former, List<(string Plural, JsonObject Object)> saved)
+    /// <summary>
+    /// Rewrites the addresses in objects and on disks as if the cluster had run in another namespace.
+    /// </summary>
+    List<(string Plural, JsonObject Object)> MoveFromNamespace(
+        string former,
+        List<(string Plural, JsonObject Object)> saved
+    )
     {
-        string Renamed(string text) => text.Replace($".{Namespace}.svc", $".{former}.svc", StringComparison.Ordinal);
+        string ReplaceNamespace(string text) =>
+            text.Replace($".{Namespace}.svc", $".{former}.svc", StringComparison.Ordinal);
         foreach (var member in Store.Groups.SelectMany(group => group.Members))
-            member.PeerUrl = Renamed(member.PeerUrl);
+            member.PeerUrl = ReplaceNamespace(member.PeerUrl);
         return
         [
-            .. saved.Select(item => (item.Plural, (JsonObject)JsonNode.Parse(Renamed(item.Object.ToJsonString()))!)),
+            .. saved.Select(item =>
+                (item.Plural, (JsonObject)JsonNode.Parse(ReplaceNamespace(item.Object.ToJsonString()))!)
+            ),
         ];
     }
 
-    /// <summary>Every claim that waits for a volume gets one.</summary>
+    /// <summary>Binds every pending PVC.</summary>
     public void BindVolumes()
     {
         foreach (var claim in table.List("persistentvolumeclaims"))
@@ -318,20 +341,20 @@ sealed class Simulation : IDisposable
         return cluster;
     }
 
-    /// <summary>Whether this member's StatefulSet exists.</summary>
-    public bool Has(string member) => table.Get("statefulsets", Key(member)) is not null;
+    /// <summary>Returns whether the member's StatefulSet exists.</summary>
+    public bool HasMember(string member) => table.Get("statefulsets", Key(member)) is not null;
 
-    /// <summary>Ready for the spec as it is now, with nothing under way.</summary>
+    /// <summary>Returns whether the cluster is ready for its current spec, with no operation in progress.</summary>
     public bool IsSettled(string name)
     {
         var cluster = Cluster(name);
         return cluster.Status is { Operation: null, Blocked: null } status
-            && Says(status, ConditionTypes.Ready, "True")
+            && HasCondition(status, ConditionTypes.Ready, "True")
             && IsReconciled(name)
             && ReasonOf(name) == Reason.MembersReady;
     }
 
-    /// <summary>Helm and Flux would stop waiting and report success.</summary>
+    /// <summary>Returns whether Helm and Flux would consider the StoreCluster successfully reconciled.</summary>
     public bool IsReconciled(string name) =>
         Cluster(name).Status?.ObservedGeneration == Cluster(name).Metadata.Generation
         && Condition(name, ConditionTypes.Reconciling) is null
@@ -340,14 +363,14 @@ sealed class Simulation : IDisposable
     public k8s.Models.V1Condition? Condition(string name, string type) =>
         Conditions.Find(Cluster(name).Status?.Conditions, type);
 
-    /// <summary>The reason of Ready.</summary>
-    public Reason ReasonOf(string name) => Reasons.Of(Condition(name, ConditionTypes.Ready));
+    /// <summary>Returns the reason of the Ready condition.</summary>
+    public Reason ReasonOf(string name) => Reasons.FromCondition(Condition(name, ConditionTypes.Ready));
 
-    public bool Says(string name, string type, string wanted) =>
-        Cluster(name).Status is { } status && Says(status, type, wanted);
+    public bool HasCondition(string name, string type, string expected) =>
+        Cluster(name).Status is { } status && HasCondition(status, type, expected);
 
-    static bool Says(StoreClusterStatus status, string type, string wanted) =>
-        status.Conditions?.Any(condition => condition.Type == type && condition.Status == wanted) == true;
+    static bool HasCondition(StoreClusterStatus status, string type, string expected) =>
+        status.Conditions?.Any(condition => condition.Type == type && condition.Status == expected) == true;
 
     public void RunUntil(Func<bool> reached, TimeSpan limit, Func<string> state)
     {
@@ -355,14 +378,16 @@ sealed class Simulation : IDisposable
         while (!reached())
         {
             if (time.GetUtcNow() >= deadline)
-                Assert.Fail($"not within {limit.TotalSeconds:0} s of virtual time: {state()}");
+                Assert.Fail($"timed out after {limit.TotalSeconds:0} s of virtual time: {state()}");
             Tick(tick);
         }
 
-        RequireNoHarm();
+        AssertNoViolations();
     }
 
-    /// <summary>Applies it with backups to a bucket, and runs until there is one.</summary>
+    /// <summary>
+    /// Applies a spec that enables backups to a bucket, and runs the simulation until the first backup exists.
+    /// </summary>
     public void ApplyBackedUp(string name, StoreClusterSpec spec)
     {
         Store.Backups.Buckets.Add("backups");
@@ -372,7 +397,7 @@ sealed class Simulation : IDisposable
 
     public void RunUntilBackedUp(string name, int minutes = 5) =>
         RunUntil(
-            () => IsSettled(name) && Says(name, ConditionTypes.BackupReady, "True"),
+            () => IsSettled(name) && HasCondition(name, ConditionTypes.BackupReady, "True"),
             TimeSpan.FromMinutes(minutes),
             () => Describe(name)
         );
@@ -384,17 +409,17 @@ sealed class Simulation : IDisposable
     {
         for (var end = time.GetUtcNow() + duration; time.GetUtcNow() < end; )
             Tick(tick);
-        RequireNoHarm();
+        AssertNoViolations();
     }
 
-    /// <summary>One turn for everybody, up to this moment.</summary>
-    public void RunTo(DateTimeOffset moment)
+    /// <summary>Advances to the given time in a single tick.</summary>
+    public void RunTo(DateTimeOffset instant)
     {
-        if (moment > time.GetUtcNow())
-            Tick(moment - time.GetUtcNow());
+        if (instant > time.GetUtcNow())
+            Tick(instant - time.GetUtcNow());
     }
 
-    /// <summary>Their processes are replaced by those of a chart with this default image.</summary>
+    /// <summary>Restarts the operators with a new default image, as a chart upgrade does.</summary>
     public void UpgradeOperators(string image)
     {
         DefaultImage = image;
@@ -405,24 +430,26 @@ sealed class Simulation : IDisposable
         }
     }
 
-    /// <summary>The operators in here end: what comes to pass now is another process's doing.</summary>
-    public void EndOperators()
+    /// <summary>Stops the in-process operators, so that an external operator process can take over.</summary>
+    public void StopOperators()
     {
         foreach (var one in operators)
             one.Dispose();
         operators.Clear();
     }
 
-    /// <summary>Until operators have written nothing for so long. The longer nothing happens, the longer is everybody's
-    /// turn.</summary>
-    /// <param name="isNoNews">Says of a write that it does not count; none is when absent.</param>
-    /// <returns>Whether that came about within the limit.</returns>
-    public bool RunUntilQuiet(TimeSpan quiet, TimeSpan limit, Func<string, bool>? isNoNews = null)
+    /// <summary>
+    /// Runs until the operators have written nothing for <paramref name="quiet"/>. Ticks get longer as the idle time
+    /// grows.
+    /// </summary>
+    /// <param name="isIgnored">Selects the writes to ignore. By default, no write is ignored.</param>
+    /// <returns>Whether the operators became idle within the limit.</returns>
+    public bool RunUntilIdle(TimeSpan quiet, TimeSpan limit, Func<string, bool>? isIgnored = null)
     {
-        var (begun, last, writes) = (time.GetUtcNow(), time.GetUtcNow(), Writes.Writes.Count);
+        var (started, last, writes) = (time.GetUtcNow(), time.GetUtcNow(), Writes.Writes.Count);
         while (time.GetUtcNow() - last < quiet)
         {
-            if (time.GetUtcNow() - begun > limit)
+            if (time.GetUtcNow() - started > limit)
                 return false;
             var idle = time.GetUtcNow() - last;
             Tick(
@@ -431,23 +458,23 @@ sealed class Simulation : IDisposable
                 : idle < TimeSpan.FromMinutes(10) ? 25 * tick
                 : 150 * tick
             );
-            var news = Writes.Writes.Skip(writes).Any(write => isNoNews?.Invoke(write) != true);
+            var hasWritten = Writes.Writes.Skip(writes).Any(write => isIgnored?.Invoke(write) != true);
             writes = Writes.Writes.Count;
-            if (news)
+            if (hasWritten)
                 last = time.GetUtcNow();
         }
 
-        RequireNoHarm();
+        AssertNoViolations();
         return true;
     }
 
-    public void RequireNoHarm()
+    public void AssertNoViolations()
     {
         Assert.Empty(Store.Violations);
-        Assert.Empty(Conduct.Violations);
+        Assert.Empty(Safety.Violations);
     }
 
-    /// <summary>kubectl create secret generic, or with another password: makes the Secret or changes it.</summary>
+    /// <summary>Creates or updates a generic Secret.</summary>
     public void Secret(string name, string password) =>
         Secret(name, new Dictionary<string, byte[]> { ["password"] = Encoding.UTF8.GetBytes(password) });
 
@@ -457,9 +484,9 @@ sealed class Simulation : IDisposable
         var data = new JsonObject(
             entries.Select(entry => KeyValuePair.Create(entry.Key, (JsonNode?)Convert.ToBase64String(entry.Value)))
         );
-        if (table.Get("secrets", Key(name)) is { } there)
+        if (table.Get("secrets", Key(name)) is { } existing)
         {
-            var changed = (JsonObject)there.DeepClone();
+            var changed = (JsonObject)existing.DeepClone();
             changed["data"] = data;
             table.Put("secrets", changed);
             return;
@@ -484,26 +511,27 @@ sealed class Simulation : IDisposable
         return $"{JsonSerializer.Serialize(conditions)}\nwrites: {string.Join(", ", Writes.Writes.TakeLast(12))}";
     }
 
-    public void Dispose() => EndOperators();
+    public void Dispose() => StopOperators();
 
-    void Tick(TimeSpan turn)
+    void Tick(TimeSpan elapsed)
     {
-        time.Advance(turn);
+        time.Advance(elapsed);
         Kubernetes.Tick();
         CertManager?.Tick();
         Store.Tick();
-        Conduct.Look();
+        Safety.CheckEpochs();
         Tls.Tick();
         for (var number = 0; number < operators.Count; number++)
         {
             operators[number].Deliver(watches);
             try
             {
-                operators[number].Work();
+                operators[number].ReconcileDue();
             }
             catch (OperatorCrash) when (Writes.Crashed)
             {
-                // Seen below, for not every caller lets it through: gRPC makes its own exception of it.
+                // The crash is detected below by checking Writes.Crashed, because gRPC may wrap this exception in
+                // another type.
             }
 
             if (Writes.Crashed)
@@ -520,5 +548,5 @@ sealed class Simulation : IDisposable
         operators[number] = NewOperator();
     }
 
-    SimulatedOperator NewOperator() => new(table, Store, Tls, Writes, DefaultImage, time, chance, platform, neighbours);
+    SimulatedOperator NewOperator() => new(table, Store, Tls, Writes, DefaultImage, time, random, platform, neighbors);
 }

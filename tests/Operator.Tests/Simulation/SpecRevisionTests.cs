@@ -7,15 +7,17 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Earlier specs are in ControllerRevisions, and status has only their names.</summary>
+/// <summary>
+/// Verifies that earlier specs are stored in ControllerRevisions and that status contains only their names.
+/// </summary>
 public sealed class SpecRevisionTests
 {
     const string Plural = "controllerrevisions";
 
     [Fact]
-    public void At_rest_there_is_one_revision_and_no_spec_in_status()
+    public void An_idle_cluster_has_one_revision_and_no_spec_in_its_status()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         simulation.Apply(Scenario.Cluster, Scenario.Spec(1) with { ImagePullPolicy = "Never" });
         simulation.RunUntilSettled(Scenario.Cluster);
         var status = simulation.Cluster(Scenario.Cluster).Status!;
@@ -27,7 +29,7 @@ public sealed class SpecRevisionTests
     [Fact]
     public void A_deleted_revision_is_recreated()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         var before = Names(simulation);
         simulation.Delete(Plural, before.Single());
         simulation.Run(TimeSpan.FromSeconds(5));
@@ -37,7 +39,7 @@ public sealed class SpecRevisionTests
     [Fact]
     public void A_revision_that_lost_its_owner_is_adopted()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         var revision = (JsonObject)simulation.Table.List(Plural).Single().DeepClone();
         revision["metadata"]!.AsObject().Remove("ownerReferences");
         simulation.Table.Put(Plural, revision);
@@ -46,15 +48,15 @@ public sealed class SpecRevisionTests
     }
 
     [Fact]
-    public void While_the_spec_is_invalid_a_lost_StatefulSet_is_recreated_from_the_revision()
+    public void A_deleted_StatefulSet_is_recreated_from_the_revision_while_the_spec_is_invalid()
     {
-        using var simulation = Serving();
+        using var simulation = CreateCluster();
         var before = Names(simulation);
         simulation.Apply(Scenario.Cluster, Invalid(Scenario.Spec(1)));
         simulation.Run(TimeSpan.FromMinutes(1));
         simulation.Delete("statefulsets", $"{Scenario.Cluster}-1");
         simulation.Run(TimeSpan.FromMinutes(1));
-        Assert.True(simulation.Has($"{Scenario.Cluster}-1"));
+        Assert.True(simulation.HasMember($"{Scenario.Cluster}-1"));
         Assert.Equal(before, Names(simulation));
     }
 
@@ -62,7 +64,11 @@ public sealed class SpecRevisionTests
     [InlineData(RetentionPolicySpec.Delete, RetentionPolicySpec.Delete, RetentionPolicySpec.Delete)]
     [InlineData(RetentionPolicySpec.Delete, RetentionPolicySpec.Retain, RetentionPolicySpec.Retain)]
     [InlineData(RetentionPolicySpec.Retain, RetentionPolicySpec.Delete, RetentionPolicySpec.Retain)]
-    public void An_invalid_spec_can_retain_volumes_but_not_delete_them(string accepted, string written, string inForce)
+    public void An_invalid_spec_can_retain_volumes_but_not_delete_them(
+        string accepted,
+        string written,
+        string effective
+    )
     {
         static World With(string policy) =>
             new World().Spec(spec =>
@@ -79,11 +85,14 @@ public sealed class SpecRevisionTests
             .Revision(With(accepted))
             .Status(status => status with { AcceptedRevision = SpecRevisions.NameOf(With(accepted).Cluster()) })
             .View();
-        var policy = AcceptedSpec.Of(view).Spec.Storage.RetentionPolicy;
-        Assert.Equal((inForce, inForce), (policy.WhenDeleted, policy.WhenScaled));
+        var policy = AcceptedSpec.Resolve(view).Spec.Storage.RetentionPolicy;
+        Assert.Equal((effective, effective), (policy.WhenDeleted, policy.WhenScaled));
     }
 
-    /// <summary>CEL cannot know the time zones of the operator.</summary>
+    /// <summary>
+    /// Returns a spec with an unknown time zone. The spec passes admission, because CEL rules cannot check which time
+    /// zones the operator supports.
+    /// </summary>
     static StoreClusterSpec Invalid(StoreClusterSpec spec) =>
         spec with
         {
@@ -92,7 +101,7 @@ public sealed class SpecRevisionTests
             ),
         };
 
-    static Simulation Serving()
+    static Simulation CreateCluster()
     {
         var simulation = new Simulation();
         simulation.Apply(Scenario.Cluster, Scenario.Spec(1));

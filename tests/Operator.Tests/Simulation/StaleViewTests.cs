@@ -3,8 +3,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Operators whose caches lag, and two that both believe they lead: what is wanted comes about, and no promise
-/// of the store is broken.</summary>
+/// <summary>
+/// Verifies that the cluster converges without safety violations when operator caches lag, or when two operators both
+/// act as the leader.
+/// </summary>
 [Trait("Length", "Long")]
 public sealed class StaleViewTests
 {
@@ -13,33 +15,36 @@ public sealed class StaleViewTests
         CultureInfo.InvariantCulture
     );
 
-    public static MatrixTheoryData<string, int> Runs => new(Scenario.Played, Enumerable.Range(1, Seeds));
+    public static MatrixTheoryData<string, int> Runs => new(Scenario.SelectedNames, Enumerable.Range(1, Seeds));
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public void Watches_that_lag_and_coalesce_lead_to_the_same_rest(string scenario, int seed) =>
-        Play(scenario, new Simulation(seed, Watches.Lagging));
+    public void The_cluster_converges_when_watches_lag_and_coalesce_events(string scenario, int seed) =>
+        RunScenario(scenario, new Simulation(seed, WatchMode.Lagging));
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public void Two_leaders_at_once_do_no_harm(string scenario, int seed) =>
-        Play(scenario, new Simulation(seed, Watches.Lagging, operators: 2));
+    public void Two_concurrent_operator_leaders_cause_no_safety_violation(string scenario, int seed) =>
+        RunScenario(scenario, new Simulation(seed, WatchMode.Lagging, operators: 2));
 
-    static void Play(string scenario, Simulation simulation)
+    static void RunScenario(string scenario, Simulation simulation)
     {
         using (simulation)
         {
-            Scenario.Of(scenario).Play(simulation);
+            Scenario.Of(scenario).Run(simulation);
             simulation.Run(TimeSpan.FromMinutes(1));
-            AsWanted(simulation);
+            AssertConverged(simulation);
             var writes = simulation.Writes.Writes.Count;
             simulation.Run(TimeSpan.FromMinutes(2));
             Assert.Empty(simulation.Writes.Writes.Skip(writes));
         }
     }
 
-    /// <summary>As many voters as wanted, each with its pod and its StatefulSet, and nothing besides.</summary>
-    static void AsWanted(Simulation simulation)
+    /// <summary>
+    /// Asserts that the cluster has the desired number of voters, and that there is exactly one pod and one StatefulSet
+    /// for each voter.
+    /// </summary>
+    static void AssertConverged(Simulation simulation)
     {
         if (simulation.Table.Get("storeclusters", Simulation.Key(Scenario.Cluster)) is null)
         {
@@ -49,15 +54,15 @@ public sealed class StaleViewTests
         }
 
         var cluster = simulation.Cluster(Scenario.Cluster);
-        var wanted = cluster.Spec.Replicas;
+        var replicas = cluster.Spec.Replicas;
         var members = Assert
             .Single(simulation.Store.Groups, group => group.Token == cluster.Status!.ClusterToken)
             .Members;
-        // One that was deleted before, in whose name this one goes on, has nobody left.
+        // If an earlier cluster with the same name was deleted, that cluster must no longer have a quorum.
         Assert.All(simulation.Store.Groups.Where(group => group.Token != cluster.Status!.ClusterToken), group =>
             Assert.False(group.HasQuorum)
         );
-        Assert.Equal(wanted, members.Count);
+        Assert.Equal(replicas, members.Count);
         Assert.All(members, member => Assert.False(member.Learner));
         var names = members.Select(member => member.Name).Order(StringComparer.Ordinal).ToList();
         Assert.Equal(names, simulation.Table.List("statefulsets").Select(set => ObjectTable.KeyOf(set).Name));
@@ -67,26 +72,28 @@ public sealed class StaleViewTests
         );
     }
 
-    /// <summary>However long its watches stand still, it asks for nothing many times a second: the status of this story
-    /// is written up to about 160 times, certificates included.</summary>
+    /// <summary>
+    /// Even when its watches stall for a long time, the operator must not repeat a request many times per second. In a
+    /// normal run of this test, the operator writes the status up to about 160 times, including certificate updates.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void What_it_cannot_see_yet_it_does_not_ask_for_again_and_again(int seed)
+    public void The_operator_does_not_flood_the_API_server_with_writes_while_its_caches_lag(int seed)
     {
-        using var simulation = new Simulation(seed, Watches.Lagging, operators: 2);
+        using var simulation = new Simulation(seed, WatchMode.Lagging, operators: 2);
         simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
         simulation.RunUntilSettled(Scenario.Cluster);
         simulation.Apply(Scenario.Cluster, Scenario.Spec(1, "localhost/store:next"));
         simulation.RunUntilSettled(Scenario.Cluster);
         simulation.Delete("storeclusters", Scenario.Cluster);
         simulation.Run(TimeSpan.FromMinutes(1));
-        var same = simulation
+        var repeated = simulation
             .Writes.Writes.GroupBy(write => write)
             .Where(group => group.Count() > 200)
             .Select(group => $"{group.Count()} times {group.Key}");
-        Assert.Empty(same);
+        Assert.Empty(repeated);
     }
 }

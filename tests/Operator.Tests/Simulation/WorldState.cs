@@ -10,12 +10,12 @@ using Operator.Core.Tls;
 
 namespace Operator.Tests;
 
-/// <summary>What a simulated world holds, as text to compare.</summary>
+/// <summary>Serializes the state of a simulation as text for comparison.</summary>
 static class WorldState
 {
     static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
-    /// <summary>Different each time: ids, times, addresses, who leads.</summary>
+    /// <summary>The fields that differ between runs, such as IDs, times, addresses and the leader.</summary>
     static readonly HashSet<string> Volatile = new(StringComparer.Ordinal)
     {
         "uid",
@@ -24,7 +24,7 @@ static class WorldState
         "generation",
         "observedGeneration",
         "lastTransitionTime",
-        "formationTime",
+        "bootstrapTime",
         "observationTime",
         "startTime",
         "podIP",
@@ -53,15 +53,17 @@ static class WorldState
         "formerClusterID",
         "updateRevision",
         PodRevision.Label,
-        Annotations.Applied,
+        Annotations.AppliedHash,
         Annotations.Checksum,
         Annotations.AcceptedRevisions,
-        Annotations.Changed,
-        Annotations.Certificates,
+        Annotations.UpdatedAt,
+        Annotations.CertificatesHash,
     };
 
-    /// <summary>What a cluster's history rightly leaves: numbers that were given away, where pods came to lie, how they
-    /// ended before, how large volumes have become.</summary>
+    /// <summary>
+    /// The fields that legitimately depend on a cluster's history, such as used member numbers, pod placement, earlier
+    /// container exits and volume sizes.
+    /// </summary>
     static readonly HashSet<string> History = new(StringComparer.Ordinal)
     {
         "memberHighWater",
@@ -85,38 +87,40 @@ static class WorldState
         foreach (var member in simulation.Store.Groups.SelectMany(group => group.Members))
             state[$"member/{member.Name}"] = member.Learner ? "learner" : "voter";
         foreach (var group in simulation.Store.Groups)
-            Tell(simulation, group, state);
+            AddUsers(simulation, group, state);
         return state.ToJsonString(Indented);
     }
 
-    /// <summary>The same for any two worlds whose users want the same now, whatever they wanted before: members are
-    /// counted anew, and what history leaves is out.</summary>
+    /// <summary>
+    /// Returns a state that is equal for any two simulations with the same current spec, regardless of earlier specs.
+    /// Members are renumbered, and fields that depend on history are omitted.
+    /// </summary>
     public static string WithoutHistory(Simulation simulation)
     {
         var sets = simulation.Table.List("statefulsets").Select(set => ObjectTable.KeyOf(set).Name).ToList();
         var lines = new SortedDictionary<string, JsonNode?>(StringComparer.Ordinal);
         foreach (var (name, item) in Objects(simulation, [.. Volatile, .. History]))
         {
-            // The volume of a member that is gone.
+            // Skip the PVCs of removed members.
             if (
                 name.StartsWith("persistentvolumeclaims/data-", StringComparison.Ordinal)
                 && !sets.Contains(name["persistentvolumeclaims/data-".Length..^2])
             )
                 continue;
-            if (name == $"secrets/{CertificateKeepers.Name}" || IsLeftByCertManager(simulation, name, item))
+            if (name == $"secrets/{ExternalCertificates.Name}" || IsLeftByCertManager(simulation, name, item))
                 continue;
             if (name.StartsWith("pods/", StringComparison.Ordinal))
-                ForgetTicket(item);
+                RemoveBootstrapFlags(item);
             if (name.StartsWith("storeclusters/", StringComparison.Ordinal))
-                ForgetVolumes(item);
+                RemoveStorageCondition(item);
             lines[name] = Sorted(item);
         }
 
-        foreach (var member in simulation.Conduct.Used.SelectMany(group => group.Members))
+        foreach (var member in simulation.Safety.ActiveGroups.SelectMany(group => group.Members))
             lines[$"member/{member.Name}"] = member.Learner ? "learner" : "voter";
-        // Users stay when nobody is asked any more who they are.
-        foreach (var group in simulation.Conduct.Used.Where(group => group.Users.Enabled))
-            Tell(simulation, group, lines);
+        // Users remain after authentication is disabled, so compare them only while it is enabled.
+        foreach (var group in simulation.Safety.ActiveGroups.Where(group => group.Users.Enabled))
+            AddUsers(simulation, group, lines);
         var ranks = sets.OrderBy(Number)
             .Select((name, index) => (Number: Number(name), Rank: index + 1))
             .ToDictionary(pair => pair.Number, pair => pair.Rank);
@@ -137,7 +141,9 @@ static class WorldState
         );
     }
 
-    /// <summary>The Secret of a Certificate that went with its StoreCluster.</summary>
+    /// <summary>
+    /// Returns whether the object is the Secret of a Certificate that was deleted with its StoreCluster.
+    /// </summary>
     static bool IsLeftByCertManager(Simulation simulation, string name, JsonObject item) =>
         name.StartsWith("secrets/", StringComparison.Ordinal)
         && (string?)(item["metadata"]!["annotations"] as JsonObject)?[ManagedCertificates.NameAnnotation]
@@ -147,7 +153,7 @@ static class WorldState
     static int Number(string member) =>
         int.Parse(member[(member.LastIndexOf('-') + 1)..], CultureInfo.InvariantCulture);
 
-    static IEnumerable<(string Name, JsonObject Item)> Objects(Simulation simulation, HashSet<string> left)
+    static IEnumerable<(string Name, JsonObject Item)> Objects(Simulation simulation, HashSet<string> omitted)
     {
         var ids = simulation
             .Store.Groups.SelectMany(group =>
@@ -161,11 +167,11 @@ static class WorldState
         foreach (var (plural, item) in simulation.Table.All)
         {
             var copy = (JsonObject)item.DeepClone();
-            Strip(copy, left);
-            // The generation of the StoreCluster.
+            Strip(copy, omitted);
+            // The revision number is the generation of the StoreCluster.
             if (plural == "controllerrevisions")
                 copy.Remove("revision");
-            // It names the backup that was taken first, by id and revision.
+            // The message contains the ID and revision of the safety backup.
             if (plural == "storerestores")
                 Strip(copy, ["message"]);
             if (
@@ -190,8 +196,10 @@ static class WorldState
         }
     }
 
-    /// <summary>The operator throws its password, keys and certificates; how many certificates there are is
-    /// told.</summary>
+    /// <summary>
+    /// Replaces each Secret value with its number of PEM blocks, because passwords, keys and certificates are generated
+    /// randomly.
+    /// </summary>
     static void Summarize(JsonObject secret)
     {
         var data = secret["data"]!.AsObject();
@@ -200,9 +208,9 @@ static class WorldState
                 Encoding.UTF8.GetString(Convert.FromBase64String((string)data[name]!)).Split("-----BEGIN ").Length - 1;
     }
 
-    static void Tell(Simulation simulation, StoreGroup group, IDictionary<string, JsonNode?> state)
+    static void AddUsers(Simulation simulation, StoreGroup group, IDictionary<string, JsonNode?> state)
     {
-        var thrown = SystemUser
+        var generated = SystemUser
             .All.Select(login =>
                 simulation.Table.Get("secrets", Simulation.Key(login.SecretOf(Scenario.Cluster)))?["data"]?["password"]
             )
@@ -212,32 +220,34 @@ static class WorldState
         state["authentication"] = group.Users.Enabled ? "on" : "off";
         foreach (var (name, user) in group.Users.Users)
             state[$"user/{name}"] =
-                $"{(thrown.Contains(user.Password) ? "of the Secret" : user.Password)}"
+                $"{(generated.Contains(user.Password) ? "(from Secret)" : user.Password)}"
                 + $" {string.Join(' ', SimulatedAuth.RolesOf(user))}";
     }
 
-    static void Strip(JsonNode? node, HashSet<string> left)
+    static void Strip(JsonNode? node, HashSet<string> omitted)
     {
         if (node is JsonArray list)
         {
             foreach (var item in list)
-                Strip(item, left);
+                Strip(item, omitted);
         }
         else if (node is JsonObject item)
         {
             foreach (var name in item.Select(pair => pair.Key).ToList())
             {
-                if (left.Contains(name))
+                if (omitted.Contains(name))
                     item.Remove(name);
                 else
-                    Strip(item[name], left);
+                    Strip(item[name], omitted);
             }
         }
     }
 
-    /// <summary>A pod keeps the arguments that it was started with; its ticket has been changed since, and means
-    /// nothing once its disk holds data.</summary>
-    static void ForgetTicket(JsonObject pod)
+    /// <summary>
+    /// Removes the bootstrap flags from a pod. A pod keeps its original arguments even after the bootstrap mode
+    /// changes. These flags have no effect once the disk contains data.
+    /// </summary>
+    static void RemoveBootstrapFlags(JsonObject pod)
     {
         var arguments = pod["spec"]!["containers"]![0]!["args"]!.AsArray();
         foreach (
@@ -248,10 +258,13 @@ static class WorldState
             arguments.Remove(argument);
     }
 
-    /// <summary>Whether a cluster stalls on a smaller volume size follows from the volumes that it has.</summary>
-    static void ForgetVolumes(JsonObject cluster) =>
+    /// <summary>
+    /// Removes the StorageChangeUnsupported condition, because that condition depends on the cluster's existing
+    /// volumes.
+    /// </summary>
+    static void RemoveStorageCondition(JsonObject cluster) =>
         (cluster["status"]?["conditions"] as JsonArray)?.RemoveAll(condition =>
-            (string?)condition!["reason"] == nameof(StorageReasons.StorageUnchangeable)
+            (string?)condition!["reason"] == nameof(StorageReasons.StorageChangeUnsupported)
         );
 
     public static JsonNode? Sorted(JsonNode? node) =>

@@ -1,52 +1,58 @@
 namespace Operator.Tests;
 
-/// <summary>The operator process dies here.</summary>
-sealed class OperatorCrash(string at) : Exception($"the operator dies at {at}");
+/// <summary>The exception that simulates a crash of the operator process.</summary>
+sealed class OperatorCrash(string at) : Exception($"the operator crashed at {at}");
 
-/// <summary>Every change that operators ask for, of Kubernetes and of the store, in order; and the one at which the
-/// operator is to die.</summary>
+/// <summary>
+/// Records every write that operators send to Kubernetes and to the store, in order, and injects a crash at a chosen
+/// write.
+/// </summary>
 sealed class WriteLog
 {
     readonly List<string> writes = [];
 
     public IReadOnlyList<string> Writes => writes;
 
-    /// <summary>Index of a write, and whether the process dies before the write takes effect or before it learns of
-    /// it.</summary>
+    /// <summary>
+    /// The index of the write at which the operator crashes. If <c>Before</c> is <c>true</c>, the crash occurs before
+    /// the write takes effect. Otherwise, the write takes effect but its response is lost.
+    /// </summary>
     public (int Write, bool Before)? CrashAt { get; set; }
 
-    /// <summary>A dead process asks for nothing more. The simulation starts another one.</summary>
+    /// <summary>Whether the process has crashed. All further writes fail until the simulation restarts it.</summary>
     public bool Crashed { get; set; }
 
-    /// <summary>Sees every write: called before it takes effect, and what it returns is called after.</summary>
+    /// <summary>
+    /// A callback that runs before each write takes effect. The callback returns an action that runs after the write.
+    /// </summary>
     public Func<string, Action>? Watcher { get; set; }
 
-    public T Write<T>(string what, Func<T> effect)
+    public T Write<T>(string write, Func<T> effect)
     {
         if (Crashed)
-            throw new OperatorCrash(what);
+            throw new OperatorCrash(write);
         var index = writes.Count;
-        writes.Add(what);
+        writes.Add(write);
         if (CrashAt == (index, true))
-            throw Crash(what);
-        T answer;
-        var watched = Watcher?.Invoke(what);
+            throw Crash(write);
+        T response;
+        var watched = Watcher?.Invoke(write);
         try
         {
-            answer = effect();
+            response = effect();
             watched?.Invoke();
         }
         catch when (CrashAt == (index, false))
         {
-            // Refused, and the process dies before it learns of that.
-            throw Crash(what);
+            // The write was rejected, and the process crashes before it receives the response.
+            throw Crash(write);
         }
-        return CrashAt == (index, false) ? throw Crash(what) : answer;
+        return CrashAt == (index, false) ? throw Crash(write) : response;
     }
 
-    OperatorCrash Crash(string what)
+    OperatorCrash Crash(string write)
     {
         Crashed = true;
-        return new(what);
+        return new(write);
     }
 }

@@ -15,7 +15,7 @@ public sealed class InitContainerTests
     [InlineData("{state: {running: {}}, ready: false}", false)]
     [InlineData("{state: {waiting: {reason: PodInitializing}}}", false)]
     [InlineData("{state: {terminated: {exitCode: 0}}, restartCount: 2}", false)]
-    public void An_init_container_of_the_pod_template_that_fails_is_a_failure_of_the_member(string init, bool fails)
+    public void A_failing_init_container_from_the_pod_template_counts_as_a_member_failure(string init, bool fails)
     {
         var pod = k8s.KubernetesYaml.Deserialize<V1Pod>(
             $$"""
@@ -27,7 +27,7 @@ public sealed class InitContainerTests
         );
         pod.Status.InitContainerStatuses[0].Name = "proxy";
         var member = new MemberName("orders", 1);
-        Assert.Equal(fails ? Reason.ContainerFailed : Reason.Starting, PodHealth.Of(pod, member).Reason);
+        Assert.Equal(fails ? Reason.ContainerFailed : Reason.Starting, PodHealth.Evaluate(pod, member).Reason);
         Assert.Equal(fails, PodHealth.CannotStart(pod, member));
     }
 }

@@ -6,7 +6,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Stalled and Warning events are for problems only, and a healthy status is short.</summary>
+/// <summary>
+/// Verifies that the Stalled condition and Warning events appear only for real problems, and that a healthy status is
+/// concise.
+/// </summary>
 public sealed class ProgressTests
 {
     const string Orders = Scenario.Cluster;
@@ -39,7 +42,7 @@ public sealed class ProgressTests
         foreach (var spec in specs)
         {
             simulation.Apply(Orders, spec);
-            Until(simulation, () =>
+            RunUntil(simulation, () =>
             {
                 Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
                 return simulation.IsReconciled(Orders);
@@ -52,12 +55,12 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void A_pod_fault_that_passes_within_its_grace_period_causes_no_warning()
+    public void A_pod_fault_that_resolves_within_its_grace_period_causes_no_warning()
     {
         using var simulation = new Simulation();
         simulation.Kubernetes.MissingImages.Add(Simulation.Image);
         simulation.Apply(Orders, Scenario.Spec(3));
-        Until(simulation, () => simulation.ReasonOf(Orders) == Reason.ImagePullFailed);
+        RunUntil(simulation, () => simulation.ReasonOf(Orders) == Reason.ImagePullFailed);
         simulation.Kubernetes.MissingImages.Clear();
         simulation.RunUntilSettled(Orders);
         simulation.SendEvents();
@@ -90,54 +93,57 @@ public sealed class ProgressTests
         if (fault == "class")
             simulation.Kubernetes.MissingClasses.Add("fast");
         if (fault == "admission")
-            simulation.Kubernetes.RefusesPods = "violates PodSecurity";
+            simulation.Kubernetes.PodRejection = "violates PodSecurity";
         if (fault == "crash")
             simulation.Kubernetes.Crashing.Add("orders-1-0");
         simulation.Apply(Orders, spec with { Storage = spec.Storage with { StorageClassName = "fast" } });
         simulation.Run(TimeSpan.FromSeconds(25));
         Assert.Null(simulation.Condition(Orders, ConditionTypes.Stalled));
         simulation.Run(TimeSpan.FromSeconds(75));
-        Assert.Equal(Reason.Named(reason), Reasons.Of(simulation.Condition(Orders, ConditionTypes.Stalled)));
+        Assert.Equal(Reason.Named(reason), Reasons.FromCondition(simulation.Condition(Orders, ConditionTypes.Stalled)));
         Assert.Null(simulation.Condition(Orders, ConditionTypes.Reconciling));
         simulation.SendEvents();
         Assert.Contains(Warnings(simulation), warning =>
             warning.StartsWith($"{Reason.Named(reason)}:", StringComparison.Ordinal)
         );
 
-        // A restarted operator keeps the condition without an interruption.
+        // An operator restart must not change the condition's last transition time.
         var stalled = simulation.Condition(Orders, ConditionTypes.Stalled)!.LastTransitionTime;
         simulation.UpgradeOperators(simulation.DefaultImage);
         simulation.Run(TimeSpan.FromSeconds(40));
         Assert.Equal(stalled, simulation.Condition(Orders, ConditionTypes.Stalled)?.LastTransitionTime);
     }
 
-    /// <summary>Otherwise the helm upgrade that corrects the image would fail on the previous Stalled.</summary>
+    /// <summary>A leftover Stalled condition would fail the Helm upgrade that corrects the image.</summary>
     [Fact]
     public void A_corrected_spec_is_never_stalled_by_the_fault_of_the_previous_one()
     {
         using var simulation = Serving();
         simulation.Kubernetes.MissingImages.Add("localhost/store:typo");
         simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:typo"));
-        Until(simulation, () => simulation.Says(Orders, ConditionTypes.Stalled, "True"));
+        RunUntil(simulation, () => simulation.HasCondition(Orders, ConditionTypes.Stalled, "True"));
         simulation.Apply(Orders, Scenario.Spec(3));
         var generation = simulation.Cluster(Orders).Metadata.Generation;
-        Until(simulation, () =>
+        RunUntil(simulation, () =>
         {
             Assert.NotEqual(generation, simulation.Condition(Orders, ConditionTypes.Stalled)?.ObservedGeneration);
             return simulation.IsSettled(Orders);
         });
     }
 
-    /// <summary>The pod is dry-run again periodically, and the reconcile that does so reports no rejection.</summary>
+    /// <summary>
+    /// The operator repeats the pod dry run periodically. The rejection is not reported during the reconcile that
+    /// repeats the dry run, but the Stalled condition must not change.
+    /// </summary>
     [Fact]
     public void Retries_neither_restart_the_grace_period_nor_clear_Stalled()
     {
         using var simulation = Serving();
-        simulation.Kubernetes.RefusesPods = "violates PodSecurity";
+        simulation.Kubernetes.PodRejection = "violates PodSecurity";
         simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:next"));
         simulation.Run(TimeSpan.FromMinutes(1));
         var stalled = simulation.Condition(Orders, ConditionTypes.Stalled);
-        Assert.Equal(Reason.PodRejected, Reasons.Of(stalled));
+        Assert.Equal(Reason.PodRejected, Reasons.FromCondition(stalled));
         simulation.Run(TimeSpan.FromMinutes(3));
         Assert.Equal(
             stalled!.LastTransitionTime,
@@ -146,12 +152,12 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void A_suspended_template_that_never_ran_is_not_remembered_for_rollback()
+    public void A_template_applied_during_suspension_is_not_recorded_as_the_rollback_target()
     {
         using var simulation = Serving();
         var stable = simulation.Cluster(Orders).Status!.Update;
         simulation.Apply(Orders, Scenario.Spec(3, "localhost/store:next") with { Suspend = true });
-        Until(simulation, () => simulation.IsReconciled(Orders));
+        RunUntil(simulation, () => simulation.IsReconciled(Orders));
         Assert.Equal(stable, simulation.Cluster(Orders).Status!.Update);
     }
 
@@ -180,6 +186,6 @@ public sealed class ProgressTests
         return simulation;
     }
 
-    static void Until(Simulation simulation, Func<bool> reached) =>
+    static void RunUntil(Simulation simulation, Func<bool> reached) =>
         simulation.RunUntil(reached, TimeSpan.FromMinutes(10), () => simulation.Describe(Orders));
 }

@@ -12,37 +12,41 @@ namespace Operator.Tests;
 public sealed class StatusTests
 {
     [Fact]
-    public void A_cluster_whose_new_image_is_in_no_template_yet_is_not_ready()
+    public void A_cluster_is_not_ready_while_its_new_image_has_not_reached_any_template()
     {
-        var world = new World().Formed(3).Spec(spec => spec with { Version = "9.9.9" });
+        var world = new World().Bootstrapped(3).Spec(spec => spec with { Version = "9.9.9" });
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.SetImage = World.Image);
-        var ready = Of(Report(world), "Ready");
+        var ready = ConditionOf(Report(world), "Ready");
         Assert.Equal(("False", "Updating"), (ready.Status, ready.Reason));
     }
 
     [Fact]
-    public void A_cluster_that_serves_is_ready_and_available()
+    public void A_healthy_cluster_is_ready_and_available()
     {
-        var status = Report(new World().Formed(3));
+        var status = Report(new World().Bootstrapped(3));
         Assert.Equal(
             ("True", "True", "Running"),
-            (Of(status, "Ready").Status, Of(status, "Available").Status, status.Phase)
+            (ConditionOf(status, "Ready").Status, ConditionOf(status, "Available").Status, status.Phase)
         );
         Assert.Equal(
             (3, 3, "orders-1", "3.6.0"),
             (status.ReadyReplicas, status.Replicas, status.Leader, status.Version)
         );
-        Assert.Equal((4, 4), (status.ObservedGeneration, Of(status, "Ready").ObservedGeneration));
+        Assert.Equal((4, 4), (status.ObservedGeneration, ConditionOf(status, "Ready").ObservedGeneration));
     }
 
     [Fact]
-    public void Why_an_image_cannot_be_pulled_is_kept_while_the_kubelet_only_waits()
+    public void The_image_pull_error_is_preserved_while_the_kubelet_backs_off()
     {
-        var world = new World().Formed(3).Member(2, member => member.WaitsWith("ErrImagePull", "manifest unknown"));
+        var world = new World()
+            .Bootstrapped(3)
+            .Member(2, member => member.WaitingWithReason("ErrImagePull", "manifest unknown"));
         var first = Report(world);
         var second = Report(
-            world.Status(_ => first).Member(2, member => member.WaitsWith("ImagePullBackOff", "back-off pulling image"))
+            world
+                .Status(_ => first)
+                .Member(2, member => member.WaitingWithReason("ImagePullBackOff", "back-off pulling image"))
         );
         Assert.Contains(
             "manifest unknown",
@@ -50,7 +54,7 @@ public sealed class StatusTests
             StringComparison.Ordinal
         );
         var third = Report(
-            world.Status(_ => second).Member(2, member => member.WaitsWith("ErrImagePull", "unauthorized"))
+            world.Status(_ => second).Member(2, member => member.WaitingWithReason("ErrImagePull", "unauthorized"))
         );
         Assert.Contains(
             "unauthorized",
@@ -60,55 +64,49 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void An_image_that_cannot_be_pulled_is_named()
+    public void Status_names_an_image_that_cannot_be_pulled()
     {
         var status = Report(
-            new World().Formed(3).Member(2, member => member.WaitsWith("ImagePullBackOff", "not found"))
+            new World().Bootstrapped(3).Member(2, member => member.WaitingWithReason("ImagePullBackOff", "not found"))
         );
-        var ready = Of(status, "Ready");
+        var ready = ConditionOf(status, "Ready");
         Assert.Equal(("False", "ImagePullFailed"), (ready.Status, ready.Reason));
         Assert.Contains("localhost/store:dev", ready.Message, StringComparison.Ordinal);
         Assert.Equal(Reason.ImagePullFailed, status.Members!.Single(member => member.Name == "orders-2").Reason);
     }
 
-    /// <summary>One that was removed ends with 0, as etcd does.</summary>
+    /// <summary>A removed member exits with code 0, as in etcd.</summary>
     [Theory]
     [InlineData(13, "data directory is locked")]
     [InlineData(0, "the member has been permanently removed from the cluster")]
-    public void A_crash_loop_says_how_the_store_ended(int exitCode, string lastWords)
+    public void A_crash_loop_reports_the_exit_code_and_termination_message(int exitCode, string terminationMessage)
     {
         var pod = new World()
-            .Formed(1)
-            .Member(1, member => member.WaitsWith("CrashLoopBackOff", "back-off"))
+            .Bootstrapped(1)
+            .Member(1, member => member.WaitingWithReason("CrashLoopBackOff", "back-off"))
             .View()
             .Pods[0];
         pod.Status.ContainerStatuses[0].LastState = new V1ContainerState
         {
-            Terminated = new V1ContainerStateTerminated { ExitCode = exitCode, Message = lastWords },
+            Terminated = new V1ContainerStateTerminated { ExitCode = exitCode, Message = terminationMessage },
         };
-        var health = PodHealth.Of(pod, new MemberName("orders", 1));
+        var health = PodHealth.Evaluate(pod, new MemberName("orders", 1));
         Assert.Equal((MemberState.Failed, Reason.CrashLooping), (health.State, health.Reason));
         Assert.Contains($"exited with code {exitCode}", health.Message, StringComparison.Ordinal);
-        Assert.Contains(lastWords, health.Message, StringComparison.Ordinal);
+        Assert.Contains(terminationMessage, health.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The kubelet says no more than that.</summary>
+    /// <summary>
+    /// The kubelet reports only OOMKilled, so the operator's message also names the spec field to increase.
+    /// </summary>
     [Theory]
-    [InlineData("store", "the store was ended for lack of memory (OOMKilled); raise spec.resources.limits.memory")]
-    [InlineData(
-        "backup-agent",
-        "container backup-agent beside it is not ready: it was ended for lack of memory (OOMKilled); raise"
-            + " spec.backup.resources.limits.memory"
-    )]
-    [InlineData(
-        "proxy",
-        "container proxy beside it is not ready: it was ended for lack of memory (OOMKilled); raise its"
-            + " resources.limits.memory"
-    )]
-    public void Who_needs_more_memory_is_said_with_the_field(string container, string words)
+    [InlineData("store", "spec.resources.limits.memory")]
+    [InlineData("backup-agent", "spec.backup.resources.limits.memory")]
+    [InlineData("proxy", "resources.limits.memory")]
+    public void An_OOMKilled_container_is_reported_with_the_field_to_increase(string container, string field)
     {
         var pod = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Member(1, member => (member.PodReady, member.Started, member.ContainerReady) = (false, true, true))
             .View()
             .Pods[0];
@@ -126,52 +124,55 @@ public sealed class StatusTests
             .. pod.Status.ContainerStatuses.Where(status => status.Name != container),
             killed,
         ];
-        Assert.Contains(words, PodHealth.Of(pod, new MemberName("orders", 1)).Message, StringComparison.Ordinal);
+        Assert.Matches(
+            $" {container} .*OOMKilled.* {field}",
+            PodHealth.Evaluate(pod, new MemberName("orders", 1)).Message
+        );
     }
 
     [Fact]
-    public void A_member_that_lost_its_disk_is_told_apart_from_one_that_crashes()
+    public void A_lost_disk_is_distinguished_from_a_crash_loop()
     {
         var pod = new World()
-            .Formed(1)
-            .Member(1, member => member.WaitsWith("CrashLoopBackOff", "back-off"))
+            .Bootstrapped(1)
+            .Member(1, member => member.WaitingWithReason("CrashLoopBackOff", "back-off"))
             .View()
             .Pods[0];
         pod.Status.ContainerStatuses[0].LastState = new V1ContainerState
         {
             Terminated = new V1ContainerStateTerminated { ExitCode = 10, Message = "any message" },
         };
-        var health = PodHealth.Of(pod, new MemberName("orders", 1));
+        var health = PodHealth.Evaluate(pod, new MemberName("orders", 1));
         Assert.Equal((MemberState.Failed, Reason.DiskLost), (health.State, health.Reason));
-        Assert.Contains("its disk is empty", health.Message, StringComparison.Ordinal);
+        Assert.Contains("disk is empty", health.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_volume_claim_that_somebody_deleted_is_told_from_a_disk_that_failed()
+    public void A_deleted_PVC_is_distinguished_from_a_failed_disk()
     {
-        Health Lost(int minutesYounger) =>
+        Health Lost(int minutesNewer) =>
             PodHealth.WithClaim(
-                new Health(MemberState.Failed, Reason.DiskLost, "its disk is empty"),
+                new Health(MemberState.Failed, Reason.DiskLost, "the disk is empty"),
                 new V1StatefulSet { Metadata = new V1ObjectMeta { CreationTimestamp = World.Now } },
                 new V1PersistentVolumeClaim
                 {
                     Metadata = new V1ObjectMeta
                     {
                         Name = "data-orders-2-0",
-                        CreationTimestamp = World.Now.AddMinutes(minutesYounger),
+                        CreationTimestamp = World.Now.AddMinutes(minutesNewer),
                     },
                 }
             );
-        Assert.Equal("its disk is empty", Lost(minutesYounger: 0).Message);
-        Assert.Contains("data-orders-2-0 was deleted, and made anew at", Lost(minutesYounger: 10).Message);
+        Assert.Equal("the disk is empty", Lost(minutesNewer: 0).Message);
+        Assert.Contains("data-orders-2-0 was deleted and recreated", Lost(minutesNewer: 10).Message);
     }
 
     [Fact]
-    public void The_scheduler_explains_a_pending_pod_whose_PVC_is_unbound()
+    public void A_pending_pod_with_an_unbound_PVC_reports_the_scheduler_message()
     {
         var status = Report(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
                     member.Starting();
@@ -185,34 +186,37 @@ public sealed class StatusTests
                 })
         );
         Assert.Equal(Reason.Unschedulable, status.Members!.Single(member => member.Name == "orders-3").Reason);
-        Assert.EndsWith("anti-affinity rules", Of(status, "Ready").Message, StringComparison.Ordinal);
+        Assert.EndsWith("anti-affinity rules", ConditionOf(status, "Ready").Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(nameof(Reason.NoSpace), "NoSpace")]
     [InlineData(nameof(Reason.Corrupt), "Corrupt")]
-    public void An_alarm_is_said(string kind, string reason)
+    public void An_alarm_is_reported_in_the_StorageHealthy_condition(string kind, string reason)
     {
-        var view = new World().Formed(3).View();
+        var view = new World().Bootstrapped(3).View();
         var raised = view.Reports.ToDictionary(
             pair => pair.Key,
             pair => pair.Value with { Alarms = [new(Reason.Named(kind), 1)] }
         );
         var diagnosis = Planner.Diagnose(view with { Reports = raised });
         var status = StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
-        var storage = Of(status, "StorageHealthy");
+        var storage = ConditionOf(status, "StorageHealthy");
         Assert.Equal(("False", reason), (storage.Status, storage.Reason));
         Assert.Equal(
             reason == "NoSpace",
-            Of(status, "Available").Message.Contains("writes are refused", StringComparison.Ordinal)
+            ConditionOf(status, "Available").Message.Contains("writes are rejected", StringComparison.Ordinal)
         );
     }
 
-    /// <summary>An entry that was acknowledged may be behind the commit index of those that have it.</summary>
+    /// <summary>
+    /// A member can store an acknowledged entry without knowing that the entry is committed. Surviving members are
+    /// therefore ranked by their last log entry instead of their commit index.
+    /// </summary>
     [Fact]
-    public void The_best_survivor_has_the_later_term_and_then_the_longer_log()
+    public void Survivors_are_ranked_by_last_log_term_and_then_by_log_length()
     {
-        var view = new World().Formed(3).View();
+        var view = new World().Bootstrapped(3).View();
         (ulong Term, ulong Index)[] logs = [(4, 90), (5, 80), (5, 81)];
         var reports = view.Reports.ToDictionary(
             pair => pair.Key,
@@ -230,9 +234,9 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void Members_that_wait_for_data_are_no_survivors_and_corrupt_ones_come_last()
+    public void Members_that_are_resyncing_are_not_survivors_and_corrupt_members_rank_last()
     {
-        var status = WithReports(new World().Formed(5).View() with { Membership = null }, report =>
+        var status = WithReports(new World().Bootstrapped(5).View() with { Membership = null }, report =>
             report with
             {
                 Leader = 0,
@@ -246,9 +250,9 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void A_lost_member_and_a_recovering_one_are_a_lost_quorum_that_can_be_repaired()
+    public void One_lost_and_one_recovering_member_cause_a_quorum_loss_that_can_be_repaired()
     {
-        var view = new World().Formed(3).View();
+        var view = new World().Bootstrapped(3).View();
         var status = WithReports(
             view with
             {
@@ -258,21 +262,25 @@ public sealed class StatusTests
             },
             report => report with { Leader = 0, Recovering = report.MemberId == 2 }
         );
-        Assert.Equal("QuorumLost", Of(status, "Available").Reason);
-        Assert.Contains("orders-2 has lost log entries", Of(status, "Available").Message, StringComparison.Ordinal);
+        Assert.Equal("QuorumLost", ConditionOf(status, "Available").Reason);
+        Assert.Contains(
+            "orders-2 has lost log entries",
+            ConditionOf(status, "Available").Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal("orders-3", Assert.Single(status.Survivors!).Name);
     }
 
     [Fact]
-    public void Full_memory_is_reported_with_the_field_to_raise()
+    public void A_full_memory_limit_is_reported_with_the_field_to_increase()
     {
-        var status = WithReports(new World().Formed(3).View(), report =>
+        var status = WithReports(new World().Bootstrapped(3).View(), report =>
             report with
             {
                 MemoryFull = report.MemberId == 2,
             }
         );
-        var storage = Of(status, "StorageHealthy");
+        var storage = ConditionOf(status, "StorageHealthy");
         Assert.Equal(("False", "MemoryFull"), (storage.Status, storage.Reason));
         Assert.Matches("orders-2.*limits.memory", storage.Message);
     }
@@ -285,11 +293,11 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void A_pod_without_a_node_says_why()
+    public void An_unschedulable_pod_reports_the_cause()
     {
         var status = Report(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .Member(3, member =>
                 {
                     member.Starting();
@@ -308,66 +316,74 @@ public sealed class StatusTests
                 .Select(member => (member.State, member.Reason))
                 .Single()
         );
-        Assert.Contains("0/3 nodes", Of(status, "Ready").Message, StringComparison.Ordinal);
+        Assert.Contains("0/3 nodes", ConditionOf(status, "Ready").Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Paused_a_cluster_is_ready_while_its_members_serve_whatever_is_wanted()
+    public void A_paused_cluster_is_ready_while_its_members_are_ready_despite_pending_changes()
     {
-        var world = new World().Formed(3).Spec(spec => spec with { Paused = true });
-        Assert.Equal("Paused", Of(Report(world), "Ready").Reason);
+        var world = new World().Bootstrapped(3).Spec(spec => spec with { Paused = true });
+        Assert.Equal("Paused", ConditionOf(Report(world), "Ready").Reason);
         for (var number = 1; number <= 3; number++)
             world.Member(number, member => member.SetImage = "localhost/store:old");
         var status = Report(world.Spec(spec => spec with { Replicas = 5 }));
-        Assert.Equal(("True", "Paused"), (Of(status, "Ready").Status, Of(status, "UpdatePending").Reason));
+        Assert.Equal(
+            ("True", "Paused"),
+            (ConditionOf(status, "Ready").Status, ConditionOf(status, "UpdatePending").Reason)
+        );
         Assert.EndsWith(
             "Pending: applying StatefulSet orders-3",
-            Of(status, "Ready").Message,
+            ConditionOf(status, "Ready").Message,
             StringComparison.Ordinal
         );
-        var silent = Of(Report(world.Member(2, member => member.Answers = false)), "Ready");
-        Assert.Equal(("False", "MemberNotReady"), (silent.Status, silent.Reason));
+        var unresponsive = ConditionOf(Report(world.Member(2, member => member.IsResponsive = false)), "Ready");
+        Assert.Equal(("False", "MemberNotReady"), (unresponsive.Status, unresponsive.Reason));
     }
 
     [Fact]
-    public void One_member_down_is_degraded_and_still_available()
+    public void A_cluster_with_one_member_down_is_degraded_but_still_available()
     {
-        var status = Report(new World().Formed(3).Member(2, member => member.Starting()));
+        var status = Report(new World().Bootstrapped(3).Member(2, member => member.Starting()));
         Assert.Equal(
             ("False", "True", "Degraded", 2),
-            (Of(status, "Ready").Status, Of(status, "Available").Status, status.Phase, status.ReadyReplicas)
+            (
+                ConditionOf(status, "Ready").Status,
+                ConditionOf(status, "Available").Status,
+                status.Phase,
+                status.ReadyReplicas
+            )
         );
     }
 
     [Fact]
-    public void A_lost_quorum_is_not_available()
+    public void A_cluster_without_a_quorum_is_not_available()
     {
         var status = Report(
             new World()
-                .Formed(3)
+                .Bootstrapped(3)
                 .NoQuorum()
                 .Member(1, member => member.Starting())
                 .Member(2, member => member.Starting())
         );
-        Assert.Equal(("False", "Unavailable"), (Of(status, "Available").Status, status.Phase));
+        Assert.Equal(("False", "Unavailable"), (ConditionOf(status, "Available").Status, status.Phase));
     }
 
     [Fact]
-    public void Members_that_nobody_can_ask_are_unknown_and_not_well()
+    public void Availability_is_Unknown_when_no_member_responds_to_the_operator()
     {
-        var world = new World().Formed(3).NoQuorum();
+        var world = new World().Bootstrapped(3).NoQuorum();
         for (var number = 1; number <= 3; number++)
-            world.Member(number, member => member.Answers = false);
-        Assert.Equal("Unknown", Of(Report(world), "Available").Status);
-        // Nobody is lost, and nobody is to be led to a repair.
-        var ready = Of(Report(world), "Ready");
+            world.Member(number, member => member.IsResponsive = false);
+        Assert.Equal("Unknown", ConditionOf(Report(world), "Available").Status);
+        // No member is lost, so status must not suggest a repair.
+        var ready = ConditionOf(Report(world), "Ready");
         Assert.Equal(("False", "Unreachable"), (ready.Status, ready.Reason));
     }
 
     [Fact]
-    public void A_pod_that_the_kubelet_calls_ready_but_that_is_silent_is_not_ready()
+    public void A_member_with_a_ready_pod_that_does_not_respond_is_not_ready()
     {
-        var status = Report(new World().Formed(3).Member(2, member => member.Answers = false));
+        var status = Report(new World().Bootstrapped(3).Member(2, member => member.IsResponsive = false));
         Assert.Equal(
             ("NotReady", Reason.Unreachable),
             status
@@ -378,35 +394,35 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public void It_says_how_to_connect()
+    public void Status_reports_the_endpoints_and_the_client_Secret()
     {
-        var status = Report(new World().Formed(3).Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext)));
+        var status = Report(new World().Bootstrapped(3).Spec(spec => spec.WithClientMode(ClientTlsSpec.Plaintext)));
         Assert.Equal(["http://orders.shop.svc:2379"], status.Endpoints);
         Assert.Null(status.ClientSecretName);
-        var encrypted = Report(new World().Formed(3));
+        var encrypted = Report(new World().Bootstrapped(3));
         Assert.Equal(["https://orders.shop.svc:2379"], encrypted.Endpoints);
         Assert.Equal("orders-client-tls", encrypted.ClientSecretName);
         Assert.Null(Report(new World()).Endpoints);
     }
 
     [Fact]
-    public void An_invalid_spec_is_said_with_its_field()
+    public void An_invalid_spec_is_reported_with_the_field_path()
     {
-        var status = Report(new World().Formed(3).Spec(InvalidSpecs.Of));
+        var status = Report(new World().Bootstrapped(3).Spec(InvalidSpecs.Of));
         Assert.Equal(
             ("True", "InvalidSpec", "Invalid"),
-            (Of(status, "Stalled").Status, Of(status, "Ready").Reason, status.Phase)
+            (ConditionOf(status, "Stalled").Status, ConditionOf(status, "Ready").Reason, status.Phase)
         );
-        Assert.Contains("spec.update.windows[0]", Of(status, "Stalled").Message, StringComparison.Ordinal);
+        Assert.Contains("spec.update.windows[0]", ConditionOf(status, "Stalled").Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_step_that_failed_is_said() =>
+    public void A_failed_step_is_reported_in_the_Reconciling_condition() =>
         Assert.Equal(
             "ObjectRejected",
             StatusReport
                 .Build(
-                    Planner.Diagnose(new World().Formed(3).View()),
+                    Planner.Diagnose(new World().Bootstrapped(3).View()),
                     new Plan(null, RuleId.Steady, []),
                     "Services: 403 Forbidden"
                 )
@@ -415,30 +431,30 @@ public sealed class StatusTests
         );
 
     [Fact]
-    public void The_time_of_a_condition_moves_only_with_its_status()
+    public void The_transition_time_of_a_condition_changes_only_with_its_status()
     {
-        var first = Report(new World().Formed(3));
-        var view = new World().Formed(3).View() with { ObservedAt = World.Now.AddMinutes(5) };
+        var first = Report(new World().Bootstrapped(3));
+        var view = new World().Bootstrapped(3).View() with { ObservedAt = World.Now.AddMinutes(5) };
         view = view with { Cluster = view.Cluster with { Status = first } };
         var second = StatusReport.Build(Planner.Diagnose(view), Planner.Decide(Planner.Diagnose(view)), null);
         Assert.Equal(KubernetesJson.Serialize(first), KubernetesJson.Serialize(second));
     }
 
     [Fact]
-    public void What_was_latched_is_never_forgotten()
+    public void The_cluster_identity_stays_in_status_without_a_quorum()
     {
-        var status = Report(new World().Formed(3).NoQuorum());
+        var status = Report(new World().Bootstrapped(3).NoQuorum());
         Assert.Equal(("token", "cafe", 3), (status.ClusterToken, status.ClusterId, status.MemberHighWater));
-        Assert.NotNull(status.FormedAt);
+        Assert.NotNull(status.BootstrappedAt);
     }
 
     [Fact]
-    public void The_lowest_version_is_the_clusters() =>
+    public void The_cluster_version_is_the_lowest_member_version() =>
         Assert.Equal(
             "3.9.0",
             Report(
                 new World()
-                    .Formed(3)
+                    .Bootstrapped(3)
                     .Member(1, member => member.Version = "3.10.0")
                     .Member(2, member => member.Version = "3.9.0")
                     .Member(3, member => member.Version = "3.10.1")
@@ -451,6 +467,6 @@ public sealed class StatusTests
         return StatusReport.Build(diagnosis, Planner.Decide(diagnosis), error: null);
     }
 
-    static V1Condition Of(StoreClusterStatus status, string type) =>
+    static V1Condition ConditionOf(StoreClusterStatus status, string type) =>
         status.Conditions!.Single(condition => condition.Type == type);
 }

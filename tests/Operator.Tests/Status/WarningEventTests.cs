@@ -7,12 +7,14 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>What Kubernetes says in events alone: it has to reach conditions, and only while it is true.</summary>
+/// <summary>
+/// Verifies that problems that Kubernetes reports only as events appear in conditions, and only while they persist.
+/// </summary>
 public sealed class WarningEventTests
 {
     [Fact]
     public void A_pod_that_a_quota_rejects_is_reported_with_the_field_to_set() =>
-        Says(
+        AssertReported(
             "PodRejected",
             "set spec.resources): create Pod orders-3-0 failed",
             World(member => member.HasPod = false)
@@ -24,21 +26,21 @@ public sealed class WarningEventTests
         );
 
     [Fact]
-    public void A_refused_pod_is_said() =>
-        Says(
+    public void A_rejected_pod_is_reported() =>
+        AssertReported(
             "PodRejected",
-            "serviceaccount \"nobody\" not found",
+            "serviceaccount \"missing\" not found",
             World(member => member.HasPod = false)
                 .WarningEvent(
                     "set-3",
                     "FailedCreate",
-                    "error looking up service account shop/nobody: serviceaccount \"nobody\" not found"
+                    "error looking up service account shop/missing: serviceaccount \"missing\" not found"
                 )
         );
 
     [Fact]
-    public void A_StorageClass_that_does_not_exist_is_said() =>
-        Says(
+    public void A_missing_StorageClass_is_reported() =>
+        AssertReported(
             "ProvisioningFailed",
             "storageclass.storage.k8s.io \"fast\" not found",
             World(member =>
@@ -56,8 +58,8 @@ public sealed class WarningEventTests
         );
 
     [Fact]
-    public void Of_a_missing_Secret_its_name_is_said_and_not_that_somebody_waits_for_it() =>
-        Says(
+    public void A_mount_failure_reports_the_missing_Secret_and_not_the_generic_timeout() =>
+        AssertReported(
             "MountFailed",
             "secret \"keys\" not found",
             World(member => member.Starting())
@@ -74,17 +76,17 @@ public sealed class WarningEventTests
         );
 
     [Fact]
-    public void A_complaint_about_what_has_been_overcome_is_past()
+    public void An_event_about_a_resolved_problem_is_ignored()
     {
         var world = new World()
-            .Formed(3)
+            .Bootstrapped(3)
             .WarningEvent("pod-3", "FailedMount", "secret \"keys\" not found")
             .WarningEvent("set-3", "FailedCreate", "exceeded quota");
         Assert.Equal("True", Condition(world, "Ready").Status);
     }
 
     [Fact]
-    public void A_complaint_about_an_earlier_pod_of_the_name_does_not_count() =>
+    public void An_event_about_an_earlier_pod_with_the_same_name_is_ignored() =>
         Assert.Equal(
             "MemberNotReady",
             Condition(
@@ -95,7 +97,7 @@ public sealed class WarningEventTests
         );
 
     [Fact]
-    public void What_a_quota_refuses_is_said_in_time_among_any_number_of_warnings_and_asked_about_calmly()
+    public void A_quota_rejection_is_found_promptly_among_many_warnings_and_polled_at_a_low_rate()
     {
         using var simulation = new Simulation();
         for (var other = 0; other < 600; other++)
@@ -112,7 +114,7 @@ public sealed class WarningEventTests
                     ["type"] = "Warning",
                 }
             );
-        simulation.Kubernetes.RefusesPods = "exceeded quota: small";
+        simulation.Kubernetes.PodRejection = "exceeded quota: small";
         simulation.Apply(Scenario.Cluster, Scenario.Spec(3));
         simulation.RunUntil(
             () => Reason(simulation) == "PodRejected",
@@ -123,7 +125,7 @@ public sealed class WarningEventTests
         simulation.Run(TimeSpan.FromMinutes(10));
         Assert.InRange(simulation.Table.Reads["events"] - reads, 1, 25);
         Assert.Equal("PodRejected", Reason(simulation));
-        simulation.Kubernetes.RefusesPods = null;
+        simulation.Kubernetes.PodRejection = null;
         simulation.RunUntilSettled(Scenario.Cluster);
         reads = simulation.Table.Reads["events"];
         simulation.Run(TimeSpan.FromMinutes(10));
@@ -131,7 +133,7 @@ public sealed class WarningEventTests
     }
 
     [Fact]
-    public void Asked_about_is_what_keeps_a_member_and_nobody_whose_pod_runs_or_says_by_itself_what_is_wrong()
+    public void Events_are_queried_only_for_the_blocking_object_and_only_if_the_pod_shows_no_cause()
     {
         static string? Subject(Action<MemberBuilder> change)
         {
@@ -160,38 +162,38 @@ public sealed class WarningEventTests
             })
         );
         Assert.Null(Subject(Unscheduled));
-        Assert.Null(Subject(member => member.WaitsWith("ImagePullBackOff", "no")));
+        Assert.Null(Subject(member => member.WaitingWithReason("ImagePullBackOff", "no")));
         Assert.Null(Subject(_ => { }));
     }
 
     [Fact]
-    public void The_longer_something_waits_the_rarer_is_it_asked_about_and_every_half_a_minute_at_least()
+    public void Event_queries_back_off_to_an_interval_of_at_most_30_seconds()
     {
-        var (began, asked) = (Operator.Tests.World.Now, new List<int>());
+        var (start, queries) = (Operator.Tests.World.Now, new List<int>());
         for (var second = 0; second < 140; second++)
             if (
                 WarningEvent.IsDue(
-                    began,
-                    asked.Count == 0 ? null : began.AddSeconds(asked[^1]),
-                    began.AddSeconds(second)
+                    start,
+                    queries.Count == 0 ? null : start.AddSeconds(queries[^1]),
+                    start.AddSeconds(second)
                 )
             )
-                asked.Add(second);
-        Assert.Equal([5, 10, 20, 40, 70, 100, 130], asked);
+                queries.Add(second);
+        Assert.Equal([5, 10, 20, 40, 70, 100, 130], queries);
     }
 
     static string? Reason(Simulation simulation) =>
         simulation.Cluster(Scenario.Cluster).Status?.Conditions?.Single(condition => condition.Type == "Ready").Reason;
 
-    static World World(Action<MemberBuilder> change) => new World().Formed(3).Member(3, change);
+    static World World(Action<MemberBuilder> change) => new World().Bootstrapped(3).Member(3, change);
 
-    static void Says(string reason, string words, World world)
+    static void AssertReported(string reason, string expected, World world)
     {
         foreach (var (type, status) in new[] { ("Ready", "False"), ("Degraded", "True"), ("Reconciling", "True") })
         {
             var condition = Condition(world, type);
             Assert.Equal((status, reason), (condition.Status, condition.Reason));
-            Assert.Contains(words, condition.Message, StringComparison.Ordinal);
+            Assert.Contains(expected, condition.Message, StringComparison.Ordinal);
         }
     }
 

@@ -6,13 +6,13 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A change of spec.storage.storageClassName.</summary>
+/// <summary>Tests changes to spec.storage.storageClassName.</summary>
 public sealed class StorageClassTests
 {
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Members_are_replaced_one_by_one_and_the_new_one_votes_before_the_old_one_leaves(int replicas)
+    public void Members_are_replaced_one_at_a_time_and_each_successor_votes_before_the_old_member_leaves(int replicas)
     {
         using var simulation = new Simulation();
         simulation.Apply("orders", Scenario.Spec(replicas));
@@ -32,16 +32,16 @@ public sealed class StorageClassTests
         Assert.All(simulation.Table.List("persistentvolumeclaims"), claim =>
             Assert.Equal("fast", (string?)claim["spec"]!["storageClassName"])
         );
-        Assert.Empty(simulation.Conduct.Violations);
+        Assert.Empty(simulation.Safety.Violations);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_old_member_leaves_when_the_new_one_serves(bool serves)
+    public void The_old_member_is_removed_once_its_successor_is_ready(bool serves)
     {
         var world = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "fast" } })
             .Member(1, member =>
             {
@@ -58,12 +58,12 @@ public sealed class StorageClassTests
         Assert.Equal(serves ? new MemberName("orders", 1) : (MemberName?)null, removal?.Member);
     }
 
-    /// <summary>A webhook writes another class into each claim that a StatefulSet makes.</summary>
+    /// <summary>Simulates a webhook that changes the StorageClass of every PVC that a StatefulSet creates.</summary>
     [Fact]
-    public void Nobody_is_replaced_for_a_class_that_somebody_else_writes_into_claims()
+    public void No_member_is_replaced_when_a_webhook_changes_the_StorageClass_of_its_PVC()
     {
         var world = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "fast" } })
             .Member(1, member =>
             {
@@ -76,7 +76,7 @@ public sealed class StorageClassTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_class_that_nobody_has_is_named_and_can_be_corrected_for_no_data_is_lost(bool again)
+    public void A_missing_StorageClass_is_reported_and_can_be_corrected_because_no_data_exists_yet(bool recreate)
     {
         using var simulation = new Simulation();
         simulation.Kubernetes.MissingClasses.Add("fast");
@@ -86,7 +86,7 @@ public sealed class StorageClassTests
             TimeSpan.FromMinutes(1),
             () => simulation.Describe("orders")
         );
-        if (again)
+        if (recreate)
         {
             simulation.Delete("storeclusters", "orders");
             simulation.Run(TimeSpan.FromMinutes(1));
@@ -104,10 +104,10 @@ public sealed class StorageClassTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(-1, false)]
-    public void A_claim_of_another_class_is_left_alone_when_its_own_StatefulSet_asked_for_it(int older, bool replaced)
+    public void A_PVC_with_another_StorageClass_is_kept_if_its_own_StatefulSet_created_it(int older, bool replaced)
     {
         var view = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "standard" } })
             .Member(1, member =>
             {
@@ -121,10 +121,10 @@ public sealed class StorageClassTests
     }
 
     [Fact]
-    public void A_volume_that_is_bound_meanwhile_is_kept()
+    public void A_PVC_that_becomes_bound_in_the_meantime_is_not_deleted()
     {
         var world = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec => spec with { Storage = new StorageSpec { StorageClassName = "standard" } })
             .Member(1, member =>
             {
@@ -135,29 +135,38 @@ public sealed class StorageClassTests
         var diagnosis = Planner.Diagnose(world.View());
         var delete = Assert.IsType<Step.DeleteClaim>(Planner.Decide(diagnosis).Step);
         Assert.Equal(diagnosis.View.Claims[0].Metadata.ResourceVersion, delete.UnboundVersion);
-        Assert.Null(DataSafety.Objection(diagnosis, delete));
+        Assert.Null(DataSafety.Check(diagnosis, delete));
         diagnosis.View.Claims[0].Metadata.ResourceVersion = "later";
-        Assert.NotNull(DataSafety.Objection(diagnosis, delete));
+        Assert.NotNull(DataSafety.Check(diagnosis, delete));
         diagnosis.View.Claims[0].Spec.DataSource = new k8s.Models.V1TypedLocalObjectReference { Name = "snapshot" };
         Assert.IsNotType<Step.DeleteClaim>(Planner.Decide(diagnosis).Step);
     }
 
-    /// <summary>Without another class it is declined, and a successor needs room for the same data.</summary>
+    /// <summary>
+    /// A smaller size is rejected unless the StorageClass also changes, because a replacement member needs enough space
+    /// for the existing data.
+    /// </summary>
     [Theory]
     [InlineData("slow", 8)]
     [InlineData("fast", 1)]
-    public void A_smaller_size_counts_for_new_members_when_the_class_changes_as_well(string wanted, int gibibytes)
+    public void A_smaller_size_applies_to_new_members_only_if_the_StorageClass_also_changes(
+        string storageClass,
+        int gibibytes
+    )
     {
         var view = new World()
-            .Formed(1)
-            .Spec(spec => spec with { Storage = WithStorage(wanted, "1Gi").Storage })
+            .Bootstrapped(1)
+            .Spec(spec => spec with { Storage = WithStorage(storageClass, "1Gi").Storage })
             .Member(1, member =>
             {
                 (member.ClaimSize, member.ClaimClass) = ("8Gi", "slow");
                 (member.ClaimAge, member.SetAge) = (TimeSpan.FromHours(2), TimeSpan.FromHours(1));
             })
             .View();
-        Assert.Equal((decimal)gibibytes * (1 << 30), VolumeSizes.SizeOfNext(view).ToResourceQuantity().ToDecimal());
+        Assert.Equal(
+            (decimal)gibibytes * (1 << 30),
+            VolumeSizes.SizeForNewMember(view).ToResourceQuantity().ToDecimal()
+        );
     }
 
     static StoreClusterSpec WithStorage(string name, string size) =>
@@ -171,9 +180,9 @@ public sealed class StorageClassTests
         ?? new k8s.Models.V1Condition { Message = "" };
 
     [Fact]
-    public void Without_a_name_nobody_is_replaced()
+    public void No_member_is_replaced_when_no_StorageClass_is_specified()
     {
-        var world = new World().Formed(3);
+        var world = new World().Bootstrapped(3);
         Assert.Null(world.Plan().Step);
     }
 }

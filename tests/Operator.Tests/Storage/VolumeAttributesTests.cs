@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>spec.storage.volumeAttributesClassName, and the empty storageClassName.</summary>
+/// <summary>Tests spec.storage.volumeAttributesClassName and an empty storageClassName.</summary>
 public sealed class VolumeAttributesTests
 {
     [Fact]
@@ -13,13 +13,13 @@ public sealed class VolumeAttributesTests
     {
         using var simulation = new Simulation();
         Settle(simulation, new StorageSpec { VolumeAttributesClassName = "standard" });
-        Assert.Equal(["standard", "standard", "standard"], OfClaims(simulation, "volumeAttributesClassName"));
+        Assert.Equal(["standard", "standard", "standard"], ClaimValues(simulation, "volumeAttributesClassName"));
         var pods = PodUids(simulation);
 
         Settle(simulation, new StorageSpec { VolumeAttributesClassName = "fast" });
-        Assert.Equal(["fast", "fast", "fast"], OfClaims(simulation, "volumeAttributesClassName"));
+        Assert.Equal(["fast", "fast", "fast"], ClaimValues(simulation, "volumeAttributesClassName"));
         Settle(simulation, new StorageSpec());
-        Assert.Equal(["fast", "fast", "fast"], OfClaims(simulation, "volumeAttributesClassName"));
+        Assert.Equal(["fast", "fast", "fast"], ClaimValues(simulation, "volumeAttributesClassName"));
         Assert.Equal(pods, PodUids(simulation));
     }
 
@@ -38,12 +38,12 @@ public sealed class VolumeAttributesTests
 
     [Theory]
     [InlineData("InProgress", nameof(StorageReasons.VolumeModifying))]
-    [InlineData("Pending", nameof(StorageReasons.StorageUnchangeable))]
-    [InlineData("Infeasible", nameof(StorageReasons.StorageUnchangeable))]
-    public void A_change_that_the_driver_does_not_make_needs_action(string state, string reason)
+    [InlineData("Pending", nameof(StorageReasons.StorageChangeUnsupported))]
+    [InlineData("Infeasible", nameof(StorageReasons.StorageChangeUnsupported))]
+    public void A_pending_or_infeasible_volume_modification_requires_user_action(string state, string reason)
     {
         var view = new World()
-            .Formed(1)
+            .Bootstrapped(1)
             .Spec(spec =>
                 spec with
                 {
@@ -58,22 +58,22 @@ public sealed class VolumeAttributesTests
     }
 
     [Fact]
-    public void The_empty_StorageClass_reaches_the_PVCs_and_replaces_no_member()
+    public void An_empty_StorageClass_name_is_set_on_the_PVCs_and_replaces_no_member()
     {
         using var simulation = new Simulation();
         Settle(simulation, new StorageSpec { StorageClassName = "" });
-        Assert.Equal(["", "", ""], OfClaims(simulation, "storageClassName"));
-        Assert.True(simulation.Has("orders-1"));
+        Assert.Equal(["", "", ""], ClaimValues(simulation, "storageClassName"));
+        Assert.True(simulation.HasMember("orders-1"));
     }
 
     static void Settle(Simulation simulation, StorageSpec storage)
     {
         simulation.Apply("orders", Scenario.Spec(3) with { Storage = storage });
         simulation.RunUntilSettled("orders");
-        Assert.True(simulation.RunUntilQuiet(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5)));
+        Assert.True(simulation.RunUntilIdle(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5)));
     }
 
-    static List<string?> OfClaims(Simulation simulation, string field) =>
+    static List<string?> ClaimValues(Simulation simulation, string field) =>
         [.. simulation.Table.List("persistentvolumeclaims").Select(claim => (string?)claim["spec"]![field])];
 
     static List<string?> PodUids(Simulation simulation) =>

@@ -7,11 +7,11 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Which certificate is made, when, and why.</summary>
+/// <summary>Tests which certificates the operator issues, when, and for what reason.</summary>
 public sealed class CertificateRulesTests
 {
     [Fact]
-    public void At_rest_nothing_is_done()
+    public void Valid_certificates_need_no_step()
     {
         var plan = new TlsWorld(3).Plan();
         Assert.Null(plan.Step);
@@ -20,15 +20,15 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void What_a_clock_that_was_ahead_has_signed_is_signed_again()
+    public void Certificates_issued_while_the_clock_was_ahead_are_reissued()
     {
         var world = new TlsWorld(1);
-        var wanted = DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).First();
-        var plan = world.Issue(wanted, World.Now.AddDays(2)).Plan();
-        Assert.Equal(wanted.Secret, Assert.IsType<IssueCertificate>(plan.Step).Wanted.Secret);
+        var desired = DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), TlsSide.Peer).First();
+        var plan = world.Issue(desired, World.Now.AddDays(2)).Plan();
+        Assert.Equal(desired.Secret, Assert.IsType<IssueCertificate>(plan.Step).Desired.Secret);
         world = new TlsWorld(1).Put(
             TlsSide.Peer,
-            new CertificateAuthority(TlsWorld.Mint(World.Now.AddDays(2)), Next: null, Previous: null)
+            new CertificateAuthority(TlsWorld.CreateCA(World.Now.AddDays(2)), Next: null, Previous: null)
         );
         Assert.Equal(RotationStatus.Announcing, Assert.IsType<Rotate>(world.Plan().Step).Rotation.Phase);
     }
@@ -51,21 +51,21 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void What_is_said_of_a_certificate_has_no_key()
+    public void The_string_form_of_a_CA_does_not_contain_the_private_key()
     {
-        var authority = new TlsWorld(1).Authority(TlsSide.Client);
-        Assert.NotNull(authority.Current.KeyPem);
-        Assert.DoesNotContain("PRIVATE KEY", $"{authority}", StringComparison.Ordinal);
+        var ca = new TlsWorld(1).CA(TlsSide.Client);
+        Assert.NotNull(ca.Current.KeyPem);
+        Assert.DoesNotContain("PRIVATE KEY", $"{ca}", StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_authorities_come_first_then_the_operator_then_applications_then_the_seed()
+    public void The_CA_is_created_first_and_then_the_operator_client_and_seed_certificates()
     {
-        var world = new World().NoCertificates().Named();
-        Assert.Equal(new CreateCA(TlsSide.Client, Beside: null, Version: null), world.Plan().Step);
-        world.Operation(Operations.Form, 1);
+        var world = new World().NoCertificates().TokenAssigned();
+        Assert.Equal(new CreateCA(TlsSide.Client, Existing: null, Version: null), world.Plan().Step);
+        world.Operation(Operations.Bootstrap, 1);
         world.Secret(
-            new CertificateAuthority(TlsWorld.Mint(World.Now), null, null).Secret(
+            new CertificateAuthority(TlsWorld.CreateCA(World.Now), null, null).Secret(
                 world.Cluster(),
                 TlsSide.Client,
                 version: "7"
@@ -74,15 +74,15 @@ public sealed class CertificateRulesTests
         foreach (var name in new[] { "orders-operator-tls", "orders-client-tls", "orders-1-server-tls" })
         {
             var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
-            Assert.Equal(name, issue.Wanted.Secret);
-            world.Secret(Controller.Certificates.CertificateSecretBuilder.Leaf(world.View(), issue));
+            Assert.Equal(name, issue.Desired.Secret);
+            world.Secret(Controller.Certificates.CertificateSecretBuilder.BuildLeaf(world.View(), issue));
         }
 
-        Assert.Equal(new CreateCA(TlsSide.Peer, Beside: null, Version: null), world.Plan().Step);
+        Assert.Equal(new CreateCA(TlsSide.Peer, Existing: null, Version: null), world.Plan().Step);
     }
 
     [Fact]
-    public void A_members_certificate_names_everything_that_it_is_dialled_by()
+    public void A_member_certificate_includes_every_name_that_clients_connect_to()
     {
         var world = new TlsWorld(
             1,
@@ -118,104 +118,105 @@ public sealed class CertificateRulesTests
     [InlineData("orders-client-tls")]
     [InlineData("orders-2-server-tls")]
     [InlineData("orders-3-peer-tls")]
-    public void What_is_missing_is_signed_anew(string secret)
+    public void A_missing_certificate_is_reissued(string secret)
     {
         var issue = Assert.IsType<IssueCertificate>(new TlsWorld(3).Without(secret).Plan().Step);
-        Assert.Equal((secret, "it is missing"), (issue.Wanted.Secret, issue.Why));
+        Assert.Equal((secret, "it is missing"), (issue.Desired.Secret, issue.Cause));
     }
 
     [Fact]
-    public void What_cannot_be_read_is_signed_anew()
+    public void An_unreadable_certificate_is_reissued()
     {
         var world = new TlsWorld(3);
         world.Secret("orders-2-server-tls").Data["tls.key"] = world.Secret("orders-1-server-tls").Data["tls.key"];
-        Assert.Equal("orders-2-server-tls", Assert.IsType<IssueCertificate>(world.Plan().Step).Wanted.Secret);
+        Assert.Equal("orders-2-server-tls", Assert.IsType<IssueCertificate>(world.Plan().Step).Desired.Secret);
     }
 
     [Theory]
     [InlineData(19, false)]
     [InlineData(20, true)]
-    public void A_certificate_is_renewed_after_two_thirds_of_its_life(int days, bool renewed)
+    public void A_certificate_is_renewed_after_two_thirds_of_its_lifetime(int days, bool renewed)
     {
         var world = new TlsWorld(3);
         world.Issue(
-            DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).Last(),
+            DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), TlsSide.Peer).Last(),
             World.Now.AddDays(-days)
         );
         var issue = world.Plan().Step as IssueCertificate;
-        Assert.Equal(renewed ? "two thirds of its lifetime have passed" : null, issue?.Why);
+        Assert.Equal(renewed, issue is not null);
+        if (issue is not null)
+            Assert.Contains("lifetime", issue.Cause, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_new_name_is_signed_for()
+    public void Adding_a_SAN_reissues_the_certificate()
     {
         var world = new TlsWorld(3);
         world.Base.Spec(spec => spec with { Tls = spec.Tls with { ExtraSans = ["store.example"] } });
         var issue = Assert.IsType<IssueCertificate>(world.Plan().Step);
-        Assert.Equal(("orders-1-server-tls", "its names have changed"), (issue.Wanted.Secret, issue.Why));
+        Assert.Equal("orders-1-server-tls", issue.Desired.Secret);
+        Assert.Contains("subject alternative names", issue.Cause, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Whom_to_trust_is_told_without_signing_anew()
+    public void The_trust_bundle_is_updated_without_reissuing_the_certificate()
     {
         var world = new TlsWorld(3);
         var before = world.Leaf("orders-operator-tls");
-        world.Put(TlsSide.Client, world.Authority(TlsSide.Client) with { Next = TlsWorld.Mint(World.Now) });
-        world.Rotation(TlsSide.Client, RotationStatus.Announcing, world.Authority(TlsSide.Client).Current.Key);
+        world.Put(TlsSide.Client, world.CA(TlsSide.Client) with { Next = TlsWorld.CreateCA(World.Now) });
+        world.Rotation(TlsSide.Client, RotationStatus.Announcing, world.CA(TlsSide.Client).Current.KeyId);
         var secret = Assert.IsType<V1Secret>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         Assert.Equal("orders-operator-tls", secret.Metadata.Name);
         Assert.Equal(before.Pem, OwnedSecret.Text(secret, "tls.crt"));
-        Assert.Equal(world.Authority(TlsSide.Client).Bundle, OwnedSecret.Text(secret, "ca.crt"));
+        Assert.Equal(world.CA(TlsSide.Client).Bundle, OwnedSecret.Text(secret, "ca.crt"));
     }
 
     [Fact]
-    public void A_lost_authority_comes_back_without_its_key_and_is_then_replaced()
+    public void A_deleted_CA_is_restored_without_its_private_key_and_then_rotated()
     {
         var world = new TlsWorld(3);
-        var lost = world.Authority(TlsSide.Peer).Current;
+        var lost = world.CA(TlsSide.Peer).Current;
         world.Without("orders-peer-ca");
         var found = Assert.IsType<V1Secret>(Assert.IsType<Step.Apply>(world.Plan().Step).Object);
         Assert.Equal(lost.Pem.Trim(), OwnedSecret.Text(found, "ca.crt")!.Trim());
         Assert.False(found.Data.ContainsKey("ca.key"));
         var rotate = Assert.IsType<Rotate>(world.Replace(found).Plan().Step);
-        Assert.Equal(
-            (TlsSide.Peer, "its key is lost", lost.Key),
-            (rotate.Side, rotate.Rotation.Reason, rotate.Rotation.Replaces)
-        );
+        Assert.Equal((TlsSide.Peer, lost.KeyId), (rotate.Side, rotate.Rotation.Replaces));
+        Assert.Contains("private key", rotate.Rotation.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_keys_of_a_member_that_is_gone_are_deleted()
+    public void The_certificate_Secret_of_a_removed_member_is_deleted()
     {
         var world = new TlsWorld(3);
-        var left = CertificateSecret.OfLeaf(world.Base.Cluster(), "orders-9-peer-tls", "x", "x", "x", World.Now);
-        left.Metadata.Uid = "left";
-        Assert.Equal(new DeleteSecret("orders-9-peer-tls", "left"), world.Replace(left).Plan().Step);
+        var leftover = CertificateSecret.ForLeaf(world.Base.Cluster(), "orders-9-peer-tls", "x", "x", "x", World.Now);
+        leftover.Metadata.Uid = "left";
+        Assert.Equal(new DeleteSecret("orders-9-peer-tls", "left"), world.Replace(leftover).Plan().Step);
     }
 
     [Fact]
-    public void Keys_of_a_member_that_is_gone_hold_up_nobody()
+    public void The_certificate_Secret_of_a_removed_member_does_not_block_other_rules()
     {
         var world = new TlsWorld(3);
-        var left = CertificateSecret.OfLeaf(world.Base.Cluster(), "orders-9-peer-tls", "x", "x", "x", World.Now);
-        left.Metadata.Uid = "left";
-        world.Replace(left);
+        var leftover = CertificateSecret.ForLeaf(world.Base.Cluster(), "orders-9-peer-tls", "x", "x", "x", World.Now);
+        leftover.Metadata.Uid = "left";
+        world.Replace(leftover);
         world.Base.Spec(spec => spec with { Replicas = 5 });
         Assert.NotEqual(RuleId.LeftoverCertificates, world.Plan().Rule);
         world.Base.Spec(spec => spec with { Replicas = 3 });
         Assert.Equal(RuleId.LeftoverCertificates, world.Plan().Rule);
         Assert.False(world.View().Rules.Single(rule => rule.Name == RuleId.LeftoverCertificates).Blocks(world.View()));
-        // It has a finalizer.
-        left.Metadata.DeletionTimestamp = World.Now;
+        // A finalizer delays the deletion.
+        leftover.Metadata.DeletionTimestamp = World.Now;
         Assert.Null(world.Plan().Step);
     }
 
     [Fact]
-    public void A_Secret_of_cert_manager_that_finalizers_keep_is_named_and_holds_up_no_member()
+    public void A_cert_manager_Secret_that_finalizers_keep_from_being_deleted_is_reported()
     {
         const string Name = "orders-2-peer-tls";
         var world = new TlsWorld(3).Without(Name);
-        var left = new V1Secret
+        var leftover = new V1Secret
         {
             Metadata = new V1ObjectMeta
             {
@@ -232,23 +233,23 @@ public sealed class CertificateRulesTests
                         .With(
                             world.View().Tls with
                             {
-                                ExternalSecrets = new Dictionary<string, V1Secret> { [Name] = left },
+                                ExternalSecrets = new Dictionary<string, V1Secret> { [Name] = leftover },
                             }
                         )
                 )
             );
         Assert.Equal(new DeleteSecret(Name, "left"), Decide().Step);
-        left.Metadata.DeletionTimestamp = World.Now;
+        leftover.Metadata.DeletionTimestamp = World.Now;
         var plan = Decide();
         Assert.Null(plan.Step);
         Assert.Contains(plan.Blocked, blocked => blocked.Reason == TlsReasons.SecretDeleting);
     }
 
     [Fact]
-    public void Secrets_that_may_not_be_read_stop_the_pass_and_say_what_to_do()
+    public void Unreadable_Secrets_block_the_reconcile_and_report_the_cause()
     {
         var world = new TlsWorld(3);
-        world.Base.SecretsRefused("403 Forbidden: no");
+        world.Base.SecretsRejected("403 Forbidden: no");
         var plan = Planner.Decide(Planner.Diagnose(world.Base.View()));
         Assert.Null(plan.Step);
         var blocked = Assert.Single(plan.Blocked);
@@ -257,11 +258,15 @@ public sealed class CertificateRulesTests
     }
 
     [Fact]
-    public void Status_remembers_which_members_present_their_certificates()
+    public void Status_records_which_members_present_their_certificates()
     {
         var world = new TlsWorld(3);
-        world.Shakes(1, TlsSide.Client, new Handshake(world.Leaf("orders-1-server-tls").Serial, AcceptsNext: false));
-        world.Shakes(3, TlsSide.Client, new Handshake("5eed", AcceptsNext: false));
+        world.WithHandshake(
+            1,
+            TlsSide.Client,
+            new Handshake(world.Leaf("orders-1-server-tls").Serial, AcceptsNext: false)
+        );
+        world.WithHandshake(3, TlsSide.Client, new Handshake("5eed", AcceptsNext: false));
         var status = world.Report();
         world.Base.Status(_ => status);
         var later = world
@@ -271,18 +276,18 @@ public sealed class CertificateRulesTests
             [true, false, false],
             Enumerable
                 .Range(1, 3)
-                .Select(number => CertificateReport.Loaded(later, new("orders", number), TlsSide.Client))
+                .Select(number => CertificateReport.IsLoaded(later, new("orders", number), TlsSide.Client))
         );
         var condition = status.Conditions!.Single(condition => condition.Type == ConditionTypes.CertificatesReady);
         Assert.Equal(("True", "CertificateNotLoaded"), (condition.Status, condition.Reason));
     }
 
     [Fact]
-    public void An_expired_certificate_is_said_to_be_one()
+    public void An_expired_certificate_is_reported_as_expired()
     {
         var world = new TlsWorld(3);
         world.Issue(
-            DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Client).Last(),
+            DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), TlsSide.Client).Last(),
             World.Now.AddDays(-31)
         );
         var condition = world
@@ -295,7 +300,10 @@ public sealed class CertificateRulesTests
     public void Status_names_the_certificate_that_is_renewed_next()
     {
         var world = new TlsWorld(3);
-        world.Issue(DesiredCertificate.Of(Planner.Diagnose(world.View()), TlsSide.Peer).Last(), World.Now.AddDays(-5));
+        world.Issue(
+            DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), TlsSide.Peer).Last(),
+            World.Now.AddDays(-5)
+        );
         var next = world.Report().Tls!.NextRenewal!;
         Assert.Equal(("orders-3-peer-tls", World.Now.AddDays(25)), (next.Name, next.NotAfter));
     }

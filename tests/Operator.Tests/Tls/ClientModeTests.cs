@@ -7,22 +7,24 @@ using static Operator.Api.ClientTlsSpec;
 
 namespace Operator.Tests;
 
-/// <summary>spec.tls.client.mode changes while a client, the operator and the backup agents keep working.</summary>
+/// <summary>
+/// Verifies that a client, the operator and the backup agents keep working while spec.tls.client.mode changes.
+/// </summary>
 public sealed class ClientModeTests : IDisposable
 {
     const string Orders = Scenario.Cluster;
-    readonly Simulation simulation = new(neighbours: new NetworkPolicyPeers("store-system", []));
+    readonly Simulation simulation = new(neighbors: new NetworkPolicyPeers("store-system", []));
 
     SimulatedClient Secure => simulation.Tls.ClientOf(Orders);
 
     StoreClusterStatus Status => simulation.Cluster(Orders).Status!;
 
-    List<string?> Modes => [.. simulation.CachesOfOperator().Pods.All.Select(pod => ClientModes.Of(pod.Spec))];
+    List<string?> Modes => [.. simulation.OperatorCaches().Pods.All.Select(pod => ClientModes.FromPod(pod.Spec))];
 
     public void Dispose() => simulation.Dispose();
 
     [Fact]
-    public void An_empty_spec_requires_certificates_from_clients_and_members_and_its_Secret_works()
+    public void An_empty_spec_enables_mTLS_for_clients_and_peers_and_provides_a_working_client_Secret()
     {
         simulation.Apply(Orders, System.Text.Json.Nodes.JsonNode.Parse("{}")!);
         simulation.RunUntilSettled(Orders);
@@ -30,9 +32,9 @@ public sealed class ClientModeTests : IDisposable
             ("https://orders.shop.svc:2379", "orders-client-tls"),
             (Status.Endpoints![0], Status.ClientSecretName)
         );
-        Assert.Null(simulation.Tls.RefusalOf(Secure));
-        Assert.NotNull(simulation.Tls.RefusalOf(Secure with { Certificate = null }));
-        Assert.NotNull(simulation.Tls.RefusalOf(SimulatedClient.Plaintext));
+        Assert.Null(simulation.Tls.RejectionOf(Secure));
+        Assert.NotNull(simulation.Tls.RejectionOf(Secure with { Certificate = null }));
+        Assert.NotNull(simulation.Tls.RejectionOf(SimulatedClient.Plaintext));
         Assert.All(simulation.Store.Processes, process =>
         {
             Assert.Equal("https://0.0.0.0:2380", process.Flags["listen-peer-urls"]);
@@ -43,13 +45,13 @@ public sealed class ClientModeTests : IDisposable
     [Theory]
     [InlineData(Mutual)]
     [InlineData(Server)]
-    public void TLS_is_turned_on_and_off_again_and_no_client_fails(string mode)
+    public void TLS_can_be_enabled_and_disabled_again_without_client_failures(string mode)
     {
         Start(Plaintext);
         var secure = mode == Mutual ? Secure : Secure with { Certificate = null };
         Change(Permissive, SimulatedClient.Plaintext);
         Change(mode, secure);
-        Assert.NotNull(simulation.Tls.RefusalOf(SimulatedClient.Plaintext));
+        Assert.NotNull(simulation.Tls.RejectionOf(SimulatedClient.Plaintext));
         Change(Permissive, secure);
         Change(Plaintext, SimulatedClient.Plaintext);
     }
@@ -80,7 +82,7 @@ public sealed class ClientModeTests : IDisposable
             () => Modes is [Permissive, Permissive, Permissive] && simulation.Store.Processes.Count() == 3,
             before
         );
-        RunUntil(() => IsIn(last), after);
+        RunUntil(() => IsSettledIn(last), after);
     }
 
     [Fact]
@@ -96,8 +98,7 @@ public sealed class ClientModeTests : IDisposable
     public void The_NetworkPolicy_admits_other_namespaces_only_when_every_member_requires_a_certificate()
     {
         Start(Permissive);
-        bool IsOpen() =>
-            simulation.CachesOfOperator().NetworkPolicies.All.Single().Spec.Ingress[^1].FromProperty is null;
+        bool IsOpen() => simulation.OperatorCaches().NetworkPolicies.All.Single().Spec.Ingress[^1].FromProperty is null;
         Apply(Mutual);
         RunUntil(IsOpen, Secure);
         Assert.DoesNotContain(Permissive, Modes);
@@ -109,7 +110,7 @@ public sealed class ClientModeTests : IDisposable
         simulation.InstallCertManager();
         Start(Plaintext);
         // No client uses the self-signed certificates, so they are replaced without an overlap.
-        simulation.Tls.Excused = true;
+        simulation.Tls.AllowsFailures = true;
         var selfSigned = Secure;
         var issuer = new IssuerSpec { CertManager = new() { IssuerRef = new() { Name = "company" } } };
         var tls = new TlsSpec
@@ -117,9 +118,9 @@ public sealed class ClientModeTests : IDisposable
             Client = new() { Mode = Permissive, Issuer = issuer },
         };
         simulation.Apply(Orders, Scenario.BackedUp(Scenario.Spec(3), "backups") with { Tls = tls });
-        RunUntil(() => IsIn(Permissive), SimulatedClient.Plaintext);
-        Assert.Null(simulation.Tls.RefusalOf(Secure));
-        Assert.NotNull(simulation.Tls.RefusalOf(selfSigned));
+        RunUntil(() => IsSettledIn(Permissive), SimulatedClient.Plaintext);
+        Assert.Null(simulation.Tls.RejectionOf(Secure));
+        Assert.NotNull(simulation.Tls.RejectionOf(selfSigned));
     }
 
     void Start(string mode) => simulation.ApplyBackedUp(Orders, Scenario.Spec(3).WithClientMode(mode));
@@ -127,24 +128,30 @@ public sealed class ClientModeTests : IDisposable
     void Apply(string mode) =>
         simulation.Apply(Orders, Scenario.BackedUp(Scenario.Spec(3).WithClientMode(mode), "backups"));
 
-    bool IsIn(string mode) => simulation.IsSettled(Orders) && Modes.All(running => running == mode);
+    bool IsSettledIn(string mode) => simulation.IsSettled(Orders) && Modes.All(running => running == mode);
 
-    /// <summary>Also requests a backup while the members differ.</summary>
+    /// <summary>Changes the mode, and requests a backup while the members run in different modes.</summary>
     void Change(string mode, SimulatedClient client)
     {
         Apply(mode);
         RunUntil(() => Modes.Contains(mode), client);
         var backup = $"backup-{simulation.Now.ToUnixTimeSeconds()}";
         simulation.Backup(backup, Orders);
-        RunUntil(() => IsIn(mode) && simulation.Backup(backup).Status?.Phase == StoreBackupStatus.Succeeded, client);
+        RunUntil(
+            () => IsSettledIn(mode) && simulation.Backup(backup).Status?.Phase == StoreBackupStatus.Succeeded,
+            client
+        );
     }
 
     void RunUntil(Func<bool> reached, SimulatedClient client) =>
         simulation.RunUntil(
             () =>
             {
-                Assert.Null(simulation.Tls.RefusalOf(client));
-                Assert.True(simulation.Says(Orders, ConditionTypes.Available, "True"), "the operator lost the members");
+                Assert.Null(simulation.Tls.RejectionOf(client));
+                Assert.True(
+                    simulation.HasCondition(Orders, ConditionTypes.Available, "True"),
+                    "the cluster is not reported as available"
+                );
                 Assert.All(simulation.Store.Processes, RequireServedUrls);
                 return reached();
             },
@@ -152,14 +159,17 @@ public sealed class ClientModeTests : IDisposable
             () => simulation.Describe(Orders)
         );
 
-    /// <summary>What the member advertises, what its agent dials, and what status recommends.</summary>
+    /// <summary>
+    /// Asserts that the member listens on the URL schemes of its advertised URL, the endpoint that its agent uses, and
+    /// the endpoint that is published in the status.
+    /// </summary>
     void RequireServedUrls(StoreProcess process)
     {
         string[] urls = [process.Flags["advertise-client-urls"], process.Agent!["endpoint"], Status.Endpoints![0]];
         Assert.All(urls, url =>
             Assert.True(process.Listens(url.Split(':')[0]), $"{process.Name} does not serve {url}")
         );
-        // For the other members, which may advertise https.
+        // The agent needs a client certificate to connect to the other members, which may advertise HTTPS URLs.
         Assert.Contains("cert", process.Agent);
     }
 }

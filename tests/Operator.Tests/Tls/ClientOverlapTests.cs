@@ -6,7 +6,9 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>A client CA rotation, as a client sees it that has read its files only once.</summary>
+/// <summary>
+/// Tests client CA rotation from the perspective of a client that loads its certificate files only once.
+/// </summary>
 public sealed class ClientOverlapTests : IDisposable
 {
     const string Orders = Scenario.Cluster;
@@ -21,7 +23,7 @@ public sealed class ClientOverlapTests : IDisposable
     {
         var old = Rotate(new TlsSpec());
         Skip(days: 30);
-        Assert.Null(simulation.Tls.RefusalOf(old));
+        Assert.Null(simulation.Tls.RejectionOf(old));
         Assert.Null(Status.PeerRotation);
         var waiting = Status.ClientRotation!;
         Assert.Equal(150, (waiting.OverlapEndsAt!.Value - simulation.Now.UtcDateTime).TotalDays, tolerance: 1);
@@ -30,7 +32,7 @@ public sealed class ClientOverlapTests : IDisposable
             ConditionTypes.CertificatesReady
         )!;
         Assert.Equal(("True", nameof(TlsReasons.CARotationPending)), (condition.Status, condition.Reason));
-        Assert.EndsWith(
+        Assert.Contains(
             $"{Annotations.ConfirmCARotation}={waiting.Replaces}",
             condition.Message,
             StringComparison.Ordinal
@@ -44,7 +46,7 @@ public sealed class ClientOverlapTests : IDisposable
         var restarted = simulation.Tls.ClientOf(Orders);
         Confirm(waiting.Replaces);
         RunUntilRotated(restarted);
-        Assert.NotNull(simulation.Tls.RefusalOf(old));
+        Assert.NotNull(simulation.Tls.RejectionOf(old));
     }
 
     [Fact]
@@ -52,10 +54,10 @@ public sealed class ClientOverlapTests : IDisposable
     {
         var old = Rotate(new TlsSpec { CAOverlapSeconds = 2 * 86_400 });
         Skip(days: 1);
-        Assert.Null(simulation.Tls.RefusalOf(old));
+        Assert.Null(simulation.Tls.RejectionOf(old));
         Skip(days: 1);
         RunUntilRotated(simulation.Tls.ClientOf(Orders));
-        Assert.NotNull(simulation.Tls.RefusalOf(old));
+        Assert.NotNull(simulation.Tls.RejectionOf(old));
     }
 
     [Fact]
@@ -65,32 +67,32 @@ public sealed class ClientOverlapTests : IDisposable
         var loaded = Status.Loaded;
         Skip(days: 70);
         Assert.Empty(Status.Loaded!.Split(' ').Intersect(loaded!.Split(' ')));
-        Assert.Null(simulation.Tls.RefusalOf(old));
-        // The old CA does not raise the alert for overdue renewals.
+        Assert.Null(simulation.Tls.RejectionOf(old));
+        // The old CA must not trigger the alert for overdue renewals.
         Assert.True(Status.NextRenewal!.RenewAt > simulation.Now.UtcDateTime);
     }
 
     [Theory]
     [InlineData(true, 75)]
     [InlineData(false, 27.5)]
-    public void The_overlap_ends_before_anything_expires_that_cannot_be_renewed(bool hasKey, double days)
+    public void The_overlap_ends_before_any_certificate_expires_that_cannot_be_renewed(bool hasKey, double days)
     {
-        // The CA has 100 of its 300 days left, and the certificates have all of their 30.
-        var old = TlsWorld.Mint(World.Now.AddDays(-200));
+        // The CA is valid for 100 more days out of 300, and the newly issued certificates are valid for 30 days.
+        var old = TlsWorld.CreateCA(World.Now.AddDays(-200));
         var world = new TlsWorld(1)
             .Put(TlsSide.Client, new CertificateAuthority(old, null, null))
             .IssueAll(TlsSide.Client, World.Now);
         var rotating = new CertificateAuthority(
             hasKey ? old : old with { KeyPem = null },
-            TlsWorld.Mint(World.Now),
+            TlsWorld.CreateCA(World.Now),
             null
         );
-        world.Put(TlsSide.Client, rotating).Rotation(TlsSide.Client, RotationStatus.WaitingForClients, old.Key);
+        world.Put(TlsSide.Client, rotating).Rotation(TlsSide.Client, RotationStatus.WaitingForClients, old.KeyId);
         var end = world.Report().Tls!.ClientRotation!.OverlapEndsAt!.Value;
         Assert.Equal(days, (end - World.Now).TotalDays, tolerance: 0.01);
     }
 
-    /// <returns>A client that was started before the rotation.</returns>
+    /// <summary>Starts a rotation and returns a client that was created before it.</summary>
     SimulatedClient Rotate(TlsSpec tls)
     {
         simulation.Apply(Orders, Scenario.Spec(3));
@@ -124,7 +126,7 @@ public sealed class ClientOverlapTests : IDisposable
         simulation.RunUntil(
             () =>
             {
-                Assert.Null(simulation.Tls.RefusalOf(client));
+                Assert.Null(simulation.Tls.RejectionOf(client));
                 return reached();
             },
             TimeSpan.FromMinutes(10),

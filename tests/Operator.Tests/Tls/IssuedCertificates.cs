@@ -8,16 +8,17 @@ using Operator.Core.Tls;
 
 namespace Operator.Tests;
 
-/// <summary>Valid certificates for a <see cref="World"/>. All tests share them, because signing and parsing are
-/// slow.</summary>
+/// <summary>
+/// Provides valid certificates for a <see cref="World"/>. All tests share them, because signing and parsing are slow.
+/// </summary>
 static class IssuedCertificates
 {
     static readonly DateTime IssuedAt = World.Now.AddDays(-1);
 
-    static readonly CertificateAuthority[] Authorities =
+    static readonly CertificateAuthority[] CAs =
     [
         .. TlsSides.All.Select(side => new CertificateAuthority(
-            CertificateSigner.Authority(side.Word(), TimeSpan.FromDays(1825), IssuedAt),
+            CertificateSigner.CreateCA(side.ToName(), TimeSpan.FromDays(1825), IssuedAt),
             Next: null,
             Previous: null
         )),
@@ -25,8 +26,10 @@ static class IssuedCertificates
 
     static readonly ConcurrentDictionary<string, IDictionary<string, byte[]>> Entries = new(StringComparer.Ordinal);
 
-    /// <summary>Adds the Secrets of the self-signed sides, and a handshake in which each member presents its
-    /// certificate.</summary>
+    /// <summary>
+    /// Adds the Secrets for each self-signed issuer, and records a handshake in which each member presented its
+    /// certificate.
+    /// </summary>
     public static ClusterView AddTo(ClusterView view)
     {
         var diagnosis = Planner.Diagnose(view);
@@ -34,14 +37,14 @@ static class IssuedCertificates
         var handshakes = view.Tls.Handshakes.ToDictionary();
         foreach (var side in TlsSides.All.Where(side => view.Spec.Issuer(side).IsSelfSigned))
         {
-            var authority = Authorities[(int)side];
-            var ca = authority.Secret(view.Cluster, side, version: "7");
-            ca.Data = new Dictionary<string, byte[]>(Entries.GetOrAdd(side.Word(), ca.Data));
+            var issuer = CAs[(int)side];
+            var ca = issuer.Secret(view.Cluster, side, version: "7");
+            ca.Data = new Dictionary<string, byte[]>(Entries.GetOrAdd(side.ToName(), ca.Data));
             secrets.Add(ca);
-            foreach (var wanted in DesiredCertificate.Of(diagnosis, side))
+            foreach (var desired in DesiredCertificate.IssuedByOperator(diagnosis, side))
             {
-                secrets.Add(Leaf(view.Cluster, wanted, authority));
-                if (wanted.Member is { } member)
+                secrets.Add(Leaf(view.Cluster, desired, issuer));
+                if (desired.Member is { } member)
                     handshakes.TryAdd((member, side), new(CertificateSecret.Leaf(secrets[^1])!.Serial, false));
             }
         }
@@ -49,17 +52,17 @@ static class IssuedCertificates
         return (view with { Secrets = secrets }).With(view.Tls with { Handshakes = handshakes });
     }
 
-    static V1Secret Leaf(StoreCluster cluster, DesiredCertificate wanted, CertificateAuthority authority)
+    static V1Secret Leaf(StoreCluster cluster, DesiredCertificate desired, CertificateAuthority ca)
     {
         V1Secret Build(string pem, string key) =>
-            CertificateSecret.OfLeaf(cluster, wanted.Secret, pem, key, authority.Bundle, IssuedAt);
-        var entries = Entries.GetOrAdd($"{wanted.Secret} {wanted.CommonName} {string.Join(' ', wanted.Names)}", _ =>
+            CertificateSecret.ForLeaf(cluster, desired.Secret, pem, key, ca.Bundle, IssuedAt);
+        var entries = Entries.GetOrAdd($"{desired.Secret} {desired.CommonName} {string.Join(' ', desired.Names)}", _ =>
         {
             var validity = TimeSpan.FromDays(90);
-            var (pem, key) = CertificateSigner.Leaf(
-                authority.Current,
-                wanted.CommonName,
-                wanted.Names,
+            var (pem, key) = CertificateSigner.CreateLeaf(
+                ca.Current,
+                desired.CommonName,
+                desired.Names,
                 validity,
                 IssuedAt
             );

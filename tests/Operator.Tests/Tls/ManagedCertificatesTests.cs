@@ -8,8 +8,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Certificates that cert-manager signs: what is asked of it, and what is said while it has not
-/// answered.</summary>
+/// <summary>
+/// Tests certificates from cert-manager: which Certificates the operator requests, and what it reports while they are
+/// pending.
+/// </summary>
 public sealed class ManagedCertificatesTests
 {
     static readonly TlsSpec Tls = new()
@@ -30,12 +32,12 @@ public sealed class ManagedCertificatesTests
     static readonly PlatformPolicy Platform = new() { DnsSuffixes = ["store.example", "192.0.2.7"] };
 
     [Fact]
-    public void Without_cert_manager_nothing_begins_and_a_condition_says_so()
+    public void Without_cert_manager_the_cluster_does_not_bootstrap_and_a_condition_reports_the_cause()
     {
-        var view = Begun()
+        var view = NewCluster()
             .View()
             .With(
-                Begun().View().Tls with
+                NewCluster().View().Tls with
                 {
                     CertificatesError = (TlsReasons.CertManagerMissing, "install cert-manager"),
                 }
@@ -53,19 +55,19 @@ public sealed class ManagedCertificatesTests
     }
 
     [Fact]
-    public void A_Certificate_is_asked_for_the_operator_for_applications_and_for_each_member_and_then_awaited()
+    public void Certificates_for_the_operator_clients_and_each_member_are_requested_and_awaited()
     {
-        var view = Begun().Operation(Operations.Form, 1).View() with { Platform = Platform };
-        var asked = new List<ManagedCertificate>();
+        var view = NewCluster().Operation(Operations.Bootstrap, 1).View() with { Platform = Platform };
+        var requested = new List<ManagedCertificate>();
         while (Planner.Decide(Planner.Diagnose(view)).Step is Step.Apply { Object: ManagedCertificate next })
         {
-            asked.Add(next);
-            view = view.With(view.Tls with { Certificates = [.. asked] });
+            requested.Add(next);
+            view = view.With(view.Tls with { Certificates = [.. requested] });
         }
 
         Assert.Equal(
             ["orders-operator-tls", "orders-client-tls", "orders-1-server-tls"],
-            asked.Select(certificate => certificate.Spec.SecretName)
+            requested.Select(certificate => certificate.Spec.SecretName)
         );
         Assert.Equal(
             new ManagedCertificateIssuer
@@ -74,25 +76,30 @@ public sealed class ManagedCertificatesTests
                 Kind = "ClusterIssuer",
                 Group = "cert-manager.io",
             },
-            asked[^1].Spec.IssuerRef
+            requested[^1].Spec.IssuerRef
         );
-        Assert.Contains("orders-1-0.orders-peers.shop.svc", asked[^1].Spec.DnsNames!);
-        Assert.Equal(["127.0.0.1", "192.0.2.7"], asked[^1].Spec.IpAddresses!);
-        Assert.Null(asked[0].Spec.DnsNames);
+        Assert.Contains("orders-1-0.orders-peers.shop.svc", requested[^1].Spec.DnsNames!);
+        Assert.Equal(["127.0.0.1", "192.0.2.7"], requested[^1].Spec.IpAddresses!);
+        Assert.Null(requested[0].Spec.DnsNames);
         var plan = Planner.Decide(Planner.Diagnose(view));
         Assert.Equal(
             (RuleId.Certificates, TlsReasons.CertificatePending),
             (plan.Rule, Assert.Single(plan.Blocked).Reason)
         );
-        view = view.With(view.Tls with { ExternalSecrets = Secrets(asked) });
-        Assert.Equal(RuleId.Form, Planner.Decide(Planner.Diagnose(view)).Rule);
+        view = view.With(view.Tls with { ExternalSecrets = Secrets(requested) });
+        Assert.Equal(RuleId.Bootstrap, Planner.Decide(Planner.Diagnose(view)).Rule);
     }
 
     [Fact]
-    public void What_cert_manager_says_of_a_Certificate_that_it_does_not_sign_is_passed_on()
+    public void The_status_of_a_Certificate_that_cert_manager_does_not_issue_is_reported()
     {
-        var view = Formed(Tls, out var managed);
-        managed[2] = Says(managed[2], "False", "DoesNotExist", "Referenced \"ClusterIssuer\" not found: corporate");
+        var view = Bootstrapped(Tls, out var managed);
+        managed[2] = WithReadyCondition(
+            managed[2],
+            "False",
+            "DoesNotExist",
+            "Referenced \"ClusterIssuer\" not found: corporate"
+        );
         view = view.With(
             view.Tls with
             {
@@ -104,50 +111,51 @@ public sealed class ManagedCertificatesTests
         );
         var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
         Assert.Equal((RuleId.Certificates, TlsReasons.CertificatePending), (blocked.Rule, blocked.Reason));
-        Assert.Equal(
-            "cert-manager has yet to sign Certificate orders-1-server-tls; it says DoesNotExist: Referenced"
-                + " \"ClusterIssuer\" not found: corporate",
-            blocked.Message
+        Assert.Contains("Certificate orders-1-server-tls", blocked.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "DoesNotExist: Referenced \"ClusterIssuer\" not found: corporate",
+            blocked.Message,
+            StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void An_issuer_that_tells_no_authority_cannot_serve()
+    public void An_issuer_that_provides_no_CA_certificate_is_rejected()
     {
-        var view = Formed(Tls, out var managed);
+        var view = Bootstrapped(Tls, out var managed);
         view.Tls.ExternalSecrets["orders-client-tls"].Data.Remove("ca.crt");
         var blocked = Assert.Single(Planner.Decide(Planner.Diagnose(view)).Blocked);
         Assert.Equal(Reason.SecretInvalid, blocked.Reason);
-        Assert.Contains("its issuer does not tell whom to trust", blocked.Message, StringComparison.Ordinal);
+        Assert.Contains("orders-client-tls has no ca.crt; its issuer", blocked.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Changed_Certificates_follow_one_after_the_other_each_when_the_one_before_is_seen_to_be_shown()
+    public void Certificates_are_updated_one_at_a_time_after_each_member_presents_its_new_one()
     {
-        var view = Loaded(Formed(Tls, out var managed));
+        var view = Loaded(Bootstrapped(Tls, out var managed));
         Assert.Empty(Planner.Decide(Planner.Diagnose(view)).Blocked);
         view = view with
         {
             Cluster = view.Cluster with { Spec = view.Spec with { Tls = Tls with { ExtraSans = ["store.example"] } } },
         };
-        // Those of the operator and of applications are for no name: the first that changes is the first member's.
+        // The operator and client certificates have no SANs, so the first member's Certificate changes first.
         for (var number = 1; number <= 3; number++)
         {
             var index = number + 1;
             var step = Assert.IsType<Step.Apply>(Planner.Decide(Planner.Diagnose(view)).Step);
             Assert.Equal($"orders-{number}-server-tls", step.Object.Metadata.Name);
-            // It is written, and not signed yet.
-            managed[index] = Says((ManagedCertificate)step.Object, "True", "Ready", "", generation: 1);
+            // The Certificate is updated but not issued yet.
+            managed[index] = WithReadyCondition((ManagedCertificate)step.Object, "True", "Ready", "", generation: 1);
             (managed[index].Metadata.Generation, managed[index].Metadata.Uid) = (2, "uid");
             view = view.With(view.Tls with { Certificates = [.. managed] });
             if (number < 3)
                 Assert.Contains(
-                    $"cert-manager has yet to sign Certificate orders-{number}-server-tls",
-                    Waits(view),
+                    $"cert-manager to issue Certificate orders-{number}-server-tls",
+                    BlockedMessage(view),
                     StringComparison.Ordinal
                 );
-            // It is signed, and not shown yet.
-            managed[index] = Says(managed[index], "True", "Ready", "", generation: 2);
+            // The certificate is issued, but the member does not present it yet.
+            managed[index] = WithReadyCondition(managed[index], "True", "Ready", "", generation: 2);
             view = view.With(
                 view.Tls with
                 {
@@ -158,23 +166,19 @@ public sealed class ManagedCertificatesTests
                     },
                 }
             );
-            // A kubelet is asked once to bring it; then it is waited for.
+            // The operator triggers one Secret refresh by the kubelet and then waits.
             var refresh = Assert.IsType<RefreshPod>(Planner.Decide(Planner.Diagnose(view)).Step);
             Assert.Equal($"orders-{number}-0", refresh.Pod);
             view.Pods.Single(pod => pod.Name() == refresh.Pod)
-                .SetAnnotation(Annotations.Certificates, refresh.Contents);
+                .SetAnnotation(Annotations.CertificatesHash, refresh.Contents);
             if (number < 3)
-                Assert.Contains(
-                    $"orders-{number} has yet to show its client certificate",
-                    Waits(view),
-                    StringComparison.Ordinal
-                );
+                Assert.Matches($"orders-{number} .*present.* client certificate", BlockedMessage(view));
             view = Loaded(view);
         }
 
         Assert.Empty(Planner.Decide(Planner.Diagnose(view)).Blocked);
 
-        static string Waits(ClusterView view)
+        static string BlockedMessage(ClusterView view)
         {
             var plan = Planner.Decide(Planner.Diagnose(view));
             Assert.Null(plan.Step);
@@ -187,9 +191,9 @@ public sealed class ManagedCertificatesTests
     }
 
     [Fact]
-    public void The_Certificate_of_a_member_that_is_gone_is_deleted_and_then_the_Secret_that_cert_manager_leaves()
+    public void The_Certificate_of_a_removed_member_is_deleted_and_then_its_leftover_Secret()
     {
-        var view = Formed(Tls, out var managed);
+        var view = Bootstrapped(Tls, out var managed);
         var gone = ManagedCertificates.Build(
             view.Cluster,
             new DesiredCertificate(
@@ -201,9 +205,9 @@ public sealed class ManagedCertificatesTests
             )
         );
         gone.Metadata.Uid = "gone";
-        var left = Secret(gone.Spec);
-        left.Metadata.Uid = "left";
-        left.Metadata.Annotations = new Dictionary<string, string>
+        var leftover = Secret(gone.Spec);
+        leftover.Metadata.Uid = "left";
+        leftover.Metadata.Annotations = new Dictionary<string, string>
         {
             [ManagedCertificates.NameAnnotation] = "orders-9-server-tls",
         };
@@ -213,7 +217,7 @@ public sealed class ManagedCertificatesTests
                 Certificates = [.. managed, gone],
                 ExternalSecrets = new Dictionary<string, V1Secret>(view.Tls.ExternalSecrets)
                 {
-                    [left.Metadata.Name] = left,
+                    [leftover.Metadata.Name] = leftover,
                 },
             }
         );
@@ -223,17 +227,17 @@ public sealed class ManagedCertificatesTests
         );
         view = view.With(view.Tls with { Certificates = managed });
         Assert.Equal(new DeleteSecret("orders-9-server-tls", "left"), Planner.Decide(Planner.Diagnose(view)).Step);
-        // A Secret of that name which somebody else made stays.
-        left.Metadata.Annotations.Clear();
+        // The operator keeps a Secret with the same name if cert-manager did not create that Secret.
+        leftover.Metadata.Annotations.Clear();
         Assert.Null(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
     [Fact]
-    public void What_cert_manager_left_of_a_former_StoreCluster_makes_way_for_certificates_that_the_operator_signs()
+    public void A_leftover_cert_manager_Secret_is_deleted_before_a_self_signed_certificate_is_issued()
     {
-        var left = Authority.Secret("orders-operator-tls", World.Now);
-        left.Metadata.Uid = "left";
-        left.Metadata.Annotations = new Dictionary<string, string>
+        var leftover = CA.Secret("orders-operator-tls", World.Now);
+        leftover.Metadata.Uid = "left";
+        leftover.Metadata.Annotations = new Dictionary<string, string>
         {
             [ManagedCertificates.NameAnnotation] = "orders-operator-tls",
         };
@@ -241,21 +245,21 @@ public sealed class ManagedCertificatesTests
         view = view.With(
             view.Tls with
             {
-                ExternalSecrets = new Dictionary<string, V1Secret> { [left.Metadata.Name] = left },
+                ExternalSecrets = new Dictionary<string, V1Secret> { [leftover.Metadata.Name] = leftover },
             }
         );
         Assert.Equal(new DeleteSecret("orders-operator-tls", "left"), Planner.Decide(Planner.Diagnose(view)).Step);
-        // One of that name which somebody else made stays, and is in the way.
-        left.Metadata.Annotations.Clear();
+        // The operator keeps a Secret that cert-manager did not create, even though its name causes a conflict.
+        leftover.Metadata.Annotations.Clear();
         Assert.IsType<IssueCertificate>(Planner.Decide(Planner.Diagnose(view)).Step);
     }
 
-    static World Begun() => new World().Spec(spec => spec with { Tls = Tls }).Named();
+    static World NewCluster() => new World().Spec(spec => spec with { Tls = Tls }).TokenAssigned();
 
-    static readonly ForeignAuthority Authority = ForeignAuthority.Root(World.Now);
+    static readonly ExternalCA CA = ExternalCA.Root(World.Now);
 
     static V1Secret Secret(ManagedCertificateSpec spec) =>
-        Authority.Secret(spec.SecretName, World.Now, [.. spec.DnsNames ?? [], .. spec.IpAddresses ?? []]);
+        CA.Secret(spec.SecretName, World.Now, [.. spec.DnsNames ?? [], .. spec.IpAddresses ?? []]);
 
     static Dictionary<string, V1Secret> Secrets(IEnumerable<ManagedCertificate> managed) =>
         managed.ToDictionary(
@@ -264,15 +268,15 @@ public sealed class ManagedCertificatesTests
             StringComparer.Ordinal
         );
 
-    /// <summary>Three members with a Certificate for everybody, all signed.</summary>
-    static ClusterView Formed(TlsSpec tls, out List<ManagedCertificate> managed)
+    /// <summary>Returns a cluster with three members in which all Certificates are issued.</summary>
+    static ClusterView Bootstrapped(TlsSpec tls, out List<ManagedCertificate> managed)
     {
-        var world = new World().Spec(spec => spec with { Tls = tls }).Formed(3);
+        var world = new World().Spec(spec => spec with { Tls = tls }).Bootstrapped(3);
         managed =
         [
             .. DesiredCertificate
-                .OfAll(Planner.Diagnose(world.View() with { Platform = Platform }), TlsSide.Client)
-                .Select(wanted => ManagedCertificates.Build(world.Cluster(), wanted)),
+                .All(Planner.Diagnose(world.View() with { Platform = Platform }), TlsSide.Client)
+                .Select(desired => ManagedCertificates.Build(world.Cluster(), desired)),
         ];
         foreach (var certificate in managed)
             (certificate.Metadata.Uid, certificate.Metadata.Generation) = (certificate.Metadata.Name, 1);
@@ -285,7 +289,7 @@ public sealed class ManagedCertificatesTests
         );
     }
 
-    /// <summary>Each member shows what its Secret holds.</summary>
+    /// <summary>Returns the view in which each member presents the certificate from its Secret.</summary>
     static ClusterView Loaded(ClusterView view) =>
         view.With(
             view.Tls with
@@ -296,14 +300,16 @@ public sealed class ManagedCertificatesTests
                     .ToDictionary(
                         member => (member, TlsSide.Client),
                         member => new Handshake(
-                            Certificate.Read(view.Shown(member, TlsSide.Client), "tls.crt", "tls.key")!.Serial,
+                            Certificate
+                                .Read(view.MemberCertificate(member, TlsSide.Client), "tls.crt", "tls.key")!
+                                .Serial,
                             AcceptsNext: false
                         )
                     ),
             }
         );
 
-    static ManagedCertificate Says(
+    static ManagedCertificate WithReadyCondition(
         ManagedCertificate certificate,
         string status,
         string reason,

@@ -9,8 +9,10 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Certificates of Secrets that somebody else keeps: what is wrong with them is said, and nothing is written
-/// to them.</summary>
+/// <summary>
+/// Tests certificates from user-provided Secrets. The operator reports problems with these Secrets but never modifies
+/// them.
+/// </summary>
 public sealed class ProvidedCertificatesTests
 {
     static readonly TlsSpec Tls = new()
@@ -25,9 +27,9 @@ public sealed class ProvidedCertificatesTests
     };
 
     [Fact]
-    public void A_missing_Secret_stops_a_cluster_before_it_begins_and_is_named()
+    public void A_missing_Secret_blocks_the_bootstrap_and_is_reported_by_name()
     {
-        var world = new World().Spec(spec => spec with { Tls = Tls }).Named();
+        var world = new World().Spec(spec => spec with { Tls = Tls }).TokenAssigned();
         var plan = world.Plan();
         Assert.Null(plan.Step);
         Assert.Equal(
@@ -39,101 +41,95 @@ public sealed class ProvidedCertificatesTests
         {
             var condition = status.Conditions!.Single(condition => condition.Type == type);
             Assert.Equal(("False", "SecretMissing"), (condition.Status, condition.Reason));
-            Assert.Contains(
-                "Secret corporate, which spec.tls.client.issuer.provided names, does not exist in namespace shop",
-                condition.Message,
-                StringComparison.Ordinal
-            );
+            Assert.Matches(@"Secret corporate.*spec\.tls\.client\.issuer\.provided.*namespace shop", condition.Message);
         }
     }
 
     [Fact]
-    public void A_Secret_that_goes_later_is_said_and_members_go_on()
+    public void A_Secret_that_is_deleted_later_is_reported_while_the_members_keep_running()
     {
-        var world = Formed();
+        var world = Bootstrapped();
         var plan = world.Plan();
         Assert.Null(plan.Step);
         Assert.Equal((RuleId.Steady, Reason.SecretMissing), (plan.Rule, Assert.Single(plan.Blocked).Reason));
     }
 
-    public static TheoryData<string, string, string> Flaws =>
+    public static TheoryData<string, string, string> Defects =>
         new()
         {
-            { "without key", "SecretInvalid", "Secret corporate has no tls.key; it needs tls.crt, tls.key and ca.crt" },
-            { "without authority", "SecretInvalid", "Secret corporate has no ca.crt" },
+            { "without key", "SecretInvalid", "Secret corporate has no tls.key" },
+            { "without CA", "SecretInvalid", "Secret corporate has no ca.crt" },
             { "empty certificate", "SecretInvalid", "Secret corporate has no tls.crt" },
-            { "not PEM", "SecretInvalid", "tls.crt of Secret corporate is no certificate in PEM" },
-            { "authority not PEM", "SecretInvalid", "ca.crt of Secret corporate is no certificate in PEM" },
-            { "another's key", "SecretInvalid", "tls.key of Secret corporate is not the key of its tls.crt" },
+            { "not PEM", "SecretInvalid", "tls.crt in Secret corporate is not a PEM certificate" },
+            { "CA not PEM", "SecretInvalid", "ca.crt in Secret corporate is not a PEM certificate" },
+            { "mismatched key", "SecretInvalid", "tls.key in Secret corporate does not match tls.crt" },
             { "expired", "CertificateExpired", "the certificate in Secret corporate expired at 2026-11-22" },
-            { "of tomorrow", "CertificateUntrusted", "is not valid before 2026-11-24" },
-            { "another authority", "CertificateUntrusted", "is signed by none of the authorities in its ca.crt" },
-            { "with an authority that ended", "CertificateUntrusted", "has an authority that is not valid now" },
-            { "for clients alone", "CertificateUntrusted", "is not good for servers and clients" },
+            { "not valid yet", "CertificateUntrusted", "is not valid before 2026-11-24" },
+            { "different CA", "CertificateUntrusted", "does not chain to a CA" },
+            { "expired CA", "CertificateUntrusted", "CA that is expired" },
+            { "client authentication only", "CertificateUntrusted", "server and client authentication" },
             {
                 "for one member",
                 "SecretInvalid",
-                "is not for orders-2-0.orders-peers.shop.svc; it has to be for that name, or for"
-                    + " *.orders-peers.shop.svc"
+                "orders-2-0.orders-peers.shop.svc; it must include that name or *.orders-peers.shop.svc"
             },
         };
 
     [Theory]
-    [MemberData(nameof(Flaws))]
-    public void What_is_wrong_with_a_Secret_is_said(string flaw, string reason, string said)
+    [MemberData(nameof(Defects))]
+    public void An_invalid_Secret_is_reported_with_the_cause(string defect, string reason, string expected)
     {
-        var plan = Formed().Given(Flawed(flaw)).Plan();
+        var plan = Bootstrapped().ProvidedSecret(SecretWith(defect)).Plan();
         var blocked = Assert.Single(plan.Blocked);
         Assert.Equal((RuleId.Certificates, reason), (blocked.Rule, blocked.Reason.ToString()));
-        Assert.Contains(said, blocked.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, blocked.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_good_Secret_is_no_matter_and_neither_is_one_with_an_intermediate_authority()
+    public void A_valid_Secret_is_accepted_with_or_without_an_intermediate_CA()
     {
-        Assert.Empty(Formed().Given(Flawed("")).Plan().Blocked);
-        var root = ForeignAuthority.Root(World.Now);
-        var between = root.Intermediate();
-        var (pem, key) = between.Sign([Wildcard], World.Now, World.Now.AddDays(30));
-        // Sent along by who shows the certificate, with the root trusted; or trusted itself, without the root.
-        Assert.Empty(Formed().Given(Secret(pem + between.Pem, key, root.Pem)).Plan().Blocked);
-        Assert.Empty(Formed().Given(Secret(pem, key, between.Pem)).Plan().Blocked);
+        Assert.Empty(Bootstrapped().ProvidedSecret(SecretWith("")).Plan().Blocked);
+        var root = ExternalCA.Root(World.Now);
+        var intermediate = root.Intermediate();
+        var (pem, key) = intermediate.Sign([Wildcard], World.Now, World.Now.AddDays(30));
+        // Two configurations are valid. Either the root CA is trusted and the chain includes the intermediate CA, or
+        // the intermediate CA is trusted directly.
+        Assert.Empty(Bootstrapped().ProvidedSecret(Secret(pem + intermediate.Pem, key, root.Pem)).Plan().Blocked);
+        Assert.Empty(Bootstrapped().ProvidedSecret(Secret(pem, key, intermediate.Pem)).Plan().Blocked);
         Assert.Equal(
             "CertificateUntrusted",
-            Assert.Single(Formed().Given(Secret(pem, key, root.Pem)).Plan().Blocked).Reason.ToString()
+            Assert.Single(Bootstrapped().ProvidedSecret(Secret(pem, key, root.Pem)).Plan().Blocked).Reason.ToString()
         );
     }
 
     [Fact]
-    public void Nobody_is_restarted_into_a_Secret_that_would_not_serve()
+    public void No_member_is_restarted_with_an_unusable_Secret()
     {
-        World Outdated() => Formed().Member(2, member => member.PodImage = "localhost/store:old");
-        Assert.IsType<Step.DeletePod>(Outdated().Given(Flawed("")).Plan().Step);
-        var plan = Outdated().Given(Flawed("expired")).Plan();
+        World Outdated() => Bootstrapped().Member(2, member => member.PodImage = "localhost/store:old");
+        Assert.IsType<Step.DeletePod>(Outdated().ProvidedSecret(SecretWith("")).Plan().Step);
+        var plan = Outdated().ProvidedSecret(SecretWith("expired")).Plan();
         Assert.Null(plan.Step);
         Assert.Contains(plan.Blocked, blocked =>
-            blocked.Rule == RuleId.Roll
+            blocked.Rule == RuleId.RollingUpdate
             && blocked.Reason == TlsReasons.CertificateExpired
-            && blocked.Message!.StartsWith("orders-2 keeps running as it is", StringComparison.Ordinal)
+            && blocked.Message!.StartsWith("orders-2 is not restarted", StringComparison.Ordinal)
         );
         Assert.Contains(Outdated().Plan().Blocked, blocked =>
-            blocked.Rule == RuleId.Roll && blocked.Reason == Reason.SecretMissing
+            blocked.Rule == RuleId.RollingUpdate && blocked.Reason == Reason.SecretMissing
         );
-        Assert.Contains(Outdated().Given(Flawed("for one member")).Plan().Blocked, blocked =>
-            blocked.Rule == RuleId.Roll
+        Assert.Contains(Outdated().ProvidedSecret(SecretWith("for one member")).Plan().Blocked, blocked =>
+            blocked.Rule == RuleId.RollingUpdate
             && blocked.Reason == Reason.SecretInvalid
-            && blocked.Message!.StartsWith(
-                "orders-2 keeps running as it is: the certificate in Secret corporate is not for"
-                    + " orders-2-0.orders-peers.shop.svc",
-                StringComparison.Ordinal
-            )
+            && blocked.Message!.StartsWith("orders-2 ", StringComparison.Ordinal)
+            && blocked.Message.Contains("Secret corporate", StringComparison.Ordinal)
+            && blocked.Message.Contains("orders-2-0.orders-peers.shop.svc", StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public void All_members_mount_the_one_Secret_and_another_name_is_another_template()
+    public void All_members_mount_the_same_Secret_and_renaming_it_changes_the_template()
     {
-        var cluster = Formed().Cluster();
+        var cluster = Bootstrapped().Cluster();
         var set = MemberStatefulSet.Build(
             Planner.Features,
             cluster,
@@ -168,41 +164,41 @@ public sealed class ProvidedCertificatesTests
         );
     }
 
-    static World Formed() => new World().Spec(spec => spec with { Tls = Tls }).Formed(3);
+    static World Bootstrapped() => new World().Spec(spec => spec with { Tls = Tls }).Bootstrapped(3);
 
     const string Wildcard = "*.orders-peers.shop.svc",
         ClientPurpose = "1.3.6.1.5.5.7.3.2";
 
-    static V1Secret Flawed(string flaw)
+    static V1Secret SecretWith(string defect)
     {
         var now = World.Now;
-        var authority = ForeignAuthority.Root(now);
-        var (from, until) = flaw switch
+        var ca = ExternalCA.Root(now);
+        var (from, until) = defect switch
         {
             "expired" => (now.AddDays(-31), now.AddDays(-1)),
-            "of tomorrow" => (now.AddDays(1), now.AddDays(2)),
+            "not valid yet" => (now.AddDays(1), now.AddDays(2)),
             _ => (now, now.AddDays(30)),
         };
-        var (pem, key) = authority.Sign(
-            [flaw == "for one member" ? "orders-1-0.orders-peers.shop.svc" : Wildcard],
+        var (pem, key) = ca.Sign(
+            [defect == "for one member" ? "orders-1-0.orders-peers.shop.svc" : Wildcard],
             from,
             until,
-            flaw == "for clients alone" ? [ClientPurpose] : null
+            defect == "client authentication only" ? [ClientPurpose] : null
         );
-        return flaw switch
+        return defect switch
         {
-            "without key" => Secret(pem, "", authority.Pem),
-            "without authority" => Secret(pem, key, ""),
-            "empty certificate" => Secret("", key, authority.Pem),
-            "not PEM" => Secret("DER would be shorter", key, authority.Pem),
-            "authority not PEM" => Secret(pem, key, "see the intranet"),
-            "another's key" => Secret(pem, authority.Sign([], from, until).KeyPem, authority.Pem),
-            "with an authority that ended" => Secret(pem, key, authority.PemOf(now.AddDays(-50), now.AddDays(-1))),
-            "another authority" => Secret(pem, key, ForeignAuthority.Root(now).Pem),
-            _ => Secret(pem, key, authority.Pem),
+            "without key" => Secret(pem, "", ca.Pem),
+            "without CA" => Secret(pem, key, ""),
+            "empty certificate" => Secret("", key, ca.Pem),
+            "not PEM" => Secret("not a certificate", key, ca.Pem),
+            "CA not PEM" => Secret(pem, key, "not a certificate"),
+            "mismatched key" => Secret(pem, ca.Sign([], from, until).KeyPem, ca.Pem),
+            "expired CA" => Secret(pem, key, ca.PemWithValidity(now.AddDays(-50), now.AddDays(-1))),
+            "different CA" => Secret(pem, key, ExternalCA.Root(now).Pem),
+            _ => Secret(pem, key, ca.Pem),
         };
     }
 
-    static V1Secret Secret(string certificate, string key, string authority) =>
-        ForeignAuthority.Secret("corporate", certificate, key, authority);
+    static V1Secret Secret(string certificate, string key, string ca) =>
+        ExternalCA.Secret("corporate", certificate, key, ca);
 }

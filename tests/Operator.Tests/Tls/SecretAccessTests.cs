@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>How the operator reads the Secrets that every cluster has.</summary>
+/// <summary>Tests how the operator reads the Secrets that every cluster needs.</summary>
 public sealed class SecretAccessTests : IDisposable
 {
     const string Orders = Scenario.Cluster;
@@ -13,19 +13,15 @@ public sealed class SecretAccessTests : IDisposable
     public void Dispose() => simulation.Dispose();
 
     [Fact]
-    public void A_cluster_outside_the_permitted_namespaces_names_the_chart_value_and_starts_once_it_is_set()
+    public void A_cluster_without_Secret_permissions_reports_the_chart_value_and_starts_once_it_is_set()
     {
         simulation.Table.Forbidden.Add("GET secrets");
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.Run(TimeSpan.FromMinutes(2));
         var ready = Conditions.Find(simulation.Cluster(Orders).Status!.Conditions, ConditionTypes.Ready)!;
         Assert.Equal(("False", nameof(TlsReasons.SecretsUnreadable)), (ready.Status, ready.Reason));
-        Assert.Contains(
-            "namespace shop; add the namespace to the chart's value rbac.secretNamespaces",
-            ready.Message,
-            StringComparison.Ordinal
-        );
-        Assert.False(simulation.Has("orders-1"));
+        Assert.Matches(@"namespace shop.*rbac\.secretNamespaces", ready.Message);
+        Assert.False(simulation.HasMember("orders-1"));
         simulation.Table.Forbidden.Clear();
         simulation.RunUntilSettled(Orders);
     }
@@ -41,6 +37,6 @@ public sealed class SecretAccessTests : IDisposable
         Assert.InRange(simulation.Table.Reads["secrets"] - before, 8, 10);
         simulation.Delete("secrets", "orders-client-tls");
         simulation.Run(TimeSpan.FromSeconds(75));
-        Assert.Null(simulation.Tls.RefusalOf(simulation.Tls.ClientOf(Orders)));
+        Assert.Null(simulation.Tls.RejectionOf(simulation.Tls.ClientOf(Orders)));
     }
 }

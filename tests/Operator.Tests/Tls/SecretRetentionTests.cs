@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>The CAs live as long as the data.</summary>
+/// <summary>Verifies that the CA Secrets are retained for as long as the cluster's data exists.</summary>
 public sealed class SecretRetentionTests : IDisposable
 {
     const string Orders = Scenario.Cluster,
@@ -26,14 +26,14 @@ public sealed class SecretRetentionTests : IDisposable
         var retained = Secrets();
         Assert.Equal(["orders-client-ca", "orders-client-tls", "orders-peer-ca"], retained.Keys);
         Apply(Retain);
-        Assert.Null(simulation.Tls.RefusalOf(client));
+        Assert.Null(simulation.Tls.RejectionOf(client));
         Assert.Empty(retained.Except(Secrets()));
     }
 
     [Theory]
     [InlineData(Retain)]
     [InlineData(Delete)]
-    public void They_are_deleted_with_the_volumes(string earlier)
+    public void The_Secrets_are_deleted_with_the_volumes(string earlier)
     {
         Apply(earlier);
         Apply(Delete);
@@ -42,14 +42,14 @@ public sealed class SecretRetentionTests : IDisposable
     }
 
     [Fact]
-    public void A_Secret_with_the_name_of_a_CA_that_the_operator_did_not_write_is_not_used()
+    public void A_foreign_Secret_with_the_name_of_a_CA_Secret_is_not_used()
     {
         simulation.Secret("orders-client-ca", "something else");
         var before = Secrets();
         simulation.Apply(Orders, Scenario.Spec(1));
         simulation.Run(TimeSpan.FromMinutes(1));
         Assert.Empty(before.Except(Secrets()));
-        Assert.False(simulation.Has("orders-1"));
+        Assert.False(simulation.HasMember("orders-1"));
     }
 
     void Apply(string whenDeleted)

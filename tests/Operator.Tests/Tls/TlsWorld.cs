@@ -8,8 +8,10 @@ using Operator.Core.Tls;
 
 namespace Operator.Tests;
 
-/// <summary>A formed cluster with TLS on both sides: authorities, a Secret for each certificate, and members that were
-/// seen to show theirs. Tests then age, take away or replace one thing.</summary>
+/// <summary>
+/// Builds a bootstrapped cluster with client and peer TLS, including the CAs and a Secret for each certificate. Tests
+/// can then remove or replace a certificate, or simulate its aging.
+/// </summary>
 sealed class TlsWorld
 {
     readonly World world;
@@ -18,12 +20,12 @@ sealed class TlsWorld
     public TlsWorld(int members, TlsSpec? tls = null)
     {
         Spec = tls ?? new TlsSpec();
-        world = new World().NoCertificates().Spec(spec => spec with { Tls = Spec }).Formed(members);
+        world = new World().NoCertificates().Spec(spec => spec with { Tls = Spec }).Bootstrapped(members);
         foreach (var side in TlsSides.All)
         {
-            Put(side, new CertificateAuthority(Mint(World.Now.AddDays(-60)), Next: null, Previous: null));
-            foreach (var wanted in DesiredCertificate.Of(Planner.Diagnose(world.View()), side))
-                Issue(wanted, World.Now);
+            Put(side, new CertificateAuthority(CreateCA(World.Now.AddDays(-60)), Next: null, Previous: null));
+            foreach (var desired in DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), side))
+                Issue(desired, World.Now);
         }
     }
 
@@ -31,18 +33,17 @@ sealed class TlsWorld
 
     public World Base => world;
 
-    public static Certificate Mint(DateTime at) => CertificateSigner.Authority("test", TimeSpan.FromDays(300), at);
+    public static Certificate CreateCA(DateTime at) => CertificateSigner.CreateCA("test", TimeSpan.FromDays(300), at);
 
-    public CertificateAuthority Authority(TlsSide side) =>
-        CertificateAuthority.Read(secrets[SecretNames.CA("orders", side)])!;
+    public CertificateAuthority CA(TlsSide side) => CertificateAuthority.Read(secrets[SecretNames.CA("orders", side)])!;
 
     public Certificate Leaf(string secret) => Certificate.Read(secrets[secret], "tls.crt", "tls.key")!;
 
     public V1Secret Secret(string name) => secrets[name];
 
-    public TlsWorld Put(TlsSide side, CertificateAuthority authority)
+    public TlsWorld Put(TlsSide side, CertificateAuthority ca)
     {
-        var secret = authority.Secret(world.Cluster(), side, version: "7");
+        var secret = ca.Secret(world.Cluster(), side, version: "7");
         secrets[secret.Metadata.Name] = secret;
         return this;
     }
@@ -59,26 +60,27 @@ sealed class TlsWorld
         return this;
     }
 
-    /// <summary>Signed by the authority in use, at that time, for 30 days, trusting what is to be trusted
-    /// now.</summary>
-    public TlsWorld Issue(DesiredCertificate wanted, DateTime at)
+    /// <summary>
+    /// Issues a 30-day certificate from the current CA at the given time, with the current trust bundle.
+    /// </summary>
+    public TlsWorld Issue(DesiredCertificate desired, DateTime at)
     {
-        var authority = Authority(wanted.Side);
-        var (pem, key) = CertificateSigner.Leaf(
-            authority.Current,
-            wanted.CommonName,
-            wanted.Names,
+        var ca = CA(desired.Side);
+        var (pem, key) = CertificateSigner.CreateLeaf(
+            ca.Current,
+            desired.CommonName,
+            desired.Names,
             TimeSpan.FromDays(30),
             at
         );
-        return Replace(CertificateSecret.OfLeaf(world.Cluster(), wanted.Secret, pem, key, authority.Bundle, at));
+        return Replace(CertificateSecret.ForLeaf(world.Cluster(), desired.Secret, pem, key, ca.Bundle, at));
     }
 
-    /// <summary>Every certificate of the side anew.</summary>
+    /// <summary>Reissues either all client-side or all peer-side certificates.</summary>
     public TlsWorld IssueAll(TlsSide side, DateTime at)
     {
-        foreach (var wanted in DesiredCertificate.Of(Planner.Diagnose(world.View()), side).ToList())
-            Issue(wanted, at);
+        foreach (var desired in DesiredCertificate.IssuedByOperator(Planner.Diagnose(world.View()), side).ToList())
+            Issue(desired, at);
         return this;
     }
 
@@ -89,7 +91,7 @@ sealed class TlsWorld
         return this;
     }
 
-    public TlsWorld Shakes(int member, TlsSide side, Handshake handshake)
+    public TlsWorld WithHandshake(int member, TlsSide side, Handshake handshake)
     {
         world.Handshake(member, side, handshake);
         return this;

@@ -2,9 +2,11 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>Values for a field, made from its schema alone, so that a field that is added tomorrow is walked without
-/// anybody thinking of it. What the schema leaves open (parts of a pod) has an example here by name, and a pattern
-/// needs a word that fits it; a field that has none fails a test.</summary>
+/// <summary>
+/// Generates field values from the CRD schema, so that random walk tests cover new fields automatically. Fields that
+/// the schema does not constrain, such as the pod spec, use examples that are looked up by field name. Each pattern in
+/// the schema must match at least one candidate string. A test fails if no values can be generated for a field.
+/// </summary>
 static class FieldValues
 {
     static readonly string[] PodSpecs =
@@ -18,14 +20,16 @@ static class FieldValues
         """{"securityContext":{"runAsUser":1000},"terminationGracePeriodSeconds":90}""",
     ];
 
-    /// <summary>Lists of words that no pattern describes, but the operator's rules.</summary>
+    /// <summary>
+    /// Example values for string lists that are validated by the operator instead of by a schema pattern.
+    /// </summary>
     static readonly Dictionary<string, string> ListExamples = new(StringComparer.Ordinal)
     {
         ["extraSANs"] = """["store.example","10.0.0.7"]""",
     };
 
-    /// <summary>Tried against each pattern.</summary>
-    static readonly string[] Names =
+    /// <summary>The candidate strings that are tried against each pattern.</summary>
+    static readonly string[] Candidates =
     [
         "standard",
         "v2",
@@ -54,9 +58,9 @@ static class FieldValues
 
     static readonly string[] Quantities = ["1Gi", "500m", "200Mi", "9Gi", "1e3", "16Gi"];
 
-    static readonly string[] Nonsense = ["", " ", "-", "no such thing", "\u00fc", "a/b/c/d e", "line\n"];
+    static readonly string[] InvalidStrings = ["", " ", "-", "no such thing", "\u00fc", "a/b/c/d e", "line\n"];
 
-    /// <summary>What the schema lets in, with both ends of what has ends.</summary>
+    /// <summary>Returns values that the schema accepts, including both bounds of each range.</summary>
     public static IReadOnlyList<JsonNode> Valid(string name, JsonObject schema)
     {
         if (schema["enum"] is JsonArray choices)
@@ -80,7 +84,7 @@ static class FieldValues
                     .Distinct()
                     .Select(number => JsonValue.Create(number)),
             ],
-            "string" => [.. Words(schema).Select(text => JsonValue.Create(text))],
+            "string" => [.. Strings(schema).Select(text => JsonValue.Create(text))],
             "array" => [.. Lists(name, schema)],
             "object" when name == "spec" => [.. PodSpecs.Select(example => JsonNode.Parse(example)!)],
             "object" when schema["properties"] is JsonObject => [Smallest(schema), .. Larger(name, schema)],
@@ -89,10 +93,10 @@ static class FieldValues
         };
     }
 
-    /// <summary>What the schema must not let in.</summary>
+    /// <summary>Returns values that the schema must reject.</summary>
     public static IReadOnlyList<JsonNode> Invalid(JsonObject schema)
     {
-        IEnumerable<JsonNode> made = (string?)schema["type"] switch
+        IEnumerable<JsonNode> candidates = (string?)schema["type"] switch
         {
             _ when schema["x-kubernetes-int-or-string"] is not null =>
             [
@@ -109,7 +113,7 @@ static class FieldValues
             ],
             "string" =>
             [
-                .. Nonsense
+                .. InvalidStrings
                     .Append(new string('a', (int?)schema["maxLength"] + 1 ?? 1))
                     .Select(text => JsonValue.Create(text)),
             ],
@@ -119,10 +123,10 @@ static class FieldValues
             ],
             _ => [],
         };
-        return [.. made.Where(value => StructuralSchema.Errors(schema, value, "").Any())];
+        return [.. candidates.Where(value => StructuralSchema.Errors(schema, value, "").Any())];
     }
 
-    /// <summary>An object of this schema with what is required, and nothing else.</summary>
+    /// <summary>Returns an object that contains only the required fields of the schema.</summary>
     public static JsonObject Smallest(JsonObject schema) =>
         new(
             (schema["required"] as JsonArray ?? [])
@@ -137,9 +141,9 @@ static class FieldValues
 
     static IEnumerable<JsonNode> Larger(string name, JsonObject schema)
     {
-        foreach (var (property, its) in StructuralSchema.Properties(schema))
+        foreach (var (property, propertySchema) in StructuralSchema.Properties(schema))
         {
-            if (Valid(property, its) is not [var first, ..])
+            if (Valid(property, propertySchema) is not [var first, ..])
                 continue;
             var larger = Smallest(schema);
             larger[property] = first.DeepClone();
@@ -152,14 +156,14 @@ static class FieldValues
             ? (minimum + maximum) / 3
             : null;
 
-    static IEnumerable<string> Words(JsonObject schema)
+    static IEnumerable<string> Strings(JsonObject schema)
     {
         if ((string?)schema["format"] == "date-time")
             return ["2026-11-23T10:00:00Z"];
         if ((string?)schema["pattern"] is not { } pattern)
             return ["", "any text", "\u2603"];
         var longest = new string('a', (int?)schema["maxLength"] ?? 1);
-        return Names
+        return Candidates
             .Append(longest)
             .Where(word =>
                 !StructuralSchema.Errors(schema, JsonValue.Create(word), "").Any()

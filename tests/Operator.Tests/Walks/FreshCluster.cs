@@ -4,32 +4,37 @@ using Operator.Core.Model;
 
 namespace Operator.Tests;
 
-/// <summary>What becomes of a spec on a Kubernetes that has seen nothing else: what any history has to lead to as
-/// well.</summary>
+/// <summary>
+/// Describes the state that results from applying a spec to a new Kubernetes cluster. Any sequence of changes that ends
+/// with the same spec must produce the same state.
+/// </summary>
 /// <param name="State">See <see cref="WorldState.WithoutHistory"/>.</param>
 sealed record FreshCluster(bool Ready, string State)
 {
-    static readonly ConcurrentDictionary<string, FreshCluster> Known = new(StringComparer.Ordinal);
+    static readonly ConcurrentDictionary<string, FreshCluster> Cache = new(StringComparer.Ordinal);
 
-    /// <param name="spec">With defaults filled in.</param>
-    /// <param name="volumes">How large volumes were before somebody asked for less; null where that changes
-    /// nothing.</param>
+    /// <summary>Returns the cached reference state for a spec.</summary>
+    /// <param name="spec">The spec, with defaults applied.</param>
+    /// <param name="volumes">
+    /// The volume size before the user reduced it in the spec, or <c>null</c> if the earlier size does not affect the
+    /// state.
+    /// </param>
     public static FreshCluster Of(JsonObject spec, string? volumes) =>
-        Known.GetOrAdd($"{volumes} {spec.ToJsonString()}", _ => Make(spec, volumes));
+        Cache.GetOrAdd($"{volumes} {spec.ToJsonString()}", _ => Create(spec, volumes));
 
-    static FreshCluster Make(JsonObject spec, string? volumes)
+    static FreshCluster Create(JsonObject spec, string? volumes)
     {
         using var simulation = new Simulation();
-        SpecWalk.Furnish(simulation);
-        CertificateKeepers.Furnish(simulation);
+        SpecWalk.Prepare(simulation);
+        ExternalCertificates.Install(simulation);
         if (volumes is not null)
         {
             var larger = (JsonObject)spec.DeepClone();
             larger["storage"]!["size"] = volumes;
-            Rest(simulation, larger);
+            ApplyAndWait(simulation, larger);
         }
 
-        Rest(simulation, spec);
+        ApplyAndWait(simulation, spec);
         return new FreshCluster(
             simulation
                 .Cluster(Scenario.Cluster)
@@ -38,9 +43,9 @@ sealed record FreshCluster(bool Ready, string State)
         );
     }
 
-    static void Rest(Simulation simulation, JsonObject spec)
+    static void ApplyAndWait(Simulation simulation, JsonObject spec)
     {
         simulation.Apply(Scenario.Cluster, spec);
-        simulation.RunUntilQuiet(TimeSpan.FromSeconds(90), TimeSpan.FromHours(1));
+        simulation.RunUntilIdle(TimeSpan.FromSeconds(90), TimeSpan.FromHours(1));
     }
 }

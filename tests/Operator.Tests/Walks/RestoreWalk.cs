@@ -9,54 +9,55 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// StoreRestores at random: confirmed rightly, wrongly or not at all, changed, deleted midway, two at once, from
-/// backups that are there or not, while their cluster is scaled, paused, spoiled, deleted and made anew, and operators
-/// die at a write. <see cref="OperatorConduct"/> watches that members of one epoch alone serve, and that the volumes of
-/// the former one stay until the next has formed. At rest nothing is written, whatever is not done says why, and once
-/// people have put right what was wrong the cluster works.
+/// Creates random StoreRestores while operators crash at random writes. A restore may receive a correct confirmation,
+/// an incorrect one, or none. It may also be modified or deleted while it runs, overlap with another restore, or refer
+/// to missing backups. Meanwhile, the cluster is scaled, paused, misconfigured, deleted and recreated.
+/// <see cref="SafetyChecker"/> verifies that members from before and after a restore never serve at the same time. It
+/// also verifies that the old volumes are kept until the restored cluster is bootstrapped. An idle operator must not
+/// write, and every unfinished restore must report a reason. Once all faults are repaired, the cluster must be healthy.
 /// </summary>
 sealed class RestoreWalk : IWalk
 {
-    static readonly TimeSpan Quiet = TimeSpan.FromSeconds(90);
+    static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(90);
     static readonly string[] Buckets = ["first", "second"];
 
-    readonly Random chance;
+    readonly Random random;
     readonly Simulation simulation;
-    readonly List<string> story = [];
+    readonly List<string> log = [];
 
-    /// <summary>By uid: every confirmation that was given, and the epoch that it has to be for.</summary>
-    readonly HashSet<(string Uid, string Words)> confirmed = [];
-    readonly Dictionary<string, int> givesUp = new(StringComparer.Ordinal);
+    /// <summary>Every confirmation that was given, with the UID of its StoreRestore.</summary>
+    readonly HashSet<(string Uid, string Confirmation)> confirmed = [];
+    readonly Dictionary<string, int> replacedEpochs = new(StringComparer.Ordinal);
 
-    /// <summary>Uids of those that were confirmed when their cluster was deleted.</summary>
+    /// <summary>The UIDs of the StoreRestores that were already confirmed when their cluster was deleted.</summary>
     readonly HashSet<string> orphaned = new(StringComparer.Ordinal);
 
-    /// <summary>Names of volumes that a deleted cluster has left.</summary>
-    readonly HashSet<string> left = new(StringComparer.Ordinal);
-    int made;
-    int formedBefore;
+    /// <summary>The names of the PVCs that a deleted cluster left behind.</summary>
+    readonly HashSet<string> retainedClaims = new(StringComparer.Ordinal);
+    int createdCount;
+    int previousClusters;
 
     public RestoreWalk(int seed)
     {
-        chance = new Random(seed);
-        var (lagging, operators) = (chance.Next(2) == 0, chance.Next(3) == 0 ? 2 : 1);
+        random = new Random(seed);
+        var (lagging, operators) = (random.Next(2) == 0, random.Next(3) == 0 ? 2 : 1);
         simulation = new Simulation(
             seed,
-            lagging ? Watches.Lagging : Watches.Prompt,
+            lagging ? WatchMode.Lagging : WatchMode.Immediate,
             operators,
             TimeSpan.FromMilliseconds(400)
         );
-        Tell(
-            $"seed {seed}: {operators} operator{(operators > 1 ? "s that both believe they lead" : "")},"
-                + $" {(lagging ? "lagging" : "prompt")} watches"
+        Log(
+            $"seed {seed}: {operators} operator{(operators > 1 ? "s that both act as leader" : "")},"
+                + $" {(lagging ? "lagging" : "immediate")} watches"
         );
         foreach (var bucket in Buckets)
             simulation.Store.Backups.Buckets.Add(bucket);
-        Want(Well);
+        Apply(HealthySpec);
         simulation.RunUntilSettled(Scenario.Cluster);
     }
 
-    public string Story => string.Join('\n', story);
+    public string History => string.Join('\n', log);
 
     public int Steps { get; private set; }
 
@@ -71,36 +72,36 @@ sealed class RestoreWalk : IWalk
                 .Select(item => KubernetesJson.Deserialize<StoreRestore>(item.ToJsonString())),
         ];
 
-    static StoreClusterSpec Well => Scenario.BackedUp(Scenario.Spec(3), Buckets[0]);
+    static StoreClusterSpec HealthySpec => Scenario.BackedUp(Scenario.Spec(3), Buckets[0]);
 
     public void Run(int steps)
     {
         for (; Steps < steps; Steps++)
         {
-            for (var acts = 1 + chance.Next(3); acts > 0; acts--)
+            for (var acts = 1 + random.Next(3); acts > 0; acts--)
             {
                 Act();
                 Crash();
-                simulation.Run(TimeSpan.FromSeconds(chance.Next(30)));
+                simulation.Run(TimeSpan.FromSeconds(random.Next(30)));
             }
 
-            Rest();
-            // What was paused or waited may turn out to be wrong when it is not any more.
+            WaitUntilIdle();
+            // A restore that was paused or waiting may fail once it resumes, so repeat until nothing needs repair.
             for (var again = true; again; )
             {
-                again = PutRight();
-                Rest();
+                again = RepairAll();
+                WaitUntilIdle();
             }
 
-            Work();
+            AssertHealthy();
         }
 
-        foreach (var restore in Restores.Where(restore => restore.Status is not { Ended: true }))
+        foreach (var restore in Restores.Where(restore => restore.Status is not { IsFinished: true }))
             simulation.Delete("storerestores", restore.Metadata.Name);
         var writes = simulation.Writes.Writes.Count;
         Assert.True(
-            simulation.RunUntilQuiet(TimeSpan.FromMinutes(20), TimeSpan.FromMinutes(21)),
-            $"written at rest: {string.Join(", ", simulation.Writes.Writes.Skip(writes))}"
+            simulation.RunUntilIdle(TimeSpan.FromMinutes(20), TimeSpan.FromMinutes(21)),
+            $"writes while idle: {string.Join(", ", simulation.Writes.Writes.Skip(writes))}"
         );
     }
 
@@ -108,36 +109,37 @@ sealed class RestoreWalk : IWalk
 
     void Act()
     {
-        switch (chance.Next(16))
+        switch (random.Next(16))
         {
             case 0 or 1 or 2 or 3:
-                Make();
+                CreateRestore();
                 break;
             case 4 or 5 or 6:
-                OfOne("is confirmed", Confirm);
+                ActOnRandomRestore("is confirmed", Confirm);
                 break;
             case 7:
-                OfOne("is deleted", restore => simulation.Delete("storerestores", restore.Metadata.Name));
+                ActOnRandomRestore("is deleted", restore => simulation.Delete("storerestores", restore.Metadata.Name));
                 break;
             case 8:
-                OfOne("is changed", Change);
+                ActOnRandomRestore("is changed", Change);
                 break;
             case 9:
-                Want(Cluster.Spec with { Replicas = 1 + 2 * chance.Next(3) });
+                Apply(Cluster.Spec with { Replicas = 1 + 2 * random.Next(3) });
                 break;
             case 10:
-                Want(Cluster.Spec with { Paused = !Cluster.Spec.Paused });
+                Apply(Cluster.Spec with { Paused = !Cluster.Spec.Paused });
                 break;
             case 11:
-                Want(
+                Apply(
                     Cluster.Spec with
                     {
-                        Backup = chance.Next(3) == 0 ? null : Scenario.BackedUp(Well, Buckets[chance.Next(2)]).Backup,
+                        Backup =
+                            random.Next(3) == 0 ? null : Scenario.BackedUp(HealthySpec, Buckets[random.Next(2)]).Backup,
                     }
                 );
                 break;
             case 12:
-                Want(
+                Apply(
                     Cluster.Spec with
                     {
                         Auth = new AuthSpec { RootSecret = new SecretKeyReference { Name = "root" } },
@@ -145,10 +147,10 @@ sealed class RestoreWalk : IWalk
                 );
                 break;
             case 13:
-                Forget(Buckets[chance.Next(2)]);
+                DeleteBucket(Buckets[random.Next(2)]);
                 break;
             case 14:
-                Anew();
+                RecreateCluster();
                 break;
             case 15:
                 KillPod();
@@ -158,130 +160,143 @@ sealed class RestoreWalk : IWalk
 
     void Crash()
     {
-        if (chance.Next(2) == 0)
+        if (random.Next(2) == 0)
             return;
-        var crash = (simulation.Writes.Writes.Count + chance.Next(12), chance.Next(2) == 0);
+        var crash = (simulation.Writes.Writes.Count + random.Next(12), random.Next(2) == 0);
         simulation.Writes.CrashAt = crash;
-        Tell($"an operator dies {(crash.Item2 ? "before" : "after")} write {crash.Item1}");
+        Log($"an operator crashes {(crash.Item2 ? "before" : "after")} write {crash.Item1}");
     }
 
-    void Want(StoreClusterSpec spec)
+    void Apply(StoreClusterSpec spec)
     {
-        Tell(
+        Log(
             $"{spec.Replicas} members{(spec.Paused ? ", paused" : "")}, backups"
-                + $" {spec.Backup?.Target?.S3?.Bucket ?? "off"}{(spec.Auth is null ? "" : ", and a wrong spec")}"
+                + $" {spec.Backup?.Target?.S3?.Bucket ?? "off"}{(spec.Auth is null ? "" : ", misconfigured")}"
         );
         simulation.Apply(Scenario.Cluster, spec);
     }
 
-    void Make()
+    void CreateRestore()
     {
-        var name = $"restore-{++made}";
-        if (chance.Next(6) == 0)
-            simulation.Backup($"backup-{made}", Scenario.Cluster);
-        var spec = Source(
+        var name = $"restore-{++createdCount}";
+        if (random.Next(6) == 0)
+            simulation.Backup($"backup-{createdCount}", Scenario.Cluster);
+        var spec = WithRandomSource(
             new StoreRestoreSpec
             {
-                ClusterRef = new() { Name = chance.Next(12) == 0 ? "payments" : Scenario.Cluster },
-                SafetyBackup = Safety[chance.Next(Safety.Length)],
-                Confirm = chance.Next(2) == 0 ? null : Words(),
+                ClusterRef = new() { Name = random.Next(12) == 0 ? "payments" : Scenario.Cluster },
+                SafetyBackup = SafetyBackupModes[random.Next(SafetyBackupModes.Length)],
+                Confirm = random.Next(2) == 0 ? null : RandomConfirmation(),
             }
         );
-        Tell($"{name} is made: {Text(spec)}");
+        Log($"{name} is created: {Text(spec)}");
         simulation.Restore(name, spec);
-        Note(name);
+        RecordConfirmation(name);
     }
 
-    static readonly string[] Safety = [StoreRestoreSpec.Required, StoreRestoreSpec.IfPossible, StoreRestoreSpec.None];
+    static readonly string[] SafetyBackupModes =
+    [
+        StoreRestoreSpec.Required,
+        StoreRestoreSpec.IfPossible,
+        StoreRestoreSpec.None,
+    ];
 
-    StoreRestoreSpec Source(StoreRestoreSpec spec) =>
-        chance.Next(10) switch
+    StoreRestoreSpec WithRandomSource(StoreRestoreSpec spec) =>
+        random.Next(10) switch
         {
             0 => spec with { From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = "missing" } } },
             1 or 2 => spec with
             {
-                From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = Buckets[chance.Next(2)] } },
+                From = new BackupTargetSpec { S3 = new S3TargetSpec { Bucket = Buckets[random.Next(2)] } },
             },
-            3 => spec with { BackupRef = new() { Name = $"backup-{made}" } },
+            3 => spec with { BackupRef = new() { Name = $"backup-{createdCount}" } },
             4 => spec with
             {
-                Time = $"{simulation.Now.UtcDateTime.AddSeconds(chance.Next(-900, 90)):yyyy-MM-ddTHH:mm:ssZ}",
+                Time = $"{simulation.Now.UtcDateTime.AddSeconds(random.Next(-900, 90)):yyyy-MM-ddTHH:mm:ssZ}",
             },
-            5 => spec with { Revision = chance.Next(1, 20000) },
+            5 => spec with { Revision = random.Next(1, 20000) },
             _ => spec,
         };
 
-    /// <summary>Mostly those that are asked for.</summary>
-    string Words() =>
-        $"{Scenario.Cluster}@epoch={(Cluster.Status?.Epoch ?? 1) + (chance.Next(4) == 0 ? chance.Next(-1, 2) : 0)}";
+    /// <summary>Returns a confirmation value, which is usually the correct one.</summary>
+    string RandomConfirmation() =>
+        $"{Scenario.Cluster}@epoch={(Cluster.Status?.Epoch ?? 1) + (random.Next(4) == 0 ? random.Next(-1, 2) : 0)}";
 
     void Confirm(StoreRestore restore)
     {
-        simulation.Confirm(restore.Metadata.Name, Words());
-        Note(restore.Metadata.Name);
+        simulation.Confirm(restore.Metadata.Name, RandomConfirmation());
+        RecordConfirmation(restore.Metadata.Name);
     }
 
-    /// <summary>Admission rejects this, but what was confirmed must hold even if it is bypassed.</summary>
+    /// <summary>
+    /// Modifies the spec of a StoreRestore. Admission rejects this, but the confirmed plan must stay in effect even if
+    /// admission is bypassed.
+    /// </summary>
     void Change(StoreRestore restore)
     {
         var changed = (JsonObject)
             simulation.Table.Get("storerestores", Simulation.Key(restore.Metadata.Name))!.DeepClone();
-        var spec = Source(
+        var spec = WithRandomSource(
             new StoreRestoreSpec
             {
-                ClusterRef = new() { Name = chance.Next(6) == 0 ? "payments" : Scenario.Cluster },
-                SafetyBackup = Safety[chance.Next(Safety.Length)],
+                ClusterRef = new() { Name = random.Next(6) == 0 ? "payments" : Scenario.Cluster },
+                SafetyBackup = SafetyBackupModes[random.Next(SafetyBackupModes.Length)],
                 Confirm = restore.Spec.Confirm,
             }
         );
-        Tell(Text(spec));
+        Log(Text(spec));
         changed["spec"] = JsonNode.Parse(KubernetesJson.Serialize(spec));
         simulation.Table.Put("storerestores", changed);
-        Note(restore.Metadata.Name);
+        RecordConfirmation(restore.Metadata.Name);
     }
 
-    void Note(string name)
+    void RecordConfirmation(string name)
     {
         var restore = simulation.Restore(name);
-        if (restore.Spec.Confirm is { } words)
-            confirmed.Add((restore.Metadata.Uid, words));
+        if (restore.Spec.Confirm is { } confirmation)
+            confirmed.Add((restore.Metadata.Uid, confirmation));
     }
 
-    void OfOne(string what, Action<StoreRestore> act)
+    void ActOnRandomRestore(string description, Action<StoreRestore> act)
     {
-        var there = Restores;
-        if (there.Count == 0)
+        var existing = Restores;
+        if (existing.Count == 0)
             return;
-        var restore = there[chance.Next(there.Count)];
-        Tell($"{restore.Metadata.Name} ({restore.Status?.Phase ?? "new"}) {what}");
+        var restore = existing[random.Next(existing.Count)];
+        Log($"{restore.Metadata.Name} ({restore.Status?.Phase ?? "new"}) {description}");
         act(restore);
     }
 
-    void Forget(string bucket)
+    void DeleteBucket(string bucket)
     {
-        Tell($"bucket {bucket} is gone");
+        Log($"bucket {bucket} is deleted");
         simulation.Store.Backups.Buckets.Remove(bucket);
     }
 
-    /// <summary>Another StoreCluster of the same name. What was confirmed for the former is not for it.</summary>
-    void Anew()
+    /// <summary>
+    /// Recreates the StoreCluster with the same name. Confirmations for the deleted cluster must not apply to the new
+    /// cluster.
+    /// </summary>
+    void RecreateCluster()
     {
         orphaned.UnionWith(
             Restores
                 .Where(restore => restore.Spec is { Cluster: Scenario.Cluster, Confirm: not null })
                 .Select(restore => restore.Metadata.Uid)
         );
-        left.UnionWith(simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name));
-        Tell(
-            $"kubectl delete storecluster {Scenario.Cluster}, and another one; volumes that stay:"
-                + $" {string.Join(", ", left)}"
+        retainedClaims.UnionWith(
+            simulation.Table.List("persistentvolumeclaims").Select(claim => ObjectTable.KeyOf(claim).Name)
+        );
+        Log(
+            $"kubectl delete storecluster {Scenario.Cluster}, then recreated; retained PVCs:"
+                + $" {string.Join(", ", retainedClaims)}"
         );
         simulation.Delete("storeclusters", Scenario.Cluster);
-        simulation.Conduct.Ended();
-        formedBefore = simulation.Store.Groups.Count;
-        if (chance.Next(2) == 0)
-            simulation.Run(TimeSpan.FromSeconds(chance.Next(30)));
-        simulation.Apply(Scenario.Cluster, Well);
+        simulation.Safety.RecordDeletion();
+        previousClusters = simulation.Store.Groups.Count;
+        if (random.Next(2) == 0)
+            simulation.Run(TimeSpan.FromSeconds(random.Next(30)));
+        simulation.Apply(Scenario.Cluster, HealthySpec);
     }
 
     void KillPod()
@@ -289,69 +304,71 @@ sealed class RestoreWalk : IWalk
         var pods = simulation.Table.List("pods");
         if (pods.Count == 0)
             return;
-        var name = ObjectTable.KeyOf(pods[chance.Next(pods.Count)]).Name;
-        Tell($"kubectl delete pods {name}");
-        simulation.Conduct.Disturbed();
+        var name = ObjectTable.KeyOf(pods[random.Next(pods.Count)]).Name;
+        Log($"kubectl delete pods {name}");
+        simulation.Safety.RecordDisruption();
         simulation.Delete("pods", name);
     }
 
-    void Rest()
+    void WaitUntilIdle()
     {
         var (began, before) = (simulation.Now, simulation.Writes.Writes.Count);
         Assert.True(
-            simulation.RunUntilQuiet(Quiet, TimeSpan.FromHours(3), IsNoNews),
-            $"no rest after {simulation.Writes.Writes.Count - before} writes: {Describe()}"
+            simulation.RunUntilIdle(IdlePeriod, TimeSpan.FromHours(3), IsPeriodicUpdate),
+            $"not idle after {simulation.Writes.Writes.Count - before} writes: {Describe()}"
         );
         simulation.Writes.CrashAt = null;
         var phases = Restores.Select(restore => $"{restore.Metadata.Name} {restore.Status?.Phase}");
-        Tell(
+        Log(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"at rest after {(simulation.Now - began).TotalSeconds:0} s and"
-                    + $" {simulation.Writes.Writes.Count - before} writes: {string.Join(", ", phases)}"
+                $"idle after {(simulation.Now - began).TotalSeconds:0} s and {simulation.Writes.Writes.Count - before}"
+                    + $" writes: {string.Join(", ", phases)}"
             )
         );
         foreach (var restore in Restores)
-            JudgeAtRest(restore);
-        foreach (var group in simulation.Store.Groups.Where(group => givesUp.ContainsKey(group.Token)))
+            AssertFinishedOrBlocked(restore);
+        foreach (var group in simulation.Store.Groups.Where(group => replacedEpochs.ContainsKey(group.Token)))
             Assert.True(
-                confirmed.Contains((group.Token, $"{Scenario.Cluster}@epoch={givesUp[group.Token]}")),
-                $"nobody confirmed {group.Token}, and it was done"
+                confirmed.Contains((group.Token, $"{Scenario.Cluster}@epoch={replacedEpochs[group.Token]}")),
+                $"restore {group.Token} ran without confirmation"
             );
-        Assert.All(simulation.Store.Groups.Skip(formedBefore), group =>
+        Assert.All(simulation.Store.Groups.Skip(previousClusters), group =>
             Assert.False(
                 orphaned.Contains(group.Token),
-                $"{group.Token} was confirmed for a StoreCluster that is gone, and was done to another one"
+                $"restore {group.Token} was confirmed for a deleted StoreCluster but ran on another one"
             )
         );
     }
 
-    /// <summary>While a StoreRestore awaits its confirmation, status says every half a minute what would be
-    /// lost.</summary>
-    bool IsNoNews(string write) =>
+    /// <summary>
+    /// Returns whether a write is a periodic status update. While a StoreRestore awaits confirmation, its status
+    /// reports the potential data loss every 30 seconds.
+    /// </summary>
+    bool IsPeriodicUpdate(string write) =>
         Restores.Any(restore =>
             restore.Status?.Phase == StoreRestoreStatus.AwaitingConfirmation
             && write.EndsWith($"storerestores/{restore.Metadata.Name}/status", StringComparison.Ordinal)
         );
 
-    /// <summary>It has ended, or says what is in the way.</summary>
-    void JudgeAtRest(StoreRestore restore)
+    /// <summary>Asserts that a StoreRestore has finished or reports what blocks it.</summary>
+    void AssertFinishedOrBlocked(StoreRestore restore)
     {
-        Assert.True(restore.Status?.Phase is not null, $"{restore.Metadata.Name} was never looked at: {Describe()}");
+        Assert.True(restore.Status?.Phase is not null, $"{restore.Metadata.Name} was never reconciled: {Describe()}");
         if (restore.Status!.EpochAfter is { } next)
-            givesUp[restore.Metadata.Uid] = next - 1;
+            replacedEpochs[restore.Metadata.Uid] = next - 1;
         var message = restore.Status.Message ?? "";
-        Assert.True(message.Length > 0, $"{restore.Metadata.Name} is {restore.Status.Phase} and says nothing");
+        Assert.True(message.Length > 0, $"{restore.Metadata.Name} is {restore.Status.Phase} but has no message");
         Assert.False(
-            message.EndsWith("is about to be taken back", StringComparison.Ordinal),
-            $"{restore.Metadata.Name} is {restore.Status.Phase} and does not say what is in the way:"
+            message.StartsWith("waiting for the operator to start", StringComparison.Ordinal),
+            $"{restore.Metadata.Name} is {restore.Status.Phase} but does not report what blocks it:"
                 + $" {message}\n{Describe()}"
         );
     }
 
-    /// <summary>What people do when they read what status says.</summary>
-    /// <returns>Whether it was something that may lead to more.</returns>
-    bool PutRight()
+    /// <summary>Repairs all faults, as a user would after reading the status.</summary>
+    /// <returns>Whether a repair may have caused further changes.</returns>
+    bool RepairAll()
     {
         var before = Text(Cluster.Spec);
         foreach (var bucket in Buckets)
@@ -359,67 +376,67 @@ sealed class RestoreWalk : IWalk
         var failing = Restores
             .Where(restore =>
                 restore.Status is { Phase: StoreRestoreStatus.Restoring }
-                && Cluster.Status?.FormedAt is null
+                && Cluster.Status?.BootstrappedAt is null
                 && restore.Status.Source?.From?.S3?.Bucket is "missing" or "second"
             )
             .ToList();
         foreach (var restore in failing)
         {
-            Tell($"{restore.Metadata.Name} finds nothing to restore; it is given up for another one");
+            Log($"{restore.Metadata.Name} finds no backup and is replaced by a new StoreRestore");
             simulation.Delete("storerestores", restore.Metadata.Name);
         }
 
-        // It may have been deleted before: the epoch that it began stays without a store until another one is
+        // If a StoreRestore was deleted before it finished, the cluster is not bootstrapped until another restore is
         // confirmed.
         var waiting =
             failing.Count > 0
             || (
-                Cluster.Status is { FormedAt: null, Restoration: not null }
-                && !Restores.Any(restore => restore.Status is { UnderWay: true })
+                Cluster.Status is { BootstrappedAt: null, Restoration: not null }
+                && !Restores.Any(restore => restore.Status is { IsInProgress: true })
             );
         if (waiting)
         {
-            var name = $"restore-{++made}";
+            var name = $"restore-{++createdCount}";
             simulation.Restore(
                 name,
                 new StoreRestoreSpec
                 {
                     ClusterRef = new() { Name = Scenario.Cluster },
-                    From = Well.Backup!.Target,
-                    Confirm = RestoreRun.Words(Cluster),
+                    From = HealthySpec.Backup!.Target,
+                    Confirm = RestoreRun.ConfirmationFor(Cluster),
                 }
             );
-            Note(name);
+            RecordConfirmation(name);
         }
 
-        Want(Well);
+        Apply(HealthySpec);
         return waiting || Text(Cluster.Spec) != before;
     }
 
-    /// <summary>The cluster serves, with the volumes that it needs and no others.</summary>
-    void Work()
+    /// <summary>Asserts that the cluster is serving and has exactly the PVCs that it needs.</summary>
+    void AssertHealthy()
     {
         Assert.True(
             simulation.IsSettled(Scenario.Cluster)
-                && simulation.Says(Scenario.Cluster, ConditionTypes.BackupReady, "True"),
-            $"it does not work on: {Describe()}"
+                && simulation.HasCondition(Scenario.Cluster, ConditionTypes.BackupReady, "True"),
+            $"the cluster did not recover: {Describe()}"
         );
-        foreach (var restore in Restores.Where(restore => restore.Status is { UnderWay: true }))
+        foreach (var restore in Restores.Where(restore => restore.Status is { IsInProgress: true }))
             Assert.Fail(
-                $"{restore.Metadata.Name} is {restore.Status!.Phase} although the cluster is well:"
+                $"{restore.Metadata.Name} is {restore.Status!.Phase} although the cluster is healthy:"
                     + $" {restore.Status.Message}\n{Describe()}"
             );
         var wanted = Cluster.Status!.Members!.Select(member => $"data-{member.Name}-0").ToList();
         var volumes = simulation
             .Table.List("persistentvolumeclaims")
             .Select(claim => ObjectTable.KeyOf(claim).Name)
-            .Where(name => !left.Contains(name) || wanted.Contains(name))
+            .Where(name => !retainedClaims.Contains(name) || wanted.Contains(name))
             .ToList();
         Assert.True(
             wanted.Order(StringComparer.Ordinal).SequenceEqual(volumes.Order(StringComparer.Ordinal)),
-            $"its volumes are {string.Join(", ", volumes)}: {Describe()}"
+            $"unexpected PVCs {string.Join(", ", volumes)}: {Describe()}"
         );
-        var used = Assert.Single(simulation.Conduct.Used);
+        var used = Assert.Single(simulation.Safety.ActiveGroups);
         if (Cluster.Status.Restoration is { } done)
             Assert.Equal((done.Uid, true), (used.Token, used.RestoredFrom is not null));
     }
@@ -434,5 +451,5 @@ sealed class RestoreWalk : IWalk
 
     static string Text(object spec) => KubernetesJson.Serialize(spec);
 
-    void Tell(string what) => story.Add(string.Create(CultureInfo.InvariantCulture, $"{Steps}: {what}"));
+    void Log(string description) => log.Add(string.Create(CultureInfo.InvariantCulture, $"{Steps}: {description}"));
 }

@@ -2,24 +2,29 @@ using System.Text.Json.Nodes;
 
 namespace Operator.Tests;
 
-/// <summary>A field of the spec as the generated schema has it.</summary>
-/// <param name="Path">From spec down, without spec.</param>
+/// <summary>Represents a spec field in the generated schema.</summary>
+/// <param name="Path">The path below spec, without the "spec" segment.</param>
 sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
 {
     public string Name => $"spec.{string.Join('.', Path)}";
 
-    /// <summary>Every field of the schema, objects before what is in them.</summary>
-    public static IReadOnlyList<SpecField> All { get; } = [.. Below(CrdAdmission.Spec, [])];
+    /// <summary>All fields of the schema, with each object before its children.</summary>
+    public static IReadOnlyList<SpecField> All { get; } = [.. Descendants(CrdAdmission.Spec, [])];
 
-    /// <summary>Fields that hold a value of their own: a scalar, a list, a map.</summary>
+    /// <summary>The fields that contain a value: a scalar, a list or a map.</summary>
     public static IReadOnlyList<SpecField> Leaves { get; } =
     [.. All.Where(field => field.IsPodSpec || !field.Schema.ContainsKey("properties"))];
 
-    /// <summary>Kubernetes' PodSpec counts as one value: its schema does not say which values are valid.</summary>
+    /// <summary>
+    /// Whether this field is the Kubernetes PodSpec. The PodSpec is treated as a single value, because its schema does
+    /// not define which values are valid.
+    /// </summary>
     public bool IsPodSpec => Path is ["podTemplate", "spec"];
 
-    /// <summary>A copy of the spec with this field at this value; absent when it is null. Objects on the way are made,
-    /// with what they require.</summary>
+    /// <summary>
+    /// Returns a copy of the spec with this field set, or removed if <paramref name="value"/> is <c>null</c>. Missing
+    /// parent objects are created with their required fields.
+    /// </summary>
     public JsonObject Set(JsonObject spec, JsonNode? value)
     {
         var changed = (JsonObject)spec.DeepClone();
@@ -27,14 +32,14 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
         foreach (var name in Path.SkipLast(1))
         {
             schema = (JsonObject)schema["properties"]![name]!;
-            if (at[name] is not JsonObject there)
+            if (at[name] is not JsonObject existing)
             {
                 if (value is null)
                     return changed;
-                at[name] = there = FieldValues.Smallest(schema);
+                at[name] = existing = FieldValues.Smallest(schema);
             }
 
-            at = there;
+            at = existing;
         }
 
         if (value is null)
@@ -44,9 +49,11 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
         return changed;
     }
 
-    /// <summary>Like <see cref="Set"/>, but a new spec.backup gets the target and key that its CEL rules
-    /// demand.</summary>
-    public JsonObject SetAdmissibly(JsonObject spec, JsonNode? value)
+    /// <summary>
+    /// Sets the field in the same way as <see cref="Set"/>. If this creates spec.backup, the target and encryption
+    /// settings that the CEL rules require are added too.
+    /// </summary>
+    public JsonObject SetWithRequiredFields(JsonObject spec, JsonNode? value)
     {
         if (Path[0] != "backup" || value is null || spec.ContainsKey("backup"))
             return Set(spec, value);
@@ -57,14 +64,14 @@ sealed record SpecField(IReadOnlyList<string> Path, JsonObject Schema)
         return Set(prepared, value);
     }
 
-    static IEnumerable<SpecField> Below(JsonObject schema, IReadOnlyList<string> path)
+    static IEnumerable<SpecField> Descendants(JsonObject schema, IReadOnlyList<string> path)
     {
         foreach (var (name, property) in StructuralSchema.Properties(schema))
         {
             IReadOnlyList<string> below = [.. path, name];
             var field = new SpecField(below, property);
             yield return field;
-            foreach (var nested in field.IsPodSpec ? [] : Below(property, below))
+            foreach (var nested in field.IsPodSpec ? [] : Descendants(property, below))
                 yield return nested;
         }
     }

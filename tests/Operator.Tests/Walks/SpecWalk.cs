@@ -14,66 +14,73 @@ using Xunit;
 namespace Operator.Tests;
 
 /// <summary>
-/// A walk through the specs that the schema allows and forbids, in the manner of Acto (SOSP 2023): one change after the
-/// other is asked of a cluster, while operators die, watches lag, pods are killed and disks are lost; after each the
-/// world has to come to rest where a fresh cluster with the same spec would be.
+/// Applies a random sequence of valid and invalid spec changes to a cluster, in the style of Acto (SOSP 2023), while
+/// operators crash, watches lag, pods are deleted and disks are lost. After each change, the cluster must converge to
+/// the state of a new cluster with the same spec.
 /// </summary>
 sealed class SpecWalk : IWalk
 {
-    /// <summary>An image that no registry has.</summary>
+    /// <summary>The tag of an image that cannot be pulled.</summary>
     public const string MissingTag = "typo";
 
-    /// <summary>Longer than anything the operator waits for without saying so.</summary>
-    static readonly TimeSpan Quiet = TimeSpan.FromSeconds(90);
+    /// <summary>
+    /// The time without writes after which the operator is considered idle. This period exceeds every operator delay
+    /// that is not reported in the status.
+    /// </summary>
+    static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(90);
 
-    /// <summary>The longest overlap of authorities whose end is waited for.</summary>
+    /// <summary>
+    /// The longest CA overlap period, in seconds, for which the test waits until the rotation completes.
+    /// </summary>
     const int OverlapSeconds = 600;
 
-    readonly Random chance;
+    readonly Random random;
     readonly Simulation simulation;
     readonly SpecChanges changes;
-    readonly CertificateKeepers keepers;
-    readonly List<string> story = [];
-    readonly List<JsonObject> past = [];
+    readonly ExternalCertificates externalCertificates;
+    readonly List<string> log = [];
+    readonly List<JsonObject> previousSpecs = [];
     JsonObject? spec;
-    JsonNode? tlsThatWorked;
     bool nodeLost;
 
-    /// <summary>The StoreCluster was deleted, and its data is there: the next one has to go on with it.</summary>
+    /// <summary>
+    /// Whether the StoreCluster was deleted but its volumes remain. In that case, the next StoreCluster must reuse the
+    /// existing data.
+    /// </summary>
     bool volumesLeft;
 
     public SpecWalk(int seed)
     {
-        chance = new Random(seed);
-        var (lagging, operators) = (chance.Next(2) == 0, chance.Next(3) == 0 ? 2 : 1);
+        random = new Random(seed);
+        var (lagging, operators) = (random.Next(2) == 0, random.Next(3) == 0 ? 2 : 1);
         simulation = new Simulation(
             seed,
-            lagging ? Watches.Lagging : Watches.Prompt,
+            lagging ? WatchMode.Lagging : WatchMode.Immediate,
             operators,
             TimeSpan.FromMilliseconds(400)
         );
-        changes = new SpecChanges(chance);
-        keepers = new CertificateKeepers(simulation, chance);
-        Tell(
-            $"seed {seed}: {operators} operator{(operators > 1 ? "s that both believe they lead" : "")},"
-                + $" {(lagging ? "lagging" : "prompt")} watches"
+        changes = new SpecChanges(random);
+        externalCertificates = new ExternalCertificates(simulation, random);
+        Log(
+            $"seed {seed}: {operators} operator{(operators > 1 ? "s that both act as leader" : "")},"
+                + $" {(lagging ? "lagging" : "immediate")} watches"
         );
-        Furnish(simulation);
-        keepers.Arrive();
-        if (keepers.Present is { } flaw)
-            Tell(flaw.What);
+        Prepare(simulation);
+        externalCertificates.Initialize();
+        if (externalCertificates.ActiveFault is { } fault)
+            Log(fault.Description);
     }
 
-    /// <summary>What a spec may name and is not there.</summary>
-    public static void Furnish(Simulation simulation) =>
+    /// <summary>Registers the missing image that a spec may refer to.</summary>
+    public static void Prepare(Simulation simulation) =>
         simulation.Kubernetes.MissingImages.Add($"localhost/store:{MissingTag}");
 
-    /// <summary>Everything that was done, for a failure's message.</summary>
-    public string Story => string.Join('\n', story);
+    /// <summary>The log of all actions, for the failure message.</summary>
+    public string History => string.Join('\n', log);
 
     public int Steps { get; private set; }
 
-    public int Refused { get; private set; }
+    public int Rejected { get; private set; }
 
     public void Run(int steps)
     {
@@ -81,29 +88,31 @@ sealed class SpecWalk : IWalk
         {
             if (
                 spec is not null
-                && chance.Next(3) == 0
-                && keepers.Present is null
-                && keepers.Err(Wanted()) is { } wrong
+                && random.Next(3) == 0
+                && externalCertificates.ActiveFault is null
+                && externalCertificates.InjectFault(CurrentSpec()) is { } error
             )
-                Tell(wrong);
-            Ask();
-            Disturb();
-            Rest();
-            Mend();
-            LoseSomething();
+                Log(error);
+            ApplyNextChange();
+            Disrupt();
+            WaitAndVerify();
+            RepairCertificates();
+            FailDiskOrNode();
         }
 
-        // Long after, nothing has been written; nor for a StoreCluster that is gone.
+        // The operator must write nothing over a long idle period, even if the StoreCluster was deleted.
         var longest = TimeSpan.FromMinutes(30);
         var (writes, quiet) = (simulation.Writes.Writes.Count, spec is null ? longest : UntilRenewal(longest));
-        if (spec is null || Wanted().Paused || !IsRetrying())
+        if (spec is null || CurrentSpec().Paused || !IsRetrying())
             Assert.True(
-                simulation.RunUntilQuiet(quiet, quiet + TimeSpan.FromMinutes(1)),
-                $"written at rest: {string.Join(", ", simulation.Writes.Writes.Skip(writes))}"
+                simulation.RunUntilIdle(quiet, quiet + TimeSpan.FromMinutes(1)),
+                $"writes while idle: {string.Join(", ", simulation.Writes.Writes.Skip(writes))}"
             );
     }
 
-    /// <summary>At most so long that no certificate of the operator's grows old meanwhile.</summary>
+    /// <summary>
+    /// Shortens a duration so that it ends before any operator-issued certificate is due for renewal.
+    /// </summary>
     TimeSpan UntilRenewal(TimeSpan longest)
     {
         var renewal = simulation.Cluster(Scenario.Cluster).Status?.Tls?.NextRenewal?.RenewAt;
@@ -113,91 +122,86 @@ sealed class SpecWalk : IWalk
             : longest;
     }
 
-    /// <summary>What was wrong with the certificates of others is put right.</summary>
-    void Mend()
+    /// <summary>Repairs the fault in the external certificates.</summary>
+    void RepairCertificates()
     {
-        if (keepers.Present is not { } flaw)
+        if (externalCertificates.ActiveFault is not { } fault)
             return;
-        Tell($"put right: {flaw.What}");
-        keepers.Mend();
-        Rest();
-        keepers.Settled();
+        Log($"repaired: {fault.Description}");
+        externalCertificates.Repair();
+        WaitAndVerify();
+        externalCertificates.MarkSettled();
     }
 
     public void Dispose() => simulation.Dispose();
 
-    /// <summary>One more wish; those that the API server refuses change nothing.</summary>
-    void Ask()
+    /// <summary>Applies the next spec change. A change that the API server rejects has no effect.</summary>
+    void ApplyNextChange()
     {
-        if (this.spec is not null && chance.Next(12) == 0)
+        if (this.spec is not null && random.Next(12) == 0)
             Delete();
-        var (what, spec) = Wish();
-        if (CrdAdmission.Refusal(spec, this.spec) is { } refusal)
+        var (description, spec) = NextChange();
+        if (CrdAdmission.Rejection(spec, this.spec) is { } rejection)
         {
-            Refused++;
-            Tell($"rejected: {what}: {refusal}");
+            Rejected++;
+            Log($"rejected: {description}: {rejection}");
             return;
         }
 
-        Tell(what);
+        Log(description);
         this.spec = spec;
-        past.Add(spec);
-        simulation.Apply(Scenario.Cluster, CrdAdmission.Filled(spec));
+        previousSpecs.Add(spec);
+        simulation.Apply(Scenario.Cluster, CrdAdmission.WithDefaults(spec));
     }
 
-    (string What, JsonObject Spec) Wish()
+    (string What, JsonObject Spec) NextChange()
     {
         if (spec is null)
-            return past.Count == 0 ? changes.First()
-                : volumesLeft ? ("another StoreCluster with the same spec", past[^1])
-                : changes.Otherwise(past[^1]);
-        if (
-            SpecValidation.Check(Planner.Features, simulation.Cluster(Scenario.Cluster)) is { } wrong
-            && wrong.Contains("when the cluster began", StringComparison.Ordinal)
-            && chance.Next(2) == 0
-        )
-            return (
-                "the TLS that it began with",
-                SpecField.All.Single(field => field.Name == "spec.tls").Set(spec, tlsThatWorked)
-            );
-        return past.Count > 1 && chance.Next(6) == 0
-            ? ("what was wanted before", past[chance.Next(past.Count)])
+            return previousSpecs.Count == 0 ? changes.First()
+                : volumesLeft ? ("recreated StoreCluster with the same spec", previousSpecs[^1])
+                : changes.WithOtherTls(previousSpecs[^1]);
+        return previousSpecs.Count > 1 && random.Next(6) == 0
+            ? ("revert to an earlier spec", previousSpecs[random.Next(previousSpecs.Count)])
             : changes.Next(spec);
     }
 
-    /// <summary>The StoreCluster goes, with what it owns; the next wish makes another one of its name.</summary>
+    /// <summary>
+    /// Deletes the StoreCluster and the objects that it owns. The next change recreates it with the same name.
+    /// </summary>
     void Delete()
     {
-        Tell($"kubectl delete storecluster {Scenario.Cluster}");
+        Log($"kubectl delete storecluster {Scenario.Cluster}");
         simulation.Delete("storeclusters", Scenario.Cluster);
-        simulation.Conduct.Ended();
-        simulation.Run(TimeSpan.FromSeconds(chance.Next(30)));
+        simulation.Safety.RecordDeletion();
+        simulation.Run(TimeSpan.FromSeconds(random.Next(30)));
         spec = null;
-        volumesLeft = chance.Next(2) == 0;
+        volumesLeft = random.Next(2) == 0;
         if (volumesLeft)
             return;
-        Tell("and its volumes");
+        Log("kubectl delete pvc --all");
         foreach (var claim in simulation.Table.List("persistentvolumeclaims"))
             simulation.Delete("persistentvolumeclaims", ObjectTable.KeyOf(claim).Name);
     }
 
-    /// <summary>In the middle of it: an operator dies, a pod is killed, something is deleted by hand, or the next wish
-    /// comes already.</summary>
-    void Disturb()
+    /// <summary>
+    /// Disrupts a change in progress by crashing an operator, deleting a pod or another object, or applying the next
+    /// change early.
+    /// </summary>
+    void Disrupt()
     {
         if (spec is null)
             return;
-        if (chance.Next(2) == 0)
+        if (random.Next(2) == 0)
         {
-            var crash = (simulation.Writes.Writes.Count + chance.Next(12), chance.Next(2) == 0);
+            var crash = (simulation.Writes.Writes.Count + random.Next(12), random.Next(2) == 0);
             simulation.Writes.CrashAt = crash;
-            Tell($"an operator dies {(crash.Item2 ? "before" : "after")} write {crash.Item1}");
+            Log($"an operator crashes {(crash.Item2 ? "before" : "after")} write {crash.Item1}");
         }
 
-        if (chance.Next(3) == 0)
+        if (random.Next(3) == 0)
             return;
-        simulation.Run(TimeSpan.FromSeconds(chance.Next(40)));
-        switch (chance.Next(9))
+        simulation.Run(TimeSpan.FromSeconds(random.Next(40)));
+        switch (random.Next(9))
         {
             case 0:
                 Remove("pods");
@@ -212,7 +216,7 @@ sealed class SpecWalk : IWalk
                 Remove("statefulsets");
                 break;
             case 4:
-                Ask();
+                ApplyNextChange();
                 break;
             case 5:
                 Remove("secrets");
@@ -220,39 +224,42 @@ sealed class SpecWalk : IWalk
             case 6:
                 Remove("certificates");
                 break;
-            case 7 when keepers.Present is null:
-                Tell($"Secret {CertificateKeepers.Name} is renewed");
-                keepers.Renew();
+            case 7 when externalCertificates.ActiveFault is null:
+                Log($"Secret {ExternalCertificates.Name} is renewed");
+                externalCertificates.Renew();
                 break;
         }
     }
 
     void Remove(string plural)
     {
-        var there = simulation
+        var existing = simulation
             .Table.List(plural)
             .Where(item =>
                 plural != "secrets"
-                || item["data"]![CertificateSecret.AuthorityEntry] is not null
-                    && ObjectTable.KeyOf(item).Name != CertificateKeepers.Name
+                || item["data"]![CertificateSecret.CAEntry] is not null
+                    && ObjectTable.KeyOf(item).Name != ExternalCertificates.Name
             )
             .ToList();
-        if (there.Count == 0)
+        if (existing.Count == 0)
             return;
-        var name = ObjectTable.KeyOf(there[chance.Next(there.Count)]).Name;
-        Tell($"kubectl delete {plural} {name}");
-        simulation.Conduct.Disturbed();
+        var name = ObjectTable.KeyOf(existing[random.Next(existing.Count)]).Name;
+        Log($"kubectl delete {plural} {name}");
+        simulation.Safety.RecordDisruption();
         simulation.Delete(plural, name);
     }
 
-    /// <summary>At rest, with healing on and somebody to spare: a disk, or once a node.</summary>
-    void LoseSomething()
+    /// <summary>
+    /// Injects a disk failure or, at most once per walk, a node failure. The cluster must be idle, have automatic
+    /// healing enabled, and be able to tolerate the loss of a member.
+    /// </summary>
+    void FailDiskOrNode()
     {
         if (
             spec is null
-            || chance.Next(4) != 0
+            || random.Next(4) != 0
             || !simulation.IsSettled(Scenario.Cluster)
-            || Wanted()
+            || CurrentSpec()
                 is not {
                     Healing:
                     { Mode: HealingSpec.Automatic, DiskLostAfterSeconds: <= 600, NodeLostAfterSeconds: <= 600 },
@@ -262,41 +269,41 @@ sealed class SpecWalk : IWalk
         )
             return;
         var pods = simulation.Table.List("pods");
-        var pod = pods[chance.Next(pods.Count)];
+        var pod = pods[random.Next(pods.Count)];
         var (name, node) = (ObjectTable.KeyOf(pod).Name, SimulatedKubernetes.NodeOf(pod));
-        simulation.Conduct.Disturbed();
-        if (!nodeLost && chance.Next(3) == 0 && pods.Count(other => SimulatedKubernetes.NodeOf(other) == node) == 1)
+        simulation.Safety.RecordDisruption();
+        if (!nodeLost && random.Next(3) == 0 && pods.Count(other => SimulatedKubernetes.NodeOf(other) == node) == 1)
         {
             nodeLost = true;
-            Tell($"{node} of {name} dies");
+            Log($"node {node} of pod {name} fails");
             simulation.Kubernetes.KillNode(node);
         }
         else
         {
-            Tell($"the disk of {name} is lost");
+            Log($"the disk of {name} is lost");
             simulation.Delete("persistentvolumeclaims", $"data-{name}");
             simulation.Delete("pods", name);
         }
 
-        Rest();
+        WaitAndVerify();
     }
 
-    void Rest()
+    void WaitAndVerify()
     {
         if (this.spec is null)
             return;
-        var spec = Wanted();
-        // What has to be waited for, by the spec's own words, and an hour for all else.
+        var spec = CurrentSpec();
+        // Allow for the delays that the spec configures, plus one hour for everything else.
         var limit = TimeSpan.FromSeconds(
             3600
-                + 8 * spec.Update.SoakSeconds
+                + 8 * spec.Update.MinReadySeconds
                 + 3 * spec.Update.MemberTimeoutSeconds
                 + 4 * OverlapSeconds
                 + 2 * Math.Max(spec.Healing.DiskLostAfterSeconds, spec.Healing.NodeLostAfterSeconds)
         );
         if (IsRetrying())
         {
-            Retries(spec);
+            AssertRetryRate(spec);
             return;
         }
 
@@ -304,25 +311,28 @@ sealed class SpecWalk : IWalk
         do
         {
             Assert.True(
-                simulation.RunUntilQuiet(Quiet, limit),
-                $"no rest within {limit}, after {simulation.Writes.Writes.Count - before} writes:"
+                simulation.RunUntilIdle(IdlePeriod, limit),
+                $"not idle within {limit}, after {simulation.Writes.Writes.Count - before} writes:"
                     + $" {simulation.Describe(Scenario.Cluster)}"
             );
-            limit -= Quiet;
-            Assert.True(limit > TimeSpan.Zero, $"it waits for ever: {simulation.Describe(Scenario.Cluster)}");
+            limit -= IdlePeriod;
+            Assert.True(
+                limit > TimeSpan.Zero,
+                $"the operator waits indefinitely: {simulation.Describe(Scenario.Cluster)}"
+            );
         } while (IsWaiting(spec));
         simulation.Writes.CrashAt = null;
-        Tell(
+        Log(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"at rest after {(simulation.Now - began).TotalSeconds:0} s and"
-                    + $" {simulation.Writes.Writes.Count - before} writes"
+                $"idle after {(simulation.Now - began).TotalSeconds:0} s and {simulation.Writes.Writes.Count - before}"
+                    + $" writes"
             )
         );
-        Judge(spec);
+        AssertConverged(spec);
     }
 
-    /// <summary>Something that time alone decides.</summary>
+    /// <summary>Returns whether the operator is only waiting for time to pass.</summary>
     bool IsWaiting(StoreClusterSpec spec) =>
         simulation
             .Cluster(Scenario.Cluster)
@@ -338,31 +348,31 @@ sealed class SpecWalk : IWalk
             && spec.Tls.CAOverlapSeconds <= OverlapSeconds
         );
 
-    /// <summary>An image that nobody has, and the wish to try again for ever.</summary>
+    /// <summary>Returns whether the spec names a missing image and requests unlimited retries.</summary>
     bool IsRetrying() =>
         spec is not null
-        && Wanted().Update.OnFailure == UpdateSpec.Retry
+        && CurrentSpec().Update.OnFailure == UpdateSpec.Retry
         && SpecValidation.Check(Planner.Features, simulation.Cluster(Scenario.Cluster)) is null
         && IsImageMissing();
 
     bool IsImageMissing() =>
-        StoreImage.Of(Wanted(), Simulation.Image).EndsWith($":{MissingTag}", StringComparison.Ordinal);
+        StoreImage.Resolve(CurrentSpec(), Simulation.Image).EndsWith($":{MissingTag}", StringComparison.Ordinal);
 
-    /// <summary>Trying again has the pace that the spec gives it.</summary>
-    void Retries(StoreClusterSpec spec)
+    /// <summary>Asserts that retries do not exceed the rate that the spec configures.</summary>
+    void AssertRetryRate(StoreClusterSpec spec)
     {
-        simulation.RunUntilQuiet(Quiet, TimeSpan.FromMinutes(10));
+        simulation.RunUntilIdle(IdlePeriod, TimeSpan.FromMinutes(10));
         simulation.Writes.CrashAt = null;
         var writes = simulation.Writes.Writes.Count;
         simulation.Run(TimeSpan.FromMinutes(5));
-        var tries = 2 + 300 / spec.Update.MemberTimeoutSeconds;
+        var attempts = 2 + 300 / spec.Update.MemberTimeoutSeconds;
         Assert.True(
-            simulation.Writes.Writes.Count - writes <= 30 * tries,
+            simulation.Writes.Writes.Count - writes <= 30 * attempts,
             $"{simulation.Writes.Writes.Count - writes} writes in five minutes: {simulation.Describe(Scenario.Cluster)}"
         );
     }
 
-    void Judge(StoreClusterSpec spec)
+    void AssertConverged(StoreClusterSpec spec)
     {
         var cluster = simulation.Cluster(Scenario.Cluster);
         Assert.Equal(cluster.Metadata.Generation, cluster.Status?.ObservedGeneration);
@@ -373,19 +383,18 @@ sealed class SpecWalk : IWalk
             return;
         }
 
-        if (SpecValidation.Check(Planner.Features, cluster) is { } wrong)
+        if (SpecValidation.Check(Planner.Features, cluster) is { } error)
         {
-            Assert.Contains("spec.", wrong, StringComparison.Ordinal);
-            Assert.Equal(("False", "InvalidSpec", wrong), (ready.Status, ready.Reason, ready.Message));
+            Assert.Contains("spec.", error, StringComparison.Ordinal);
+            Assert.Equal(("False", "InvalidSpec", error), (ready.Status, ready.Reason, ready.Message));
             return;
         }
 
-        tlsThatWorked = this.spec!["tls"]?.DeepClone();
-        if (keepers.Concerns(spec) && IsToldWhatIsWrong(cluster))
+        if (externalCertificates.Affects(spec) && AssertFaultReported(cluster))
             return;
         if (cluster.Status!.Blocked?.Any(blocked => blocked.Reason == TlsReasons.CARotationPending) == true)
         {
-            // Applications were given days to read what is announced.
+            // The overlap gives applications days to load the new CA, so the rotation is still in progress.
             Assert.Equal(
                 ("True", "CARotating"),
                 (
@@ -396,13 +405,13 @@ sealed class SpecWalk : IWalk
             return;
         }
 
-        var fresh = FreshCluster.Of(CrdAdmission.Filled(this.spec!), VolumesOfQuota(spec));
+        var fresh = FreshCluster.Of(CrdAdmission.WithDefaults(this.spec!), VolumeSizeForQuota(spec));
         if (!fresh.Ready)
         {
-            // With the password that root had before, a cluster serves on.
+            // An existing cluster keeps serving with the previous root password.
             if (Condition(cluster, ConditionTypes.AuthReady).Status == "False")
                 ready = Condition(cluster, ConditionTypes.AuthReady);
-            // And with the certificates that it has.
+            // An existing cluster also keeps serving with its current certificates.
             if (
                 cluster.Status.Conditions!.FirstOrDefault(condition =>
                     condition is { Type: ConditionTypes.CertificatesReady, Status: "False" }
@@ -412,29 +421,33 @@ sealed class SpecWalk : IWalk
                 ready = certificates;
             Assert.True(
                 ready.Status == "False" && ready.Message.Length > 0,
-                $"not even a fresh cluster gets ready, yet this says {ready.Status} {ready.Reason}: {ready.Message}"
+                $"a new cluster with this spec does not become ready, but this one reports {ready.Status}"
+                    + $" {ready.Reason}: {ready.Message}"
             );
-            // Who wants a single member takes a restart of it into account.
-            Assert.All(simulation.Conduct.Used.Where(group => group.Voters.Count() > 1), group =>
-                Assert.True(group.HasQuorum, "the quorum is lost")
+            // A single-member cluster is expected to be unavailable during a restart.
+            Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>
+                Assert.True(group.HasQuorum, "the cluster lost quorum")
             );
             return;
         }
 
         Assert.True(
             ready.Status == "True",
-            $"a fresh cluster gets ready with this spec, and this one does not: {simulation.Describe(Scenario.Cluster)}"
+            $"a new cluster with this spec becomes ready, but this one does not:"
+                + $" {simulation.Describe(Scenario.Cluster)}"
         );
         Assert.All(cluster.Status!.Blocked ?? [], blocked =>
-            Assert.Equal(StorageReasons.StorageUnchangeable, blocked.Reason)
+            Assert.Equal(StorageReasons.StorageChangeUnsupported, blocked.Reason)
         );
-        Assert.Single(simulation.Conduct.Used);
-        CrashTests.Same(fresh.State, WorldState.WithoutHistory(simulation), "beside a fresh cluster");
+        Assert.Single(simulation.Safety.ActiveGroups);
+        CrashTests.AssertSameState(fresh.State, WorldState.WithoutHistory(simulation), "compared with a new cluster");
     }
 
-    /// <summary>What members' volumes have, where the store's quota would be another one by the wanted size: it follows
-    /// the volumes, and they never shrink.</summary>
-    string? VolumesOfQuota(StoreClusterSpec spec)
+    /// <summary>
+    /// Returns the actual size of the members' volumes, or <c>null</c> if the size in the spec yields the same storage
+    /// quota. The quota is derived from the actual volume size, and volumes never shrink.
+    /// </summary>
+    string? VolumeSizeForQuota(StoreClusterSpec spec)
     {
         var smallest = simulation
             .Table.List("statefulsets")
@@ -444,32 +457,40 @@ sealed class SpecWalk : IWalk
             .OfType<string>()
             .MinBy(size => new Quantity(size).ToResourceQuantity().ToDecimal());
         List<string> Flags(string size) =>
-            ServerArguments.Of(spec with { Storage = spec.Storage with { Size = new Quantity(size) } });
+            ServerArguments.Build(spec with { Storage = spec.Storage with { Size = new Quantity(size) } });
         return smallest is null || Flags(smallest).SequenceEqual(Flags(spec.Storage.Size.Text)) ? null : smallest;
     }
 
-    /// <summary>While the certificates of others are wrong: that is said, or (where cert-manager signs nothing new, and
-    /// nothing new is needed) nothing is amiss.</summary>
-    bool IsToldWhatIsWrong(StoreCluster cluster)
+    /// <summary>
+    /// Asserts that a fault in the external certificates is reported. Returns <c>false</c> if the fault has no effect,
+    /// which happens when cert-manager is failing but no new certificate is needed.
+    /// </summary>
+    bool AssertFaultReported(StoreCluster cluster)
     {
-        var (flaw, said) = (keepers.Present!, Condition(cluster, ConditionTypes.CertificatesReady));
-        Assert.All(simulation.Conduct.Used.Where(group => group.Voters.Count() > 1), group =>
-            Assert.True(group.HasQuorum, "the quorum is lost")
+        var (fault, condition) = (
+            externalCertificates.ActiveFault!,
+            Condition(cluster, ConditionTypes.CertificatesReady)
         );
-        if (said.Status == "True" && flaw.Reason == "CertificatePending")
+        Assert.All(simulation.Safety.ActiveGroups.Where(group => group.Voters.Count() > 1), group =>
+            Assert.True(group.HasQuorum, "the cluster lost quorum")
+        );
+        if (condition.Status == "True" && fault.Reason == "CertificatePending")
             return false;
-        // A Secret that nobody has is named by the spec as well, and comes first.
-        if (said.Reason == "SecretMissing" && !said.Message.Contains(flaw.Mention, StringComparison.Ordinal))
+        // The spec also refers to another missing Secret, which is reported first.
+        if (
+            condition.Reason == "SecretMissing"
+            && !condition.Message.Contains(fault.ExpectedText, StringComparison.Ordinal)
+        )
             return true;
-        Assert.Equal(("False", flaw.Reason), (said.Status, said.Reason));
-        Assert.Contains(flaw.Mention, said.Message, StringComparison.Ordinal);
+        Assert.Equal(("False", fault.Reason), (condition.Status, condition.Reason));
+        Assert.Contains(fault.ExpectedText, condition.Message, StringComparison.Ordinal);
         return true;
     }
 
-    StoreClusterSpec Wanted() => simulation.Cluster(Scenario.Cluster).Spec;
+    StoreClusterSpec CurrentSpec() => simulation.Cluster(Scenario.Cluster).Spec;
 
     static V1Condition Condition(StoreCluster cluster, string type) =>
         cluster.Status!.Conditions!.Single(condition => condition.Type == type);
 
-    void Tell(string what) => story.Add(string.Create(CultureInfo.InvariantCulture, $"{Steps}: {what}"));
+    void Log(string description) => log.Add(string.Create(CultureInfo.InvariantCulture, $"{Steps}: {description}"));
 }

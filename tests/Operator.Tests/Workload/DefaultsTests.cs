@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>Resources and compaction of a cluster whose spec sets none or only some of them.</summary>
+/// <summary>Tests the default resources and compaction settings when the spec omits some or all of them.</summary>
 public sealed class DefaultsTests
 {
     [Theory]
@@ -29,14 +29,18 @@ public sealed class DefaultsTests
     [InlineData("{autoCompaction: {retainSeconds: 600}}", null, "periodic 10m")]
     [InlineData("{autoCompaction: {retainRevisions: 1000}}", null, "revision 1000")]
     [InlineData("{autoCompaction: {disabled: true}}", null, "")]
-    public void History_is_compacted_unless_that_is_disabled(string server, int? deltaSeconds, string expected)
+    public void History_is_compacted_unless_compaction_is_disabled(
+        string server,
+        int? incrementalSeconds,
+        string expected
+    )
     {
         var spec = Scenario.BackedUp(Scenario.Spec(1), "backups");
-        var arguments = ServerArguments.Of(
+        var arguments = ServerArguments.Build(
             spec with
             {
                 Server = server == "{}" ? null : Yaml.Read<ServerSpec>(server),
-                Backup = spec.Backup! with { DeltaIntervalSeconds = deltaSeconds },
+                Backup = spec.Backup! with { IncrementalIntervalSeconds = incrementalSeconds },
             }
         );
         var values = arguments

@@ -11,19 +11,21 @@ public sealed class ExtraArgumentTests
     public void Flags_are_passed_to_the_store() =>
         Assert.Contains(
             "--pre-vote",
-            ServerArguments.Of(new StoreClusterSpec { Server = new ServerSpec { ExtraArgs = ["--pre-vote"] } })
+            ServerArguments.Build(new StoreClusterSpec { Server = new ServerSpec { ExtraArgs = ["--pre-vote"] } })
         );
 
     [Fact]
-    public void Fields_that_are_named_instead_are_there() =>
-        Assert.Empty(ExtraArguments.Taken.Values.OfType<string>().Except(SpecField.All.Select(field => field.Name)));
+    public void The_spec_fields_that_are_suggested_instead_of_reserved_flags_exist() =>
+        Assert.Empty(ExtraArguments.Reserved.Values.OfType<string>().Except(SpecField.All.Select(field => field.Name)));
 
-    /// <summary>A flag that is added to members tomorrow cannot be given twice.</summary>
+    /// <summary>
+    /// When the operator starts to set a new flag, this test ensures that the flag is also rejected in extraArgs.
+    /// </summary>
     [Theory]
     [InlineData("everything")]
     [InlineData("tls")]
     [InlineData("tls-cert-manager")]
-    public void Every_flag_that_members_have_is_refused(string golden)
+    public void Every_flag_that_the_operator_sets_is_rejected_in_extraArgs(string golden)
     {
         var flags = File.ReadLines(Repository.At("tests", "Operator.Tests", "Golden", golden, "manifests.yaml"))
             .Select(line => line.Trim())
@@ -31,6 +33,6 @@ public sealed class ExtraArgumentTests
             .Select(line => line[3..^1])
             .ToList();
         Assert.NotEmpty(flags);
-        Assert.All(flags, flag => Assert.Matches(ExtraArguments.Matching(ExtraArguments.Taken.Keys), flag));
+        Assert.All(flags, flag => Assert.Matches(ExtraArguments.Matching(ExtraArguments.Reserved.Keys), flag));
     }
 }

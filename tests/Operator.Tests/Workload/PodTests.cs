@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Operator.Tests;
 
-/// <summary>How spec.podTemplate.spec is merged over a member's pod.</summary>
+/// <summary>Tests how spec.podTemplate.spec is merged into a member's pod.</summary>
 public sealed class PodTests
 {
     const string WithBackups =
@@ -36,7 +36,7 @@ public sealed class PodTests
     }
 
     [Fact]
-    public void Fields_that_the_operator_does_not_set_are_passed_on()
+    public void Fields_that_the_operator_does_not_set_are_passed_through()
     {
         var pod = Pod(
             "hostAliases: [{ip: 192.0.2.1, hostnames: [a]}], shareProcessNamespace: true, dnsPolicy: Default"
@@ -45,7 +45,7 @@ public sealed class PodTests
     }
 
     [Fact]
-    public void An_entry_for_the_store_changes_only_the_fields_that_it_names()
+    public void An_entry_for_the_store_container_changes_only_the_fields_that_it_sets()
     {
         var plain = Pod("").Containers[0];
         var store = Pod(
@@ -79,7 +79,7 @@ public sealed class PodTests
     [InlineData("containers", "store")]
     [InlineData("containers", "backup-agent")]
     [InlineData("initContainers", "restore")]
-    public void A_request_in_the_template_does_not_collide_with_a_default_limit(string list, string name)
+    public void A_request_in_the_template_does_not_conflict_with_a_default_limit(string list, string name)
     {
         var pod = Pod($"{list}: [{{name: {name}, resources: {{requests: {{memory: 2Gi}} }} }}]", WithBackups);
         var resources = pod.Containers.Concat(pod.InitContainers).Single(one => one.Name == name).Resources;
@@ -88,7 +88,7 @@ public sealed class PodTests
     }
 
     [Fact]
-    public void An_entry_for_a_container_of_the_operator_applies_only_while_the_pod_has_it()
+    public void An_entry_for_an_operator_managed_container_applies_only_while_the_pod_has_that_container()
     {
         const string Template =
             "containers: [{name: backup-agent, workingDir: /a}], initContainers: [{name: restore, workingDir: /b}]";
@@ -101,14 +101,14 @@ public sealed class PodTests
     [Theory]
     [InlineData("{name: proxy, image: a, restartPolicy: Always}", "restore proxy")]
     [InlineData("{name: proxy, image: a, restartPolicy: Always}, {name: restore}", "proxy restore")]
-    public void Init_containers_run_after_the_operators_unless_the_template_orders_them(string entries, string order) =>
+    public void Added_init_containers_run_last_unless_the_template_specifies_the_order(string entries, string order) =>
         Assert.Equal(
             order.Split(' '),
             Pod($"initContainers: [{entries}]", WithBackups).InitContainers.Select(c => c.Name)
         );
 
     [Fact]
-    public void A_volume_is_replaced_and_not_mixed_with_the_operators()
+    public void A_template_volume_replaces_the_default_volume_instead_of_being_merged_with_it()
     {
         var pod = Pod("volumes: [{name: backup-scratch, persistentVolumeClaim: {claimName: large}}]", WithBackups);
         var scratch = Assert.Single(pod.Volumes, volume => volume.Name == "backup-scratch");
@@ -116,7 +116,7 @@ public sealed class PodTests
     }
 
     [Fact]
-    public void Scheduling_constraints_are_combined_with_those_of_spread()
+    public void Scheduling_constraints_are_combined_with_those_from_spec_spread()
     {
         var pod = Pod(
             """
@@ -158,7 +158,7 @@ public sealed class PodTests
             + " credentialsSecretRef: {name: a}, caSecretRef: {name: a}}}}"
     )]
     [InlineData("bootstrap: {etcd: {endpoints: ['https://a:2379'], credentialsSecretRef: {name: a}}}")]
-    public void Every_volume_of_the_operator_is_reserved_or_scratch_space(string spec) =>
+    public void Every_volume_that_the_operator_adds_is_reserved_or_scratch_space(string spec) =>
         Assert.All(Pod("", spec).Volumes.Where(volume => volume.EmptyDir is null), volume =>
             Assert.Matches(PodTemplateRules.ReservedVolumes, volume.Name)
         );
@@ -173,7 +173,7 @@ public sealed class PodTests
             Planner.Features,
             cluster,
             member,
-            BootstrapMode.Form(member, World.Namespace),
+            BootstrapMode.Seed(member, World.Namespace),
             "token",
             World.Image,
             platform: platform

@@ -2,11 +2,11 @@ using Store.Agent.Backups;
 using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Xunit;
-using static Store.Agent.Tests.ManifestOf;
+using static Store.Agent.Tests.TestManifests;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Forty days of backups, a few of which were dated by a wrong clock.</summary>
+/// <summary>Tests 40 days of backups, some of which have timestamps from an incorrect clock.</summary>
 public sealed class ClockJumpTests
 {
     const int Year = 365 * 24,
@@ -14,7 +14,10 @@ public sealed class ClockJumpTests
         JumpAt = Hours - 30,
         ReturnAt = Hours - 20;
 
-    /// <summary>The backups end in 2025, so that none but those of a wrong clock are in the future.</summary>
+    /// <summary>
+    /// The start time as an offset in hours. The simulated backups end in 2025, so a future timestamp can only come
+    /// from an incorrect clock.
+    /// </summary>
     static readonly double Start = -600 * 24;
 
     public static TheoryData<int, bool> Jumps =>
@@ -32,27 +35,29 @@ public sealed class ClockJumpTests
                     RecoveryPlan.Find(backups, new RecoveryTarget.Revision(revision), out _) is not null
                 );
         var policy = RetentionPolicy.Default with { Hourly = 0 };
-        var (expected, actual) = (Take(0, false, policy), Take(jump, isMeasured, policy));
+        var (expected, actual) = (SimulateBackups(0, false, policy), SimulateBackups(jump, isMeasured, policy));
         Assert.Empty(Restorable(expected).Except(Restorable(actual)));
         Assert.InRange(actual.Count, expected.Count, expected.Count + 12);
     }
 
     [Theory]
     [MemberData(nameof(Jumps))]
-    public void A_time_gives_the_right_revision_or_names_it_as_a_candidate(int jump, bool isMeasured)
+    public void A_point_in_time_resolves_to_the_correct_revision_or_lists_it_as_a_candidate(int jump, bool isMeasured)
     {
-        var backups = Take(jump, isMeasured, RetentionPolicy.Default);
-        var periods = AmbiguousPeriod.Of(backups, DateTimeOffset.UtcNow);
-        Assert.Empty(AmbiguousPeriod.Of(Take(0, false, RetentionPolicy.Default), DateTimeOffset.UtcNow));
+        var backups = SimulateBackups(jump, isMeasured, RetentionPolicy.Default);
+        var periods = AmbiguousPeriod.FindAll(backups, DateTimeOffset.UtcNow);
+        Assert.Empty(
+            AmbiguousPeriod.FindAll(SimulateBackups(0, false, RetentionPolicy.Default), DateTimeOffset.UtcNow)
+        );
         for (var hour = Hours - 60; hour < Hours; hour++)
         {
-            var plan = RecoveryPlan.Find(backups, new RecoveryTarget.Time(Time(Start + hour + 0.5)), out var why);
+            var plan = RecoveryPlan.Find(backups, new RecoveryTarget.Time(Time(Start + hour + 0.5)), out var reason);
             if (plan is not null)
                 Assert.Equal(hour + 1, plan.Until);
             else
             {
-                Assert.Contains("is ambiguous", why, StringComparison.Ordinal);
-                // The operator learns of it from the agent's status.
+                Assert.Contains("is ambiguous", reason, StringComparison.Ordinal);
+                // The agent's status reports the period whose timestamps are ambiguous. The operator reads that status.
                 var period = Assert.Single(periods, period =>
                     period.From <= Time(Start + hour + 0.5) && Time(Start + hour + 0.5) <= period.Until
                 );
@@ -75,7 +80,7 @@ public sealed class ClockJumpTests
                 new("", 1, 1, 1, true, true, false),
                 BackupSchedule.Default,
                 Time(at),
-                isFullUnderWay: false
+                isFullInProgress: false
             );
         Assert.IsType<NextBackup.Full>(Next(7, Full(1), Full(1, at: jump)));
         // Only the member's clock is wrong.
@@ -84,15 +89,15 @@ public sealed class ClockJumpTests
         Assert.IsType<NextBackup.Full>(Next(7, skewed));
     }
 
-    /// <summary>One revision and one backup an hour. Retention runs after each full backup.</summary>
-    static List<Manifest> Take(int jump, bool isMeasured, RetentionPolicy policy)
+    /// <summary>Simulates one revision and one backup per hour. Retention runs after each full backup.</summary>
+    static List<Manifest> SimulateBackups(int jump, bool isMeasured, RetentionPolicy policy)
     {
         List<Manifest> backups = [];
         for (var hour = 0; hour < Hours; hour++)
         {
             var error = hour is >= JumpAt and < ReturnAt ? jump : 0;
             var at = Start + hour + error;
-            var backup = hour % 6 == 0 ? Full(hour + 1, at, compacted: hour) : Delta(hour, hour + 1, at);
+            var backup = hour % 6 == 0 ? Full(hour + 1, at, compacted: hour) : Incremental(hour, hour + 1, at);
             var point = backup.Points[0] with { OffsetMs = isMeasured ? error * TimeSpan.MillisecondsPerHour : 0 };
             backups.Add(backup with { Points = [point], Sequence = hour / 6 });
             if (backup.IsFull)

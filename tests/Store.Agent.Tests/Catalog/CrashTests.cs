@@ -7,129 +7,144 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>
-/// The agent dies at every single thing that it asks of the target, before it is done and after: what is listed
-/// restores, what is not is collected, and the next agent goes on.
+/// Crashes the agent before and after every request to the backup target. Verifies that listed backups can be restored,
+/// that unlisted objects are garbage collected, and that the next agent continues the chain.
 /// </summary>
 [Trait("Length", "Long")]
 public sealed class CrashTests
 {
-    static readonly RetentionPolicy OnlyTheNewest = new(0, 0, 0, 0, 1);
+    static readonly RetentionPolicy KeepLatestOnly = new(0, 0, 0, 0, 1);
 
     [Theory]
-    [InlineData(false, MergePolicy.ShortBytesMax)]
-    [InlineData(true, MergePolicy.ShortBytesMax)]
+    [InlineData(false, MergePolicy.MaxRewriteBytes)]
+    [InlineData(true, MergePolicy.MaxRewriteBytes)]
     [InlineData(false, 0)]
     [InlineData(true, 0)]
-    public async Task Whatever_is_listed_after_a_crash_restores(bool diesAfter, long shortBytesMax)
+    public async Task Every_backup_that_is_listed_after_a_crash_can_be_restored(bool crashesAfter, long maxRewriteBytes)
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var before = new MemoryTarget();
-        using var backups = new BackedUpMachine(target: before) { ShortBytesMax = shortBytesMax };
-        await FillAsync(backups, cancelled);
+        using var backups = new BackedUpMachine(target: before) { MaxRewriteBytes = maxRewriteBytes };
+        await FillAsync(backups, cancellationToken);
         var known = RecoveryPlan
-            .Newest((await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups)!
+            .Newest((await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken)).Backups)!
             .Until;
         backups.Machine.Put("last");
 
         var crashes = 0;
         while (true)
         {
-            var dying = new MemoryTarget(before) { DiesAt = crashes + 1, DiesAfter = diesAfter };
-            backups.Connect(dying);
-            if (await RunsToTheEndAsync(backups, cancelled))
+            var crashing = new MemoryTarget(before) { CrashesAt = crashes + 1, CrashesAfter = crashesAfter };
+            backups.Connect(crashing);
+            if (await RunsToCompletionAsync(backups, cancellationToken))
                 break;
             crashes++;
-            await CheckAsync(backups, new(dying), known, cancelled);
+            await CheckAsync(backups, new(crashing), known, cancellationToken);
         }
-        // A take, a merge, retention and garbage: if these become fewer, something is not tried any more.
+        // The crash points cover a backup, a merge, retention and garbage collection. A lower count means that one of
+        // these steps is no longer exercised.
         Assert.True(crashes > 120, crashes.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>An older chain, a newer one, and as many deltas as are merged.</summary>
-    static async Task FillAsync(BackedUpMachine backups, CancellationToken cancelled)
+    /// <summary>
+    /// Creates two backup chains. The newer chain has almost enough incremental backups to trigger a merge.
+    /// </summary>
+    static async Task FillAsync(BackedUpMachine backups, CancellationToken cancellationToken)
     {
         backups.Machine.Put("first");
-        await backups.TakeFullAsync(cancelled);
+        await backups.TakeFullAsync(cancellationToken);
         backups.Machine.Put("second");
-        await backups.TakeNextAsync(cancelled);
-        await backups.TakeFullAsync(cancelled);
+        await backups.TakeNextAsync(cancellationToken);
+        await backups.TakeFullAsync(cancellationToken);
         for (var i = 0; i < MergePolicy.RunLength - 2; i++)
         {
             backups.Machine.Put("key", i.ToString(CultureInfo.InvariantCulture));
-            await backups.TakeNextAsync(cancelled);
+            await backups.TakeNextAsync(cancellationToken);
         }
     }
 
-    static async Task<bool> RunsToTheEndAsync(BackedUpMachine backups, CancellationToken cancelled)
+    static async Task<bool> RunsToCompletionAsync(BackedUpMachine backups, CancellationToken cancellationToken)
     {
         try
         {
-            await backups.TakeNextAsync(cancelled);
-            Assert.True(await backups.MergeAsync(cancelled));
-            await backups.TakeFullAsync(cancelled);
+            await backups.TakeNextAsync(cancellationToken);
+            Assert.True(await backups.MergeAsync(cancellationToken));
+            await backups.TakeFullAsync(cancellationToken);
             foreach (
                 var expired in Retention.Expired(
-                    (await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups,
-                    OnlyTheNewest
+                    (await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken)).Backups,
+                    KeepLatestOnly
                 )
             )
-                await backups.Catalog.RemoveAsync(expired, cancelled);
-            await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Folder, OrphanTracker.None, cancelled);
+                await backups.Catalog.RemoveAsync(expired, cancellationToken);
+            await backups.Catalog.CollectGarbageAsync(
+                BackedUpMachine.DirectoryPath,
+                OrphanTracker.None,
+                cancellationToken
+            );
             return true;
         }
-        catch (MemoryTarget.ProcessDied)
+        catch (MemoryTarget.SimulatedCrashException)
         {
             return false;
         }
     }
 
-    static async Task CheckAsync(BackedUpMachine backups, MemoryTarget left, long known, CancellationToken cancelled)
+    static async Task CheckAsync(
+        BackedUpMachine backups,
+        MemoryTarget left,
+        long known,
+        CancellationToken cancellationToken
+    )
     {
         backups.Connect(left);
-        var listed = (await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups;
+        var listed = (await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken)).Backups;
         Assert.True(RecoveryPlan.Newest(listed)!.Until >= known);
         foreach (var manifest in listed)
         {
             for (var number = 0; number < manifest.Parts.Length; number++)
-                Assert.True(left.Objects.ContainsKey(BackupName.OfPart(manifest.Folder, manifest.Id, number)));
+                Assert.True(left.Objects.ContainsKey(BackupName.ForPart(manifest.DirectoryPath, manifest.Id, number)));
         }
-        var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled);
+        var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken);
         Assert.Equal(backups.Machine.Dump(latest.View.Revision.Value), latest.Dump());
 
-        await backups.Catalog.CollectGarbageAsync(BackedUpMachine.Folder, OrphanTracker.None, cancelled);
+        await backups.Catalog.CollectGarbageAsync(BackedUpMachine.DirectoryPath, OrphanTracker.None, cancellationToken);
         Assert.Equal(listed.Sum(manifest => 1 + manifest.Parts.Length), left.Objects.Count);
-        await backups.TakeNextAsync(cancelled);
+        await backups.TakeNextAsync(cancellationToken);
         Assert.Equal(
             backups.Machine.Dump(),
-            (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)).Dump()
+            (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)).Dump()
         );
     }
 
-    /// <summary>Credentials may lack the right to delete: each try would else leave one more copy.</summary>
+    /// <summary>
+    /// The agent's credentials may not permit deleting objects. If the agent merged the same backups again, every
+    /// attempt would leave another copy.
+    /// </summary>
     [Fact]
-    public async Task What_was_merged_and_could_not_be_removed_is_not_merged_again()
+    public async Task Merged_backups_that_could_not_be_deleted_are_not_merged_again()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
         using var backups = new BackedUpMachine(target: target);
-        await FillAsync(backups, cancelled);
+        await FillAsync(backups, cancellationToken);
         backups.Machine.Put("last");
-        await backups.TakeNextAsync(cancelled);
+        await backups.TakeNextAsync(cancellationToken);
         var before = new MemoryTarget(target);
-        Assert.True(await backups.MergeAsync(cancelled));
+        Assert.True(await backups.MergeAsync(cancellationToken));
         var merged = target.Objects.Keys.Order(StringComparer.Ordinal).ToList();
         foreach (var (name, content) in before.Objects)
             target.Objects[name] = content;
-        Assert.True(await backups.MergeAsync(cancelled));
+        Assert.True(await backups.MergeAsync(cancellationToken));
         Assert.Equal(merged, target.Objects.Keys.Order(StringComparer.Ordinal).ToList());
     }
 
     [Fact]
-    public void Only_what_is_old_and_of_no_listed_backup_is_garbage()
+    public void Only_old_objects_that_belong_to_no_listed_backup_are_garbage_collected()
     {
         var clock = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
         var grace = new OrphanTracker(TimeSpan.FromHours(6), clock);
-        // By their modification times, all objects are decades old.
+        // The modification time of every object is decades in the past.
         static StoredObject Object(string name) => new(name, 1, DateTimeOffset.UnixEpoch);
         List<StoredObject> objects =
         [
@@ -138,12 +153,12 @@ public sealed class CrashTests
             Object("aa/parts/20261127T203400Z-00000002/00000"),
             Object("aa/backups/x.json.9.tmp"),
         ];
-        Assert.Empty(grace.Expired(BackupCatalog.Orphans(objects)));
+        Assert.Empty(grace.Expired(BackupCatalog.FindOrphans(objects)));
         clock.Advance(TimeSpan.FromHours(6));
         objects.Add(Object("aa/parts/20261127T203400Z-00000003/00000"));
         Assert.Equal(
             ["aa/parts/20261127T203400Z-00000002/00000", "aa/backups/x.json.9.tmp"],
-            grace.Expired(BackupCatalog.Orphans(objects))
+            grace.Expired(BackupCatalog.FindOrphans(objects))
         );
     }
 }

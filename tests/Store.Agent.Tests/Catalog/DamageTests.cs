@@ -7,28 +7,29 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Objects that were removed or changed by hand: it is noticed before anything is made of them, and
-/// said.</summary>
+/// <summary>
+/// Verifies that manually deleted or modified objects are detected and reported before they are used.
+/// </summary>
 public sealed class DamageTests
 {
-    static async Task<BackedUpMachine> TwoChainsAsync(MemoryTarget target, CancellationToken cancelled)
+    static async Task<BackedUpMachine> TwoChainsAsync(MemoryTarget target, CancellationToken cancellationToken)
     {
         var backups = new BackedUpMachine(target: target);
         backups.Machine.Put("a", "1");
-        await backups.TakeFullAsync(cancelled);
+        await backups.TakeFullAsync(cancellationToken);
         backups.Machine.Put("a", "2");
-        await backups.TakeFullAsync(cancelled);
+        await backups.TakeFullAsync(cancellationToken);
         backups.Machine.Put("a", "3");
-        await backups.TakeNextAsync(cancelled);
+        await backups.TakeNextAsync(cancellationToken);
         return backups;
     }
 
     [Fact]
-    public async Task A_changed_or_missing_part_is_found_and_named()
+    public async Task A_modified_or_missing_part_is_detected_and_reported_by_name()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         foreach (
             var part in target
                 .Objects.Keys.Where(name => name.Contains("/parts/", StringComparison.Ordinal))
@@ -36,50 +37,53 @@ public sealed class DamageTests
                 .Skip(1)
         )
         {
-            var whole = target.Objects[part];
-            target.Objects[part] = [.. whole[..^1], (byte)(whole[^1] ^ 1)];
+            var original = target.Objects[part];
+            target.Objects[part] = [.. original[..^1], (byte)(original[^1] ^ 1)];
             Assert.Contains(
-                $"{part} is damaged: its content was changed",
+                $"{part} is damaged: checksum mismatch",
                 await FailAsync(backups),
                 StringComparison.Ordinal
             );
-            target.Objects[part] = whole[..^1];
+            target.Objects[part] = original[..^1];
             Assert.Contains(
-                $"{part} is damaged: it has {whole.Length - 1} of {whole.Length} bytes",
+                $"{part} is damaged: it has {original.Length - 1} bytes",
                 await FailAsync(backups),
                 StringComparison.Ordinal
             );
             target.Objects.TryRemove(part, out _);
             Assert.Contains($"{part} is damaged: it is missing", await FailAsync(backups), StringComparison.Ordinal);
-            target.Objects[part] = whole;
+            target.Objects[part] = original;
         }
-        Assert.Equal("a=3", (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)).Dump());
+        Assert.Equal("a=3", (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)).Dump());
     }
 
-    /// <summary>Long before somebody wants to restore: the agent goes through what there is every few minutes, and
-    /// takes what is then missing.</summary>
+    /// <summary>
+    /// The agent scans the backup target every few minutes and backs up lost data again, so the damage is repaired long
+    /// before a restore is needed.
+    /// </summary>
     [Fact]
-    public async Task A_backup_that_has_lost_a_part_counts_as_one_no_longer_and_does_again_when_it_is_back()
+    public async Task A_backup_with_a_missing_part_is_unusable_until_the_part_reappears()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         Task<int> InspectAsync() =>
             backups.Catalog.CollectGarbageAsync(
-                BackedUpMachine.Folder,
+                BackedUpMachine.DirectoryPath,
                 new(TimeSpan.MaxValue, TimeProvider.System),
-                cancelled
+                cancellationToken
             );
-        async Task<CatalogContent> ReadAsync() => await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled);
+        async Task<CatalogContent> ReadAsync() =>
+            await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken);
         await InspectAsync();
         Assert.Equal((3, 0), ((await ReadAsync()).Backups.Count, (await ReadAsync()).Unusable.Count));
 
         var newest = RecoveryPlan.Newest((await ReadAsync()).Backups)!.Chain[^1];
-        var part = BackupName.OfPart(BackedUpMachine.Folder, newest.Id, 0);
+        var part = BackupName.ForPart(BackedUpMachine.DirectoryPath, newest.Id, 0);
         target.Objects.TryRemove(part, out var content);
         await InspectAsync();
         Assert.Contains(
-            $"the object {part} is missing",
+            $"{part} is missing",
             Assert.Single((await ReadAsync()).Unusable).Message,
             StringComparison.Ordinal
         );
@@ -87,200 +91,205 @@ public sealed class DamageTests
         target.Objects[part] = content![..^1];
         await InspectAsync();
         Assert.Contains(
-            $"has {content!.Length - 1} of {content.Length} bytes",
+            $"{part} has {content!.Length - 1} bytes instead of {content.Length}",
             Assert.Single((await ReadAsync()).Unusable).Message,
             StringComparison.Ordinal
         );
 
-        // The next one goes on from what is left, and holds what was lost.
+        // The next backup continues from the remaining chain and includes the lost revisions.
         backups.Machine.Put("a", "4");
-        await backups.TakeNextAsync(cancelled);
-        Assert.Equal("a=4", (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)).Dump());
+        await backups.TakeNextAsync(cancellationToken);
+        Assert.Equal("a=4", (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)).Dump());
         target.Objects[part] = content;
         await InspectAsync();
         Assert.Equal((4, 0), ((await ReadAsync()).Backups.Count, (await ReadAsync()).Unusable.Count));
     }
 
     [Fact]
-    public async Task A_damaged_manifest_leaves_the_other_backups_and_is_told()
+    public async Task A_damaged_manifest_is_reported_and_does_not_affect_the_other_backups()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         var newest = target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).Last();
         target.Objects[newest] = [.. target.Objects[newest][..^9], .. "damaged\n"u8];
-        var content = await new BackupCatalog(target, null).ReadAsync("", cancelled);
-        Assert.Contains("the manifest is damaged", Assert.Single(content.Unusable).Message, StringComparison.Ordinal);
-        var refused = await FailAsync(backups);
-        Assert.Contains("the manifest is damaged", refused, StringComparison.Ordinal);
-        Assert.EndsWith("to have that one, ask for revision 3", refused, StringComparison.Ordinal);
-        Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancelled)).Dump());
-        // Its parts are not taken for garbage: somebody may want to look at them.
-        Assert.Empty(BackupCatalog.Orphans(await target.ListAsync("", cancelled)));
+        var content = await new BackupCatalog(target, null).ReadAsync("", cancellationToken);
+        Assert.Contains("manifest is damaged", Assert.Single(content.Unusable).Message, StringComparison.Ordinal);
+        var rejected = await FailAsync(backups);
+        Assert.Contains("manifest is damaged", rejected, StringComparison.Ordinal);
+        Assert.EndsWith("specify revision 3", rejected, StringComparison.Ordinal);
+        Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancellationToken)).Dump());
+        // The parts of the damaged backup are not garbage collected, because an administrator may want to inspect them.
+        Assert.Empty(BackupCatalog.FindOrphans(await target.ListAsync("", cancellationToken)));
     }
 
-    /// <summary>A user who was deleted last would be back.</summary>
+    /// <summary>
+    /// An incremental backup without a new revision can still contain changes. Silently skipping it could, for example,
+    /// restore a user that was just deleted.
+    /// </summary>
     [Fact]
-    public async Task A_damaged_delta_without_a_revision_is_missed_until_a_later_one_is_there()
+    public async Task A_damaged_incremental_backup_with_no_new_revision_blocks_a_restore_until_a_later_one_exists()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         backups.Machine.Grant(7);
-        backups.Advance(BackupSchedule.QuietInterval);
-        var quiet = BackupName.Of(await backups.TakeNextAsync(cancelled));
-        target.Objects[quiet] = "damaged"u8.ToArray();
-        var refused = await FailAsync(backups);
-        Assert.Contains(quiet, refused, StringComparison.Ordinal);
-        Assert.EndsWith("to have that one, ask for revision 4", refused, StringComparison.Ordinal);
-        Assert.Equal("a=3", (await backups.RestoreAsync(new RecoveryTarget.Revision(4), cancelled)).Dump());
+        backups.Advance(BackupSchedule.IdleInterval);
+        var leaseOnly = BackupName.ForManifest(await backups.TakeNextAsync(cancellationToken));
+        target.Objects[leaseOnly] = "damaged"u8.ToArray();
+        var rejected = await FailAsync(backups);
+        Assert.Contains(leaseOnly, rejected, StringComparison.Ordinal);
+        Assert.EndsWith("specify revision 4", rejected, StringComparison.Ordinal);
+        Assert.Equal("a=3", (await backups.RestoreAsync(new RecoveryTarget.Revision(4), cancellationToken)).Dump());
 
         backups.Connect(target);
-        backups.Advance(BackupSchedule.QuietInterval);
-        await backups.TakeNextAsync(cancelled);
-        Assert.NotNull((await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)).State.FindLease(new(7)));
+        backups.Advance(BackupSchedule.IdleInterval);
+        await backups.TakeNextAsync(cancellationToken);
+        Assert.NotNull(
+            (await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)).State.FindLease(new(7))
+        );
     }
 
-    /// <summary>Some servers list what they have lost, and some what was removed a moment ago.</summary>
+    /// <summary>Some servers still list objects that were lost or recently deleted.</summary>
     [Fact]
-    public async Task A_backup_that_is_listed_and_not_there_is_missed_unless_it_was_merged()
+    public async Task A_listed_backup_that_does_not_exist_is_reported_unless_it_was_merged()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         for (var i = 1; i < MergePolicy.RunLength; i++)
         {
             backups.Machine.Put("b");
-            await backups.TakeNextAsync(cancelled);
+            await backups.TakeNextAsync(cancellationToken);
         }
         var before = new MemoryTarget(target);
-        Assert.True(await backups.MergeAsync(cancelled));
+        Assert.True(await backups.MergeAsync(cancellationToken));
         foreach (var (name, content) in before.Objects.Where(stored => !target.Objects.ContainsKey(stored.Key)))
         {
             target.Objects[name] = content;
             target.Lost.Add(name);
         }
-        Assert.Empty((await new BackupCatalog(target, null).ReadAsync("", cancelled)).Unusable);
+        Assert.Empty((await new BackupCatalog(target, null).ReadAsync("", cancellationToken)).Unusable);
 
         backups.Machine.Put("b");
-        var last = BackupName.Of(await backups.TakeNextAsync(cancelled));
+        var last = BackupName.ForManifest(await backups.TakeNextAsync(cancellationToken));
         target.Lost.Add(last);
-        Assert.Contains(
-            $"{last}: it is listed, but it is not there",
-            await FailAsync(backups),
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"{last}: the manifest is listed", await FailAsync(backups), StringComparison.Ordinal);
     }
 
-    /// <summary>The clock was ahead that dated the last backup of the history before.</summary>
+    /// <summary>
+    /// The last backup of the previous history was timestamped by a clock that was set too far ahead.
+    /// </summary>
     [Fact]
-    public void A_backup_of_a_time_still_to_come_does_not_hide_the_history_that_came_after_it()
+    public void A_backup_with_a_future_timestamp_does_not_hide_a_later_history()
     {
-        var ahead = ManifestOf.Delta(20, 21) with { Points = [new(21, ManifestOf.Time(0).AddYears(900))] };
-        var later = ManifestOf.Full(32, at: 1) with { History = "later", Sequence = 1 };
-        var content = new CatalogContent([ManifestOf.Full(20), ahead, later], []);
+        var ahead = TestManifests.Incremental(20, 21) with { Points = [new(21, TestManifests.Time(0).AddYears(900))] };
+        var later = TestManifests.Full(32, at: 1) with { History = "later", Sequence = 1 };
+        var content = new CatalogContent([TestManifests.Full(20), ahead, later], []);
         Assert.Equal(32, RecoveryPlanner.Find(content, null, new RecoveryTarget.Latest()).Until);
         Assert.Equal(21, RecoveryPlanner.Find(content, null, new RecoveryTarget.Revision(21)).Until);
     }
 
-    /// <summary>Nobody is to take an older state for the latest.</summary>
+    /// <summary>An older state must never be mistaken for the latest one.</summary>
     [Fact]
-    public async Task A_delta_that_was_deleted_from_the_middle_is_missed_and_a_full_backup_under_way_is_not()
+    public async Task A_gap_in_a_backup_chain_is_reported_but_a_full_backup_in_progress_is_not()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         backups.Machine.Put("a", "4");
-        await backups.TakeNextAsync(cancelled);
+        await backups.TakeNextAsync(cancellationToken);
         var manifests = target.Objects.Keys.Where(BackupName.IsManifest).Order(StringComparer.Ordinal).ToList();
         target.Objects.TryRemove(manifests[^2], out var middle);
-        var refused = await FailAsync(backups);
-        Assert.Contains(
-            "those are missing of what was written from revision 4 to 4",
-            refused,
-            StringComparison.Ordinal
-        );
-        Assert.EndsWith("to have that one, ask for revision 3", refused, StringComparison.Ordinal);
-        Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancelled)).Dump());
+        var rejected = await FailAsync(backups);
+        Assert.Contains("revisions 4 to 4", rejected, StringComparison.Ordinal);
+        Assert.EndsWith("specify revision 3", rejected, StringComparison.Ordinal);
+        Assert.Equal("a=2", (await backups.RestoreAsync(new RecoveryTarget.Revision(3), cancellationToken)).Dump());
         target.Objects[manifests[^2]] = middle!;
 
-        // Deltas of a new history are there before its first full backup is.
-        var content = await new BackupCatalog(target, null).ReadAsync("", cancelled);
+        // The incremental backups of a new history are published before its first full backup.
+        var content = await new BackupCatalog(target, null).ReadAsync("", cancellationToken);
         var last = content.Backups.MaxBy(backup => backup.To)!;
         var early = last with { History = "another", From = 7, To = 9, Points = [new(9, last.Time.AddSeconds(2))] };
-        var underWay = content with { Backups = [.. content.Backups, early] };
-        Assert.Equal(5, RecoveryPlanner.Find(underWay, null, new RecoveryTarget.Latest()).Until);
+        var inProgress = content with { Backups = [.. content.Backups, early] };
+        Assert.Equal(5, RecoveryPlanner.Find(inProgress, null, new RecoveryTarget.Latest()).Until);
     }
 
-    /// <summary>After a restore there are the former cluster's backups beside those of the new one.</summary>
+    /// <summary>
+    /// After a restore, the location contains the backups of both the previous cluster and the new one.
+    /// </summary>
     [Fact]
-    public async Task A_cluster_whose_backups_are_all_damaged_is_not_passed_over_for_a_former_one()
+    public async Task A_restore_does_not_fall_back_to_a_previous_cluster_when_all_newer_backups_are_damaged()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         target.Objects[$"00000000000000bb/backups/{2:d19}-{0:d19}-full-20991127T203400Z-00000001.json"] =
             "damaged"u8.ToArray();
         Assert.Contains(
-            $"give --backup-cluster {BackedUpMachine.ClusterId}",
+            $"--backup-cluster {BackedUpMachine.ClusterId}",
             await FailAsync(backups),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task Neither_is_one_whose_backups_name_another_key()
+    public async Task A_restore_does_not_fall_back_to_a_previous_cluster_when_newer_backups_use_another_key()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
         using var backups = new BackedUpMachine(KeyFiles.Symmetric, target);
-        await backups.TakeFullAsync(cancelled);
+        await backups.TakeFullAsync(cancellationToken);
         var (name, content) = target.Objects.Single(stored => BackupName.IsManifest(stored.Key));
         var changed = Encoding
             .UTF8.GetString(content)
-            .Replace(BackupKey.Of(KeyFiles.Symmetric.OfOwner)!.Id, "0123456789abcdef", StringComparison.Ordinal);
+            .Replace(
+                BackupKey.TryParse(KeyFiles.Symmetric.OwnerFile)!.Id,
+                "0123456789abcdef",
+                StringComparison.Ordinal
+            );
         target.Objects[name.Replace(BackedUpMachine.ClusterId, "00000000000000bb", StringComparison.Ordinal)] =
             Encoding.UTF8.GetBytes(changed);
-        var refused = await Assert.ThrowsAsync<BackupException>(() =>
-            backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled)
+        var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+            backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken)
         );
-        Assert.Contains(
-            $"give --backup-cluster {BackedUpMachine.ClusterId}",
-            refused.Message,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"--backup-cluster {BackedUpMachine.ClusterId}", rejected.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Full, full, three deltas: whatever of them is damaged, what is offered is the newest that a restore by
-    /// revision brings, and nothing newer is.</summary>
+    /// <summary>
+    /// Uses two full backups and three incremental backups. For every combination of damaged backups, the suggested
+    /// fallback must be the latest revision that can still be restored.
+    /// </summary>
     [Fact]
-    public async Task In_place_of_a_damaged_chain_the_newest_sound_state_is_offered()
+    public async Task The_latest_intact_recovery_point_is_suggested_when_a_chain_is_damaged()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        using var backups = await TwoChainsAsync(target, cancelled);
+        using var backups = await TwoChainsAsync(target, cancellationToken);
         foreach (var value in new[] { "4", "5" })
         {
             backups.Machine.Put("a", value);
-            await backups.TakeNextAsync(cancelled);
+            await backups.TakeNextAsync(cancellationToken);
         }
         var parts = target
             .Objects.Keys.Where(name => name.Contains("/parts/", StringComparison.Ordinal))
             .Order(StringComparer.Ordinal)
             .ToList();
-        for (var which = 1; which < 1 << parts.Count; which++)
+        for (var damageMask = 1; damageMask < 1 << parts.Count; damageMask++)
         {
-            var whole = new Dictionary<string, byte[]>(target.Objects, StringComparer.Ordinal);
-            foreach (var part in parts.Where((_, i) => ((which >> i) & 1) == 1))
-                target.Objects[part] = [.. whole[part][..^1], (byte)(whole[part][^1] ^ 1)];
-            Assert.Equal(await NewestAsync(backups), await OfferedAsync(backups));
-            foreach (var (name, content) in whole)
+            var original = new Dictionary<string, byte[]>(target.Objects, StringComparer.Ordinal);
+            foreach (var part in parts.Where((_, i) => ((damageMask >> i) & 1) == 1))
+                target.Objects[part] = [.. original[part][..^1], (byte)(original[part][^1] ^ 1)];
+            Assert.Equal(await LatestRestorableRevisionAsync(backups), await SuggestedRevisionAsync(backups));
+            foreach (var (name, content) in original)
                 target.Objects[name] = content;
         }
     }
 
-    /// <summary>The newest revision that can be restored, by trying all of them; null for none.</summary>
-    static async Task<long?> NewestAsync(BackedUpMachine backups)
+    /// <summary>
+    /// Tries every revision and returns the latest one that can be restored, or <c>null</c> if all of them fail.
+    /// </summary>
+    static async Task<long?> LatestRestorableRevisionAsync(BackedUpMachine backups)
     {
         for (var revision = backups.Machine.View.Revision.Value; revision > 0; revision--)
         {
@@ -298,14 +307,16 @@ public sealed class DamageTests
             }
             catch (BackupException)
             {
-                // Not this one.
+                // This revision cannot be restored, so try the previous one.
             }
         }
         return null;
     }
 
-    /// <summary>The end of the latest, or what is offered when that is damaged.</summary>
-    static async Task<long?> OfferedAsync(BackedUpMachine backups)
+    /// <summary>
+    /// Returns the last revision of the latest chain, or the suggested fallback revision if that chain is damaged.
+    /// </summary>
+    static async Task<long?> SuggestedRevisionAsync(BackedUpMachine backups)
     {
         var (reader, content) = (
             new BackupReader(backups.Target, null),

@@ -2,13 +2,13 @@ using Store.Agent.Catalog;
 using Store.Agent.Format;
 using Store.Agent.Loops;
 using Xunit;
-using static Store.Agent.Tests.ManifestOf;
+using static Store.Agent.Tests.TestManifests;
 
 namespace Store.Agent.Tests;
 
 public sealed class RetentionTests
 {
-    static string Kept(RetentionPolicy policy, params IReadOnlyList<Manifest> backups) =>
+    static string Retained(RetentionPolicy policy, params IReadOnlyList<Manifest> backups) =>
         string.Join(
             ' ',
             backups
@@ -17,21 +17,25 @@ public sealed class RetentionTests
         );
 
     [Fact]
-    public void The_newest_of_each_hour_day_and_week_stays()
+    public void The_latest_full_backup_of_each_hour_day_and_week_is_retained()
     {
-        // Every six hours for three weeks: revision 1 is Monday 00:30, revision 84 Sunday 18:30.
+        // Take a full backup every six hours for three weeks. Revision 1 is Monday 00:30, and revision 84 is Sunday
+        // 18:30.
         var fulls = Enumerable.Range(0, 84).Select(i => Full(i + 1, at: 6 * i)).ToList();
-        Assert.Equal("28 56 72 76 80 82 83 84", Kept(new(0, Hourly: 3, Daily: 4, Weekly: 3, FullMin: 1), fulls));
+        Assert.Equal(
+            "28 56 72 76 80 82 83 84",
+            Retained(new(0, Hourly: 3, Daily: 4, Weekly: 3, MinFullBackups: 1), fulls)
+        );
     }
 
     [Theory]
     [InlineData(2, 0)]
     [InlineData(0, 2)]
-    public void The_last_backup_before_a_long_outage_keeps_its_own_day_and_week(int daily, int weekly) =>
+    public void The_last_backup_before_a_long_outage_is_retained_as_a_daily_or_weekly_backup(int daily, int weekly) =>
         Assert.Equal(
             "2 4",
-            Kept(
-                new(0, Hourly: 1, daily, weekly, FullMin: 1),
+            Retained(
+                new(0, Hourly: 1, daily, weekly, MinFullBackups: 1),
                 Full(1, at: 0),
                 Full(2, at: 6),
                 Full(3, at: 20 * 24),
@@ -40,97 +44,116 @@ public sealed class RetentionTests
         );
 
     [Fact]
-    public void Revisions_stay_from_the_oldest_hourly_one_on() =>
+    public void All_revisions_since_the_oldest_hourly_backup_are_retained() =>
         Assert.Equal(
             "1 2 20-30 3",
-            Kept(
-                new(0, Hourly: 2, Daily: 9, Weekly: 9, FullMin: 1),
+            Retained(
+                new(0, Hourly: 2, Daily: 9, Weekly: 9, MinFullBackups: 1),
                 Full(1, at: -24),
-                Delta(1, 2, at: -23),
+                Incremental(1, 2, at: -23),
                 Full(2, at: 0),
-                Delta(20, 30, at: 0.5),
+                Incremental(20, 30, at: 0.5),
                 Full(3, at: 1)
             )
         );
 
-    /// <summary>Its clock was ahead: by time, the first delta that goes on from it is older.</summary>
+    /// <summary>
+    /// The clock was set too far ahead during the full backup, so the next incremental backup has an earlier timestamp
+    /// than the full backup.
+    /// </summary>
     [Fact]
-    public void Deltas_that_go_on_from_the_oldest_full_backup_stay_whatever_its_clock_said() =>
+    public void Incremental_backups_after_the_oldest_full_backup_are_retained_regardless_of_timestamps() =>
         Assert.Equal(
             "10 10-20 20-30 30",
-            Kept(
-                new(0, Hourly: 2, Daily: 0, Weekly: 0, FullMin: 1),
-                Delta(5, 10, at: 0.8),
+            Retained(
+                new(0, Hourly: 2, Daily: 0, Weekly: 0, MinFullBackups: 1),
+                Incremental(5, 10, at: 0.8),
                 Full(10, at: 1),
-                Delta(10, 20, at: 0.9),
-                Delta(20, 30, at: 1.1),
+                Incremental(10, 20, at: 0.9),
+                Incremental(20, 30, at: 1.1),
                 Full(30, at: 2)
             )
         );
 
-    /// <summary>A lifecycle rule has moved the oldest one to an archive. The deltas behind it are needed when it is
-    /// back.</summary>
+    /// <summary>
+    /// A lifecycle rule has moved the oldest backup to an archive tier. The later incremental backups will be needed
+    /// when that backup is retrieved from the archive.
+    /// </summary>
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void Nothing_expires_while_a_backup_may_become_readable_again(bool mayReturn, int expired)
+    public void No_backup_expires_while_another_backup_is_temporarily_unreadable(
+        bool isTemporarilyUnreadable,
+        int expired
+    )
     {
         var content = new CatalogContent(
-            [Delta(1, 2, at: 1), Full(2, at: 24)],
-            [new(BackupFailure.Damaged, "archived") { MayReturn = mayReturn }]
+            [Incremental(1, 2, at: 1), Full(2, at: 24)],
+            [new(BackupFailure.Damaged, "archived") { IsTemporarilyUnreadable = isTemporarilyUnreadable }]
         );
-        Assert.Equal(expired, BackupCleanup.Expired(content, new(0, Hourly: 1, Daily: 0, Weekly: 0, FullMin: 1)).Count);
+        Assert.Equal(
+            expired,
+            BackupCleanup.Expired(content, new(0, Hourly: 1, Daily: 0, Weekly: 0, MinFullBackups: 1)).Count
+        );
     }
 
     [Fact]
-    public void One_more_backup_costs_no_moment_of_the_first_hour() =>
+    public void An_additional_full_backup_removes_no_recovery_point_from_the_first_hour() =>
         Assert.Equal(
             "1 1-2 2-5 4 5",
-            Kept(
-                new(0, Hourly: 24, Daily: 7, Weekly: 5, FullMin: 2),
+            Retained(
+                new(0, Hourly: 24, Daily: 7, Weekly: 5, MinFullBackups: 2),
                 Full(1, at: 0),
-                Delta(1, 2, at: 0.1),
-                Delta(2, 5, at: 0.2),
+                Incremental(1, 2, at: 0.1),
+                Incremental(2, 5, at: 0.2),
                 Full(3, at: 0.2),
                 Full(4, at: 0.3),
                 Full(5, at: 0.4)
             )
         );
 
-    /// <summary>Two days, with a full backup every six hours, are nine of these: seven more leave no day out.</summary>
+    /// <summary>
+    /// With a full backup every six hours, a two-day recovery window contains nine full backups. Taking seven more full
+    /// backups must not shorten the window.
+    /// </summary>
     [Fact]
-    public void Full_backups_that_are_taken_besides_shorten_nothing()
+    public void Additional_full_backups_do_not_shorten_the_PITR_window()
     {
-        Manifest[] Of(int besides) =>
+        Manifest[] Of(int extra) =>
             [
                 .. Enumerable.Range(0, 20).Select(i => Full(10 * (i + 1), at: 6 * i)),
-                .. Enumerable.Range(0, 20).Select(i => Delta(10 * (i + 1), 10 * (i + 2), at: 6 * i + 5.9)),
-                .. Enumerable.Range(0, besides).Select(i => Full(i == 0 ? 185 : 195, at: 107 + i)),
+                .. Enumerable.Range(0, 20).Select(i => Incremental(10 * (i + 1), 10 * (i + 2), at: 6 * i + 5.9)),
+                .. Enumerable.Range(0, extra).Select(i => Full(i == 0 ? 185 : 195, at: 107 + i)),
             ];
-        DateTimeOffset Since(RetentionPolicy policy, int besides)
+        DateTimeOffset RecoveryWindowStart(RetentionPolicy policy, int extra)
         {
-            var backups = Of(besides);
-            return RecoveryWindow.Of([.. backups.Except(Retention.Expired(backups, policy))])[^1].From;
+            var backups = Of(extra);
+            return RecoveryWindow.FindAll([.. backups.Except(Retention.Expired(backups, policy))])[^1].From;
         }
-        RetentionPolicy days = new(EveryMomentDays: 2, Hourly: 0, Daily: 0, Weekly: 0, FullMin: 1),
-            hours = new(EveryMomentDays: 0, Hourly: 9, Daily: 0, Weekly: 0, FullMin: 1);
-        Assert.Equal((Time(66), Time(66)), (Since(days, besides: 0), Since(days, besides: 7)));
-        Assert.Equal((Time(66), Time(102)), (Since(hours, besides: 0), Since(hours, besides: 7)));
+        RetentionPolicy days = new(PitrDays: 2, Hourly: 0, Daily: 0, Weekly: 0, MinFullBackups: 1),
+            hours = new(PitrDays: 0, Hourly: 9, Daily: 0, Weekly: 0, MinFullBackups: 1);
+        Assert.Equal((Time(66), Time(66)), (RecoveryWindowStart(days, extra: 0), RecoveryWindowStart(days, extra: 7)));
+        Assert.Equal(
+            (Time(66), Time(102)),
+            (RecoveryWindowStart(hours, extra: 0), RecoveryWindowStart(hours, extra: 7))
+        );
     }
 
-    /// <summary>Where little is written, a full backup alone has what came after the last delta: without it all deltas
-    /// behind it are worth nothing.</summary>
+    /// <summary>
+    /// At a low write rate, a full backup may be the only backup that contains the writes after the last incremental
+    /// backup. All later incremental backups then depend on it.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Any_moment_of_the_days_can_be_restored_whenever_full_backups_are_taken(int seed)
+    public void The_whole_PITR_window_can_be_restored_regardless_of_when_full_backups_are_taken(int seed)
     {
         var random = new Random(seed);
-        var policy = new RetentionPolicy(EveryMomentDays: 2, Hourly: 0, Daily: 2, Weekly: 1, FullMin: 1);
+        var policy = new RetentionPolicy(PitrDays: 2, Hourly: 0, Daily: 2, Weekly: 1, MinFullBackups: 1);
         List<Manifest> backups = [Full(1)];
         var (revision, end) = (1L, 1L);
-        // Of ten minutes.
+        // Keep the last ten minutes of revisions uncompacted.
         var uncompacted = new Queue<long>([1, 1, 1, 1, 1]);
         for (var minute = 2; minute < 6 * 24 * 60; minute += 2)
         {
@@ -140,15 +163,19 @@ public sealed class RetentionTests
             if (random.Next(90) == 0)
             {
                 backups.Add(Full(revision, at: minute / 60.0, compacted));
-                // Whether a delta leads over it is decided by how long it takes to store.
+                // Depending on how long the full backup takes to upload, the next incremental backup continues from
+                // either the full backup or the previous incremental backup.
                 end = random.Next(2) == 0 ? revision : end;
                 backups = [.. backups.Except(Retention.Expired(backups, policy))];
-                var since = RecoveryWindow.Of(backups)[^1].From;
-                Assert.True(since <= Time(Math.Max(0, minute / 60.0 - 48)), $"after {minute} minutes since {since:u}");
+                var since = RecoveryWindow.FindAll(backups)[^1].From;
+                Assert.True(
+                    since <= Time(Math.Max(0, minute / 60.0 - 48)),
+                    $"after {minute} minutes, the recovery window starts at {since:u}"
+                );
             }
             else if (revision > end)
             {
-                backups.Add(Delta(end, revision, at: minute / 60.0));
+                backups.Add(Incremental(end, revision, at: minute / 60.0));
                 end = revision;
             }
         }
@@ -156,19 +183,22 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void The_minimum_stays_however_old_and_whatever_the_rest_says()
+    public void The_minimum_number_of_full_backups_is_retained_regardless_of_age_and_other_settings()
     {
-        Assert.Equal("2 3", Kept(new(0, 0, 0, 0, FullMin: 2), Full(1, at: 0), Full(2, at: 1), Full(3, at: 2)));
-        Assert.Equal("3", Kept(new(0, 0, 0, 0, FullMin: 0), Full(1, at: 0), Full(2, at: 1), Full(3, at: 2)));
+        Assert.Equal(
+            "2 3",
+            Retained(new(0, 0, 0, 0, MinFullBackups: 2), Full(1, at: 0), Full(2, at: 1), Full(3, at: 2))
+        );
+        Assert.Equal("3", Retained(new(0, 0, 0, 0, MinFullBackups: 0), Full(1, at: 0), Full(2, at: 1), Full(3, at: 2)));
     }
 
     [Fact]
-    public void Two_histories_that_are_written_at_once_keep_what_each_is_restored_from()
+    public void Two_concurrent_histories_each_retain_the_backups_needed_to_restore_them()
     {
         Assert.Equal(
             "1 2 4 2-9 5 6",
-            Kept(
-                new(0, Hourly: 3, Daily: 1, Weekly: 1, FullMin: 1),
+            Retained(
+                new(0, Hourly: 3, Daily: 1, Weekly: 1, MinFullBackups: 1),
                 Full(1, at: 0),
                 Full(2, at: 0.1) with
                 {
@@ -176,7 +206,7 @@ public sealed class RetentionTests
                 },
                 Full(3, at: 0.2),
                 Full(4, at: 0.3),
-                Delta(2, 9, at: 0.35) with
+                Incremental(2, 9, at: 0.35) with
                 {
                     History = "other",
                 },
@@ -187,6 +217,6 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Deltas_without_a_full_backup_are_left_alone() =>
-        Assert.Equal("1-2", Kept(new(1, 1, 1, 1, 1), Delta(1, 2)));
+    public void Incremental_backups_without_a_full_backup_do_not_expire() =>
+        Assert.Equal("1-2", Retained(new(1, 1, 1, 1, 1), Incremental(1, 2)));
 }

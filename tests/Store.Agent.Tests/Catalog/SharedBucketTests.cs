@@ -7,34 +7,43 @@ namespace Store.Agent.Tests;
 public sealed class SharedBucketTests
 {
     [Fact]
-    public void Two_clusters_write_into_one_bucket_and_a_restore_that_names_none_is_told_which_there_are()
+    public void A_restore_from_a_shared_bucket_lists_the_clusters_if_none_is_selected()
     {
         var content = new CatalogContent(
-            [ManifestOf.Full(5) with { ClusterId = "cafe" }, ManifestOf.Full(9, at: 1) with { ClusterId = "beef" }],
+            [
+                TestManifests.Full(5) with
+                {
+                    ClusterId = "cafe",
+                },
+                TestManifests.Full(9, at: 1) with
+                {
+                    ClusterId = "beef",
+                },
+            ],
             []
         );
-        var refused = Assert.Throws<BackupException>(() =>
+        var rejected = Assert.Throws<BackupException>(() =>
             RecoveryPlanner.Find(content, null, new RecoveryTarget.Latest())
         );
         Assert.Contains(
             "beef (last backed up 2026-11-23T01:30:00Z, revision 9), cafe (",
-            refused.Message,
+            rejected.Message,
             StringComparison.Ordinal
         );
         Assert.Equal(5, RecoveryPlanner.Find(content, "cafe", new RecoveryTarget.Latest()).Until);
     }
 
     [Fact]
-    public void Clusters_with_the_same_id_are_named_by_their_incarnations()
+    public void Clusters_with_the_same_ID_are_identified_by_their_incarnations()
     {
         var content = new CatalogContent(
             [
-                ManifestOf.Full(5) with
+                TestManifests.Full(5) with
                 {
                     ClusterId = "cafe",
                     Incarnation = "1111",
                 },
-                ManifestOf.Full(9, at: 1) with
+                TestManifests.Full(9, at: 1) with
                 {
                     ClusterId = "cafe",
                     Incarnation = "2222",

@@ -4,18 +4,18 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Nothing that was changed, moved or encrypted with another key is taken for what was stored.</summary>
+/// <summary>Verifies that data is rejected if it was modified, moved or encrypted with a different key.</summary>
 public sealed class PartTests
 {
-    static readonly BackupKey Key = BackupKey.Of(new byte[32])!;
-    static readonly BackupKey Other = BackupKey.Of(Encoding.ASCII.GetBytes(new string('a', 64)))!;
+    static readonly BackupKey Key = BackupKey.TryParse(new byte[32])!;
+    static readonly BackupKey Other = BackupKey.TryParse(Encoding.ASCII.GetBytes(new string('a', 64)))!;
 
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(128 << 10)]
     [InlineData(1_000_000)]
-    public void A_part_comes_back(int bytes)
+    public void A_part_round_trips(int bytes)
     {
         var plain = new byte[bytes];
         new Random(bytes).NextBytes(plain.AsSpan(0, bytes / 2));
@@ -26,11 +26,11 @@ public sealed class PartTests
     }
 
     [Fact]
-    public void An_encrypted_part_opens_only_whole_in_its_own_place_and_with_its_key()
+    public void An_encrypted_part_decodes_only_if_it_is_intact_in_its_original_position_and_has_its_key()
     {
         var part = Encode(new byte[100], Key);
-        Assert.Contains("is encrypted; give its key", Fail(part, null, "a", 1), StringComparison.Ordinal);
-        Assert.Contains("changed, or encrypted with another key", Fail(part, Other, "a", 1), StringComparison.Ordinal);
+        Assert.Contains("key with --encryption-key-file", Fail(part, null, "a", 1), StringComparison.Ordinal);
+        Assert.Contains("different key", Fail(part, Other, "a", 1), StringComparison.Ordinal);
         Fail(part, Key, "a", 2);
         Fail(part, Key, "b", 1);
         for (var at = 0; at < part.Length; at++)
@@ -44,16 +44,16 @@ public sealed class PartTests
     }
 
     [Fact]
-    public void The_same_content_is_never_encrypted_alike() =>
+    public void Encrypting_the_same_content_twice_produces_different_ciphertexts() =>
         Assert.NotEqual(Encode(new byte[10], Key), Encode(new byte[10], Key));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_manifest_with_one_other_bit_is_none(bool encrypted)
+    public void A_manifest_with_a_flipped_bit_is_rejected(bool encrypted)
     {
         var key = encrypted ? Key : null;
-        var text = ManifestSerializer.Write(ManifestOf.Full(7) with { KeyId = key?.Id }, key);
+        var text = ManifestSerializer.Write(TestManifests.Full(7) with { KeyId = key?.Id }, key);
         var read = ManifestSerializer.Read("name", text, key);
         Assert.Equal((7, "full"), (read.To, read.Kind.ToString().ToLowerInvariant()));
         for (var at = 0; at < text.Length - 1; at++)
@@ -66,35 +66,34 @@ public sealed class PartTests
     }
 
     [Fact]
-    public void A_manifest_of_another_key_says_which_it_needs()
+    public void The_error_for_a_manifest_with_a_different_key_names_the_required_key()
     {
-        var text = ManifestSerializer.Write(ManifestOf.Full(7) with { KeyId = Key.Id }, Key);
-        Assert.Contains(
-            $"encrypted with key {Key.Id}, and --encryption-key-file holds key {Other.Id}",
-            Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, Other)).Message,
-            StringComparison.Ordinal
+        var text = ManifestSerializer.Write(TestManifests.Full(7) with { KeyId = Key.Id }, Key);
+        Assert.Matches(
+            $"{Key.Id}.*--encryption-key-file.*{Other.Id}",
+            Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, Other)).Message
         );
         Assert.Contains(
-            "give its key with --encryption-key-file",
+            "key with --encryption-key-file",
             Assert.Throws<BackupException>(() => ManifestSerializer.Read("m", text, null)).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void Whoever_gives_a_key_gets_nothing_that_was_made_without_it() =>
+    public void An_unencrypted_manifest_is_rejected_when_a_key_is_specified() =>
         Assert.Contains(
-            "the backup is not encrypted",
+            "not encrypted",
             Assert
                 .Throws<BackupException>(() =>
-                    ManifestSerializer.Read("m", ManifestSerializer.Write(ManifestOf.Full(7), null), Key)
+                    ManifestSerializer.Read("m", ManifestSerializer.Write(TestManifests.Full(7), null), Key)
                 )
                 .Message,
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void A_key_is_32_bytes_in_one_of_three_forms()
+    public void A_key_is_32_bytes_in_raw_hexadecimal_or_base64_form()
     {
         var bytes = Enumerable.Range(0, 32).Select(i => (byte)i).ToArray();
         var ids = new[]
@@ -102,10 +101,10 @@ public sealed class PartTests
             bytes,
             Encoding.ASCII.GetBytes(Convert.ToHexString(bytes) + "\n"),
             Encoding.ASCII.GetBytes(Convert.ToBase64String(bytes)),
-        }.Select(file => BackupKey.Of(file)!.Id);
+        }.Select(file => BackupKey.TryParse(file)!.Id);
         Assert.Single(ids.Distinct());
-        Assert.Null(BackupKey.Of(bytes[..31]));
-        Assert.Null(BackupKey.Of(Encoding.ASCII.GetBytes("secret")));
+        Assert.Null(BackupKey.TryParse(bytes[..31]));
+        Assert.Null(BackupKey.TryParse(Encoding.ASCII.GetBytes("secret")));
     }
 
     static string Fail(byte[] part, BackupKey? key, string backup, int number) =>

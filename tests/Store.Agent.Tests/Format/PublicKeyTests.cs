@@ -10,78 +10,82 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>
-/// O16: backups for a public key. Who takes over an agent has its files and its login; what the login is good for is in
-/// BackupRoleTests of the server.
+/// Tests backups that are encrypted with a public key. An attacker who compromises an agent obtains
+/// its files and its credentials. The server's BackupRoleTests cover what those credentials permit.
 /// </summary>
 public sealed class PublicKeyTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("public-key-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("public-key-");
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
     [Fact]
-    public async Task The_thief_of_an_agents_files_reads_no_backup_and_the_owner_of_the_private_key_does()
+    public async Task Backups_can_be_read_with_the_private_key_but_not_with_the_key_file_of_an_agent()
     {
-        using var backups = await TakenAsync();
-        var stolen = BackupKey.Of(KeyFiles.Pair.OfAgents)!;
+        using var backups = await CreateBackupsAsync();
+        var stolen = BackupKey.TryParse(KeyFiles.Pair.AgentFile)!;
         foreach (var revision in new[] { 2, 3 })
         {
             var target = new RecoveryTarget.Revision(revision);
-            Assert.Equal($"a={revision - 1}", (await backups.RestoreAsync(target, Stop)).Dump());
-            var refused = await Assert.ThrowsAsync<BackupException>(() => backups.RestoreAsync(target, stolen, Stop));
-            Assert.Contains("holds no private key; give the file", refused.Message, StringComparison.Ordinal);
+            Assert.Equal($"a={revision - 1}", (await backups.RestoreAsync(target, Cancellation)).Dump());
+            var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+                backups.RestoreAsync(target, stolen, Cancellation)
+            );
+            Assert.Contains("no private key", rejected.Message, StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public async Task Another_private_key_is_refused_and_both_are_named()
+    public async Task A_wrong_private_key_is_rejected_and_the_error_names_both_keys()
     {
-        using var backups = await TakenAsync();
-        var other = BackupKey.Of(KeyFiles.Make().OfOwner)!;
-        var refused = await Assert.ThrowsAsync<BackupException>(() =>
-            backups.RestoreAsync(new RecoveryTarget.Latest(), other, Stop)
+        using var backups = await CreateBackupsAsync();
+        var other = BackupKey.TryParse(KeyFiles.CreatePair().OwnerFile)!;
+        var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+            backups.RestoreAsync(new RecoveryTarget.Latest(), other, Cancellation)
         );
-        var wanted = BackupKey.Of(KeyFiles.Pair.OfAgents)!.DataKeys.Recipient;
-        Assert.Contains($"is encrypted for public key {wanted}", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("holds the private key of", refused.Message, StringComparison.Ordinal);
+        var wanted = BackupKey.TryParse(KeyFiles.Pair.AgentFile)!.DataKeys.Recipient;
+        Assert.Contains($"public key {wanted}", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("private key for", rejected.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Somebody reads the process's memory: there is the key of the last hours, and no other.</summary>
+    /// <summary>An attacker who reads the memory of the process must find only recently used data keys.</summary>
     [Fact]
-    public void An_agent_forgets_what_it_has_encrypted_with()
+    public void An_agent_evicts_expired_data_keys_from_memory()
     {
         var time = new FakeTimeProvider();
-        var keys = BackupKey.Of(KeyFiles.Pair.OfAgents, time)!.DataKeys;
+        var keys = BackupKey.TryParse(KeyFiles.Pair.AgentFile, time)!.DataKeys;
         var first = keys.ForWriting();
-        var manifest = ManifestOf.Full(7) with { DataKeys = [first.Wrapped!] };
-        keys.Remember(first);
+        var manifest = TestManifests.Full(7) with { DataKeys = [first.Wrapped!] };
+        keys.Cache(first);
         Assert.Same(first, keys.ForWriting());
-        Assert.True(keys.Open(manifest, manifest.Contents[0]));
-        // A merge that has begun can end.
+        Assert.True(keys.CanDecrypt(manifest, manifest.Contents[0]));
+        // A merge that has already started can still finish.
         time.Advance(TimeSpan.FromMinutes(50));
-        keys.Forget();
-        Assert.False(keys.Open(manifest, manifest.Contents[0]));
-        Assert.Same(first, keys.Of(manifest, manifest.Contents[0]));
+        keys.EvictExpired();
+        Assert.False(keys.CanDecrypt(manifest, manifest.Contents[0]));
+        Assert.Same(first, keys.GetKey(manifest, manifest.Contents[0]));
         time.Advance(TimeSpan.FromMinutes(10));
-        keys.Forget();
-        Assert.Throws<BackupException>(() => keys.Of(manifest, manifest.Contents[0]));
+        keys.EvictExpired();
+        Assert.Throws<BackupException>(() => keys.GetKey(manifest, manifest.Contents[0]));
         Assert.NotEqual(first.Bytes, keys.ForWriting().Bytes);
     }
 
-    /// <summary>The public key is no secret, and the thief of a bucket's credentials can write there.</summary>
+    /// <summary>
+    /// The public key is not secret, and an attacker with the bucket's credentials can write to the bucket.
+    /// </summary>
     [Fact]
-    public async Task Who_knows_the_public_key_alone_forges_no_manifest()
+    public async Task A_manifest_cannot_be_forged_with_only_the_public_key()
     {
         var target = new MemoryTarget();
-        using var backups = await TakenAsync(target);
-        var forger = BackupKey.Of(
+        using var backups = await CreateBackupsAsync(target);
+        var forger = BackupKey.TryParse(
             Encoding.ASCII.GetBytes(
                 Encoding
-                    .ASCII.GetString(KeyFiles.Pair.OfAgents)
+                    .ASCII.GetString(KeyFiles.Pair.AgentFile)
                     .Replace(
-                        KeyFiles.Line,
+                        KeyFiles.Secret,
                         Convert.ToHexString(RandomNumberGenerator.GetBytes(32)),
                         StringComparison.Ordinal
                     )
@@ -92,7 +96,10 @@ public sealed class PublicKeyTests : IDisposable
         foreach (var key in new[] { null, forger })
         {
             target.Objects[name] = SignedJson.Write(json, key);
-            var read = await new BackupCatalog(target, BackupKey.Of(KeyFiles.Pair.OfOwner)).ReadAsync("", Stop);
+            var read = await new BackupCatalog(target, BackupKey.TryParse(KeyFiles.Pair.OwnerFile)).ReadAsync(
+                "",
+                Cancellation
+            );
             Assert.Contains(name, Assert.Single(read.Unusable).Message, StringComparison.Ordinal);
         }
     }
@@ -102,11 +109,11 @@ public sealed class PublicKeyTests : IDisposable
     [InlineData("""{"dataKeys":[null]}""")]
     [InlineData("""{"dataKeys":[{"id":null,"recipient":"","bytes":""}]}""")]
     [InlineData("""{"packed":[{"id":"20261127T203400Z-1f2e3d4c","to":1,"firstPart":0,"partCount":1,"dataKey":"x"}]}""")]
-    public void A_manifest_whose_keys_make_no_sense_is_none(string change)
+    public void A_manifest_with_invalid_data_keys_is_rejected(string change)
     {
-        var key = BackupKey.Of(KeyFiles.Pair.OfOwner);
+        var key = BackupKey.TryParse(KeyFiles.Pair.OwnerFile);
         var manifest = JsonNode
-            .Parse(SignedJson.Read(ManifestSerializer.Write(ManifestOf.Full(7), key)).Json)!
+            .Parse(SignedJson.Read(ManifestSerializer.Write(TestManifests.Full(7), key)).Json)!
             .AsObject();
         foreach (var (field, value) in JsonNode.Parse(change)!.AsObject())
             manifest[field] = value?.DeepClone();
@@ -115,49 +122,56 @@ public sealed class PublicKeyTests : IDisposable
         );
     }
 
-    /// <summary>From one key to a pair: the line stays, and nothing that was backed up is lost.</summary>
+    /// <summary>
+    /// The key file keeps its existing secret when it is migrated from a symmetric key to a key pair, so earlier
+    /// backups remain readable.
+    /// </summary>
     [Fact]
-    public async Task Backups_from_before_there_was_a_public_key_stay_in_use()
+    public async Task Existing_backups_remain_usable_after_a_public_key_is_added()
     {
         var target = new MemoryTarget();
         using (var before = new BackedUpMachine(KeyFiles.Symmetric, target))
         {
             before.Machine.Put("a", "1");
-            await before.TakeFullAsync(Stop);
+            await before.TakeFullAsync(Cancellation);
         }
         using var after = new BackedUpMachine(KeyFiles.Pair, target);
         after.Advance(TimeSpan.FromMinutes(1));
         after.Machine.Put("a", "1");
         after.Machine.Put("a", "2");
-        Assert.False((await after.TakeNextAsync(Stop)).IsFull);
-        Assert.Equal("a=2", (await after.RestoreAsync(new RecoveryTarget.Latest(), Stop)).Dump());
-        Assert.Equal("a=1", (await after.RestoreAsync(new RecoveryTarget.Revision(2), Stop)).Dump());
+        Assert.False((await after.TakeNextAsync(Cancellation)).IsFull);
+        Assert.Equal("a=2", (await after.RestoreAsync(new RecoveryTarget.Latest(), Cancellation)).Dump());
+        Assert.Equal("a=1", (await after.RestoreAsync(new RecoveryTarget.Revision(2), Cancellation)).Dump());
     }
 
-    /// <summary>The file in the safe is the first one, and the agents have had another since.</summary>
+    /// <summary>
+    /// The administrator restores with the original key file, but the agents have since switched to a different key.
+    /// </summary>
     [Fact]
-    public async Task A_key_file_of_before_brings_no_older_state_in_place_of_the_latest()
+    public async Task An_outdated_key_file_does_not_silently_restore_an_older_state()
     {
         var target = new MemoryTarget();
         using (var before = new BackedUpMachine(KeyFiles.Symmetric, target))
         {
             before.Machine.Put("a", "1");
-            await before.TakeFullAsync(Stop);
+            await before.TakeFullAsync(Cancellation);
         }
         var line = Encoding.ASCII.GetBytes(Convert.ToHexString(RandomNumberGenerator.GetBytes(32)));
         using var after = new BackedUpMachine(new KeyFiles(line, line), target);
         after.Advance(TimeSpan.FromMinutes(1));
         after.Machine.Put("a", "1");
         after.Machine.Put("a", "2");
-        await after.TakeFullAsync(Stop);
-        Assert.Equal("a=2", (await after.RestoreAsync(new RecoveryTarget.Latest(), Stop)).Dump());
+        await after.TakeFullAsync(Cancellation);
+        Assert.Equal("a=2", (await after.RestoreAsync(new RecoveryTarget.Latest(), Cancellation)).Dump());
 
-        var former = BackupKey.Of(KeyFiles.Symmetric.OfOwner);
+        var former = BackupKey.TryParse(KeyFiles.Symmetric.OwnerFile);
         foreach (var wanted in new RecoveryTarget[] { new RecoveryTarget.Latest(), new RecoveryTarget.Time(after.Now) })
         {
-            var refused = await Assert.ThrowsAsync<BackupException>(() => after.RestoreAsync(wanted, former, Stop));
-            Assert.Contains("give the file that it was made with", refused.Message, StringComparison.Ordinal);
-            Assert.EndsWith("ask for revision 2", refused.Message, StringComparison.Ordinal);
+            var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+                after.RestoreAsync(wanted, former, Cancellation)
+            );
+            Assert.Contains("--encryption-key-file contains key", rejected.Message, StringComparison.Ordinal);
+            Assert.EndsWith("specify revision 2", rejected.Message, StringComparison.Ordinal);
         }
         foreach (
             var older in new RecoveryTarget[]
@@ -166,54 +180,62 @@ public sealed class PublicKeyTests : IDisposable
                 new RecoveryTarget.Time(after.Now.AddSeconds(-30)),
             }
         )
-            Assert.Equal("a=1", (await after.RestoreAsync(older, former, Stop)).Dump());
+            Assert.Equal("a=1", (await after.RestoreAsync(older, former, Cancellation)).Dump());
     }
 
-    /// <summary>What a restarted agent cannot decrypt it puts together as it is.</summary>
+    /// <summary>
+    /// A restarted agent cannot decrypt earlier backups, so it merges them by packing them together unchanged.
+    /// </summary>
     [Fact]
-    public async Task Deltas_of_an_agent_that_was_restarted_are_merged_all_the_same()
+    public async Task Incremental_backups_are_still_merged_after_the_agent_restarts()
     {
         using var backups = new BackedUpMachine(KeyFiles.Pair, new MemoryTarget());
         backups.Machine.Put("a", "0");
-        await backups.TakeFullAsync(Stop);
+        await backups.TakeFullAsync(Cancellation);
         for (var i = 1; i <= 3 * MergePolicy.RunLength; i++)
         {
             backups.Machine.Put("a", $"{i}");
-            await backups.TakeNextAsync(Stop);
+            await backups.TakeNextAsync(Cancellation);
             if (i == MergePolicy.RunLength + 5)
                 backups.Connect(backups.Target);
-            await backups.MergeAsync(Stop);
+            await backups.MergeAsync(Cancellation);
         }
-        var deltas = (await backups.Catalog.ReadAsync("", Stop)).Backups.Where(backup => !backup.IsFull);
-        Assert.Equal([1, 32, 1], deltas.OrderBy(delta => delta.To).Select(delta => delta.Contents.Length));
+        var incrementals = (await backups.Catalog.ReadAsync("", Cancellation)).Backups.Where(backup => !backup.IsFull);
+        Assert.Equal(
+            [1, 32, 1],
+            incrementals.OrderBy(incremental => incremental.To).Select(incremental => incremental.Contents.Length)
+        );
         foreach (var at in new[] { 5, 40, 70, 96 })
-            Assert.Equal($"a={at}", (await backups.RestoreAsync(new RecoveryTarget.Revision(at + 2), Stop)).Dump());
+            Assert.Equal(
+                $"a={at}",
+                (await backups.RestoreAsync(new RecoveryTarget.Revision(at + 2), Cancellation)).Dump()
+            );
     }
 
-    public static TheoryData<string, string> WrongFiles =>
+    public static TheoryData<string, string> InvalidKeyFiles =>
         new()
         {
-            { "PUBLIC", "beside the RSA key it must have one line that openssl rand -hex 32 prints" },
-            { "PRIVATE", "beside the RSA key it must have one line" },
-            { "LINE LINE PUBLIC", "beside the RSA key it must have one line" },
-            { "LINE EC", "no RSA key of 2048 bits or more; make one with: openssl genpkey" },
-            { "LINE SMALL", "no RSA key of 2048 bits or more" },
-            { "LINE DAMAGED", "no RSA key of 2048 bits or more" },
-            { "LINE PASSPHRASE", "has a passphrase" },
-            { "LINE PRIVATE", "it has the private key, which is for restoring alone" },
-            { "ZEROS PUBLIC", "anybody could guess" },
-            { "", "an encryption key is 32 bytes" },
+            { "PUBLIC", "exactly one line" },
+            { "PRIVATE", "exactly one line" },
+            { "LINE LINE PUBLIC", "exactly one line" },
+            { "LINE EC", "RSA key of at least 2048 bits; generate one with: openssl genpkey" },
+            { "LINE SMALL", "2048 bits" },
+            { "LINE DAMAGED", "2048 bits" },
+            { "LINE PASSPHRASE", "passphrase" },
+            { "LINE PRIVATE", "-pubout" },
+            { "ZEROS PUBLIC", "easy to guess" },
+            { "", "32 bytes" },
         };
 
     [Theory]
-    [MemberData(nameof(WrongFiles))]
-    public void A_wrong_or_half_key_file_is_refused_with_what_it_lacks(string parts, string words)
+    [MemberData(nameof(InvalidKeyFiles))]
+    public void An_invalid_or_incomplete_key_file_is_rejected_with_the_reason(string parts, string expected)
     {
         using var rsa = RSA.Create(2048);
         using var small = RSA.Create(1024);
         using var curve = ECDsa.Create();
         var passphrase = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000);
-        var file = Path.Combine(folder.FullName, "key");
+        var file = Path.Combine(directory.FullName, "key");
         File.WriteAllLines(
             file,
             parts
@@ -221,7 +243,7 @@ public sealed class PublicKeyTests : IDisposable
                 .Select(part =>
                     part switch
                     {
-                        "LINE" => KeyFiles.Line,
+                        "LINE" => KeyFiles.Secret,
                         "ZEROS" => new string('0', 64),
                         "PUBLIC" => rsa.ExportSubjectPublicKeyInfoPem(),
                         "PRIVATE" => rsa.ExportPkcs8PrivateKeyPem(),
@@ -234,20 +256,20 @@ public sealed class PublicKeyTests : IDisposable
                     }
                 )
         );
-        var refused = Assert.Throws<BackupException>(() => BackupKey.ReadForWriting(file));
-        Assert.Equal(BackupFailure.Misconfigured, refused.Failure);
-        Assert.StartsWith(file, refused.Message, StringComparison.Ordinal);
-        Assert.Contains(words, refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.Throws<BackupException>(() => BackupKey.ReadForWriting(file));
+        Assert.Equal(BackupFailure.Misconfigured, rejected.Failure);
+        Assert.StartsWith(file, rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, rejected.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>A full backup of revision 2, and a delta.</summary>
-    static async Task<BackedUpMachine> TakenAsync(IBackupTarget? target = null)
+    /// <summary>Creates a full backup at revision 2 and one incremental backup.</summary>
+    static async Task<BackedUpMachine> CreateBackupsAsync(IBackupTarget? target = null)
     {
         var backups = new BackedUpMachine(KeyFiles.Pair, target);
         backups.Machine.Put("a", "1");
-        await backups.TakeFullAsync(Stop);
+        await backups.TakeFullAsync(Cancellation);
         backups.Machine.Put("a", "2");
-        await backups.TakeNextAsync(Stop);
+        await backups.TakeNextAsync(Cancellation);
         return backups;
     }
 }

@@ -9,98 +9,98 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Real members, real agents, a folder, and `store snapshot restore`.</summary>
+/// <summary>Tests real member and agent processes with a backup directory and <c>store snapshot restore</c>.</summary>
 public sealed class AgentTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-test-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-test-");
 
-    string Location => Path.Combine(folder.FullName, "backups");
+    string Location => Path.Combine(directory.FullName, "backups");
 
-    string Scratch(int n = 0) => Path.Combine(folder.FullName, $"scratch-{n}");
+    string Scratch(int n = 0) => Path.Combine(directory.FullName, $"scratch-{n}");
 
     [Fact]
-    public async Task A_cluster_comes_back_from_its_backups_at_the_latest_revision_and_at_an_earlier_one()
+    public async Task A_cluster_can_be_restored_from_its_backups_to_the_latest_revision_and_to_an_earlier_one()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var keyFile = Path.Combine(folder.FullName, "key");
+        var keyFile = Path.Combine(directory.FullName, "key");
         File.WriteAllText(keyFile, string.Concat(Enumerable.Range(7, 32).Select(number => $"{number:x2}")));
         var (last, earlier) = (0L, 0L);
-        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled))
+        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken))
         await using (
             var agent = new AgentUnderTest(
                 cluster[0].ClientUrl,
                 Location,
                 Scratch(),
                 $"--encryption-key-file={keyFile}",
-                "--drill-interval=1s"
+                "--verification-interval=1s"
             )
         )
         {
             for (var round = 0; round < 3; round++)
             {
                 for (var i = 0; i < 20; i++)
-                    last = await PutAsync(cluster[0], $"key-{i}", $"{round}", cancelled);
-                await agent.WaitForRevisionAsync(last, cancelled);
+                    last = await PutAsync(cluster[0], $"key-{i}", $"{round}", cancellationToken);
+                await agent.WaitForRevisionAsync(last, cancellationToken);
                 if (round == 1)
                     earlier = last;
             }
             var status = await agent.WaitAsync(
-                "a drill passed",
-                status => status.TryGetProperty("lastDrill", out _),
-                cancelled
+                "restore verification has completed",
+                status => status.TryGetProperty("lastVerification", out _),
+                cancellationToken
             );
             Assert.False(
-                status.GetProperty("lastDrill").TryGetProperty("problem", out var problem),
+                status.GetProperty("lastVerification").TryGetProperty("problem", out var problem),
                 problem.ToString()
             );
-            Assert.True(status.GetProperty("lastDrill").GetProperty("hashCompared").GetBoolean());
-            Assert.True(status.GetProperty("turn").GetBoolean());
-            var metrics = (await agent.GetAsync("/metrics", cancelled))
+            Assert.True(status.GetProperty("lastVerification").GetProperty("hashCompared").GetBoolean());
+            Assert.True(status.GetProperty("active").GetBoolean());
+            var metrics = (await agent.GetAsync("/metrics", cancellationToken))
                 .Split('\n')
                 .Where(line => line.StartsWith("store_backup_recoverable_revision", StringComparison.Ordinal));
             Assert.Equal(
                 $"store_backup_recoverable_revision{{}} {last}",
                 string.Join(' ', Assert.Single(metrics).Split(' ').Take(2))
             );
-            Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancelled));
+            Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancellationToken));
         }
 
         Assert.Equal(
             ("2", last + 1_000_000_000),
-            await ReadRestoredAsync("key-7", cancelled, $"--encryption-key-file={keyFile}")
+            await ReadRestoredAsync("key-7", cancellationToken, $"--encryption-key-file={keyFile}")
         );
         Assert.Equal(
             ("1", earlier),
             await ReadRestoredAsync(
                 "key-7",
-                cancelled,
+                cancellationToken,
                 $"--encryption-key-file={keyFile}",
                 $"--to-revision={earlier}",
                 "--bump-revision=0"
             )
         );
-        var refused = await RestoreAsync(LoopbackCluster.Create(Product.Store, 1));
-        Assert.Contains("give its key with --encryption-key-file", refused.Error, StringComparison.Ordinal);
+        var rejected = await RestoreAsync(LoopbackCluster.Create(Product.Store, 1));
+        Assert.Contains("key with --encryption-key-file", rejected.Error, StringComparison.Ordinal);
     }
 
     /// <summary>
-    /// O16. From one key to a pair while the agent runs, then an agent that knows nothing of what the first one
-    /// encrypted with.
+    /// The key file changes from a symmetric key to a key pair while the agent runs. A second agent
+    /// then starts without the data keys of the first.
     /// </summary>
     [Fact]
-    public async Task Backups_for_a_public_key_are_practised_by_agents_and_restored_by_the_owner_of_the_private_key()
+    public async Task Public_key_backups_are_verified_by_agents_and_restored_with_the_private_key()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
         var (agents, owner) = (
-            Path.Combine(folder.FullName, "agents.key"),
-            Path.Combine(folder.FullName, "restore.key")
+            Path.Combine(directory.FullName, "agents.key"),
+            Path.Combine(directory.FullName, "restore.key")
         );
-        File.WriteAllBytes(agents, KeyFiles.Symmetric.OfAgents);
-        File.WriteAllBytes(owner, KeyFiles.Pair.OfOwner);
+        File.WriteAllBytes(agents, KeyFiles.Symmetric.AgentFile);
+        File.WriteAllBytes(owner, KeyFiles.Pair.OwnerFile);
         var written = new List<long>();
-        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled))
+        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken))
         {
             for (var run = 0; run < 2; run++)
             {
@@ -110,27 +110,30 @@ public sealed class AgentTests : IDisposable
                     Scratch(),
                     $"--encryption-key-file={agents}",
                     "--full-interval=3s",
-                    "--drill-interval=1s"
+                    "--verification-interval=1s"
                 );
-                written.Add(await PutAsync(cluster[0], "a", $"{written.Count}", cancelled));
-                await agent.WaitForRevisionAsync(written[^1], cancelled);
-                File.WriteAllBytes(agents, KeyFiles.Pair.OfAgents);
+                written.Add(await PutAsync(cluster[0], "a", $"{written.Count}", cancellationToken));
+                await agent.WaitForRevisionAsync(written[^1], cancellationToken);
+                File.WriteAllBytes(agents, KeyFiles.Pair.AgentFile);
                 await agent.WaitAsync(
-                    "the key is used",
+                    "the public key is in use",
                     status => status.TryGetProperty("publicKey", out _),
-                    cancelled
+                    cancellationToken
                 );
-                written.Add(await PutAsync(cluster[0], "a", $"{written.Count}", cancelled));
-                await agent.WaitForRevisionAsync(written[^1], cancelled);
-                var drill = await agent.WaitAsync(
-                    "a drill passed",
+                written.Add(await PutAsync(cluster[0], "a", $"{written.Count}", cancellationToken));
+                await agent.WaitForRevisionAsync(written[^1], cancellationToken);
+                var verification = await agent.WaitAsync(
+                    "restore verification has completed",
                     status =>
-                        status.TryGetProperty("lastDrill", out var drill)
-                        && drill.GetProperty("withoutPrivateKey").GetBoolean()
-                        && drill.GetProperty("revision").GetInt64() >= written[^1],
-                    cancelled
+                        status.TryGetProperty("lastVerification", out var verification)
+                        && verification.GetProperty("withoutPrivateKey").GetBoolean()
+                        && verification.GetProperty("revision").GetInt64() >= written[^1],
+                    cancellationToken
                 );
-                Assert.False(drill.GetProperty("lastDrill").TryGetProperty("problem", out var problem), $"{problem}");
+                Assert.False(
+                    verification.GetProperty("lastVerification").TryGetProperty("problem", out var problem),
+                    $"{problem}"
+                );
             }
         }
 
@@ -140,88 +143,100 @@ public sealed class AgentTests : IDisposable
                 (
                     await ReadRestoredAsync(
                         "a",
-                        cancelled,
+                        cancellationToken,
                         $"--encryption-key-file={owner}",
                         $"--to-revision={written[i]}"
                     )
                 ).Value
             );
-        var refused = await RestoreAsync(
+        var rejected = await RestoreAsync(
             LoopbackCluster.Create(Product.Store, 1),
             $"--encryption-key-file={agents}",
             $"--to-revision={written[^1]}"
         );
-        Assert.Contains("holds no private key; give the file", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("no private key", rejected.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>As a pod that is restarted more often than drills are due.</summary>
+    /// <summary>Simulates a pod that restarts more than once per restore verification interval.</summary>
     [Fact]
-    public async Task The_last_drill_outlives_the_agent_that_held_it()
+    public async Task The_last_restore_verification_result_survives_an_agent_restart()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
-        await PutAsync(cluster[0], "a", "1", cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await PutAsync(cluster[0], "a", "1", cancellationToken);
         string At(System.Text.Json.JsonElement status) =>
-            status.GetProperty("lastDrill").GetProperty("at").GetString()!;
-        string held;
-        await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--drill-interval=1s"))
-            held = At(await agent.WaitAsync("a drill", status => status.TryGetProperty("lastDrill", out _), cancelled));
-        await using (var next = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--drill-interval=1h"))
+            status.GetProperty("lastVerification").GetProperty("at").GetString()!;
+        string firstVerifiedAt;
+        await using (
+            var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--verification-interval=1s")
+        )
+            firstVerifiedAt = At(
+                await agent.WaitAsync(
+                    "restore verification has completed",
+                    status => status.TryGetProperty("lastVerification", out _),
+                    cancellationToken
+                )
+            );
+        await using (
+            var next = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--verification-interval=1h")
+        )
         {
             var known = At(
                 await next.WaitAsync(
-                    "the drill is known",
-                    status => status.TryGetProperty("lastDrill", out _),
-                    cancelled
+                    "the previous verification result is loaded",
+                    status => status.TryGetProperty("lastVerification", out _),
+                    cancellationToken
                 )
             );
-            // The first agent may have held another one before it was killed.
-            Assert.True(string.CompareOrdinal(known, held) >= 0);
-            Assert.DoesNotContain("a drill succeeded", next.Log, StringComparison.Ordinal);
+            // The first agent may have run another verification before it was killed.
+            Assert.True(string.CompareOrdinal(known, firstVerifiedAt) >= 0);
+            Assert.DoesNotContain("latest backup succeeded", next.Log, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>As a Secret that is mounted late: an agent that ended instead would take its member's pod out of
-    /// service.</summary>
+    /// <summary>
+    /// Simulates a Secret that is mounted late. The agent must keep running, because exiting would take the member's
+    /// pod out of service.
+    /// </summary>
     [Fact]
-    public async Task A_key_that_comes_late_or_is_set_right_is_taken_up_without_a_restart()
+    public async Task A_key_file_that_is_added_or_corrected_later_is_loaded_without_a_restart()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var keyFile = Path.Combine(folder.FullName, "late-key");
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        var keyFile = Path.Combine(directory.FullName, "late-key");
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
             Scratch(),
             $"--encryption-key-file={keyFile}"
         );
-        Task<System.Text.Json.JsonElement> SaysAsync(string words) =>
+        Task<System.Text.Json.JsonElement> WaitForFailureAsync(string expected) =>
             agent.WaitAsync(
-                words,
+                expected,
                 status =>
                     status.TryGetProperty("lastFailure", out var failure)
                     && failure.GetProperty("failure").GetString() == "Misconfigured"
-                    && failure.GetProperty("message").GetString()!.Contains(words, StringComparison.Ordinal),
-                cancelled
+                    && failure.GetProperty("message").GetString()!.Contains(expected, StringComparison.Ordinal),
+                cancellationToken
             );
-        await SaysAsync("cannot be read");
-        Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancelled));
+        await WaitForFailureAsync("does not exist");
+        Assert.Equal("{\"health\":\"true\"}", await agent.GetAsync("/health", cancellationToken));
         File.WriteAllText(keyFile, "too short");
-        await SaysAsync("an encryption key is 32 bytes");
+        await WaitForFailureAsync("32 bytes");
         File.WriteAllText(keyFile, string.Concat(Enumerable.Range(7, 32).Select(number => $"{number:x2}")));
-        await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancelled), cancelled);
+        await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancellationToken), cancellationToken);
     }
 
     [Fact]
-    public async Task A_full_backup_is_taken_when_it_is_asked_for_once_and_not_for_strangers()
+    public async Task A_requested_full_backup_is_taken_once_and_only_for_authenticated_clients()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var passwordFile = Path.Combine(folder.FullName, "password");
+        var passwordFile = Path.Combine(directory.FullName, "password");
         File.WriteAllText(passwordFile, "secret");
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
@@ -229,84 +244,103 @@ public sealed class AgentTests : IDisposable
             "--user=root",
             $"--password-file={passwordFile}"
         );
-        string? Full(System.Text.Json.JsonElement status) =>
+        string? LastFullBackupId(System.Text.Json.JsonElement status) =>
             status.TryGetProperty("lastFull", out var full) ? full.GetProperty("id").GetString() : null;
-        var first = Full(await agent.WaitAsync("a full backup", status => Full(status) is not null, cancelled))!;
-        string Proof(string password) =>
+        var first = LastFullBackupId(
+            await agent.WaitAsync(
+                "a full backup exists",
+                status => LastFullBackupId(status) is not null,
+                cancellationToken
+            )
+        )!;
+        string ComputeHmac(string password) =>
             Convert.ToHexStringLower(
                 System.Security.Cryptography.HMACSHA256.HashData(
                     System.Text.Encoding.UTF8.GetBytes(password),
                     System.Text.Encoding.UTF8.GetBytes($"full after {first}")
                 )
             );
-        Assert.Equal(401, await agent.PostAsync($"/full?after={first}", null, cancelled));
-        Assert.Equal(401, await agent.PostAsync($"/full?after={first}", $"HMAC {Proof("guess")}", cancelled));
-        for (var again = 0; again < 3; again++)
-            Assert.Equal(202, await agent.PostAsync($"/full?after={first}", $"HMAC {Proof("secret")}", cancelled));
-        var second = Full(
-            await agent.WaitAsync("another one", status => Full(status) is { } id && id != first, cancelled)
+        Assert.Equal(401, await agent.PostAsync($"/full?after={first}", null, cancellationToken));
+        Assert.Equal(
+            401,
+            await agent.PostAsync($"/full?after={first}", $"HMAC {ComputeHmac("guess")}", cancellationToken)
         );
-        Assert.Equal(202, await agent.PostAsync($"/full?after={first}", $"HMAC {Proof("secret")}", cancelled));
-        await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancelled), cancelled);
-        var status = await agent.StatusAsync(cancelled);
-        Assert.Equal((second, 2), (Full(status), status.GetProperty("fulls").GetInt32()));
+        for (var attempt = 0; attempt < 3; attempt++)
+            Assert.Equal(
+                202,
+                await agent.PostAsync($"/full?after={first}", $"HMAC {ComputeHmac("secret")}", cancellationToken)
+            );
+        var second = LastFullBackupId(
+            await agent.WaitAsync(
+                "a second full backup exists",
+                status => LastFullBackupId(status) is { } id && id != first,
+                cancellationToken
+            )
+        );
+        Assert.Equal(
+            202,
+            await agent.PostAsync($"/full?after={first}", $"HMAC {ComputeHmac("secret")}", cancellationToken)
+        );
+        await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancellationToken), cancellationToken);
+        var status = await agent.StatusAsync(cancellationToken);
+        Assert.Equal((second, 2), (LastFullBackupId(status), status.GetProperty("fullBackups").GetInt32()));
     }
 
-    /// <summary>As the container of a pod that is killed and started again.</summary>
+    /// <summary>Simulates a container that is killed and restarted.</summary>
     [Fact]
-    public async Task A_restore_asked_for_once_starts_over_where_it_was_interrupted_and_leaves_alone_what_is_done()
+    public async Task A_restore_with_the_once_flag_restarts_if_interrupted_and_does_nothing_if_complete()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled))
+        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken))
         await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch()))
-            await agent.WaitForRevisionAsync(await PutAsync(cluster[0], "a", "1", cancelled), cancelled);
+            await agent.WaitForRevisionAsync(
+                await PutAsync(cluster[0], "a", "1", cancellationToken),
+                cancellationToken
+            );
 
         await using var restored = LoopbackCluster.Create(Product.Store, 1);
         string[] once = ["--once", $"--scratch-dir={Scratch(1)}"];
-        Directory.CreateDirectory(Path.Combine(Scratch(1), "restore-by-somebody"));
+        Directory.CreateDirectory(Path.Combine(Scratch(1), "restore-unrelated"));
         var own = Path.Combine(Scratch(1), Path.GetFileName(restored[0].DataDirectory) + ".restoring");
         Directory.CreateDirectory(Path.Combine(own, "restore-left"));
         Assert.Contains("restored ", (await RestoreAsync(restored, once)).Succeeded().Output, StringComparison.Ordinal);
-        Assert.Equal(
-            [Path.Combine(Scratch(1), "restore-by-somebody")],
-            Directory.EnumerateFileSystemEntries(Scratch(1))
-        );
+        Assert.Equal([Path.Combine(Scratch(1), "restore-unrelated")], Directory.EnumerateFileSystemEntries(Scratch(1)));
         Assert.Contains("already", (await RestoreAsync(restored, once)).Succeeded().Output, StringComparison.Ordinal);
-        // The identity is written last: without it, it was interrupted.
+        // The identity file is written last, so a restore without it counts as interrupted.
         File.Delete(Path.Combine(restored[0].DataDirectory, "member", "identity"));
         Assert.Contains("restored ", (await RestoreAsync(restored, once)).Succeeded().Output, StringComparison.Ordinal);
         var other = await RestoreAsync(restored, [.. once, "--initial-cluster-token=another"]);
-        Assert.Contains("this holds the data of", other.Error, StringComparison.Ordinal);
+        Assert.Contains("contains the data of", other.Error, StringComparison.Ordinal);
         restored[0].Start();
-        await restored[0].WaitUntilReadyAsync(cancelled);
+        await restored[0].WaitUntilReadyAsync(cancellationToken);
         var found = await new KV.KVClient(restored[0].Channel).RangeAsync(
             new() { Key = ByteString.CopyFromUtf8("a") },
-            cancellationToken: cancelled
+            cancellationToken: cancellationToken
         );
         Assert.Equal("1", Assert.Single(found.Kvs).Value.ToStringUtf8());
     }
 
     [Fact]
-    public async Task Of_three_agents_one_takes_the_backups_and_another_goes_on_when_it_is_gone()
+    public async Task One_of_three_agents_takes_the_backups_and_another_takes_over_when_it_stops()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
         var agents = cluster
             .Members.Select((member, n) => new AgentUnderTest(member.ClientUrl, Location, Scratch(n)))
             .ToList();
         try
         {
-            var last = await PutAsync(cluster[0], "a", "1", cancelled);
+            var last = await PutAsync(cluster[0], "a", "1", cancellationToken);
             foreach (var agent in agents)
-                await agent.WaitForRevisionAsync(last, cancelled);
-            var first = await WhoseTurnAsync(cluster, agents, cancelled);
+                await agent.WaitForRevisionAsync(last, cancellationToken);
+            var first = await WaitForActiveAgentAsync(cluster, agents, cancellationToken);
 
             agents[first].Kill();
-            last = await PutAsync(cluster[0], "a", "2", cancelled);
+            last = await PutAsync(cluster[0], "a", "2", cancellationToken);
             foreach (var agent in agents.Where(agent => agent.IsRunning))
-                await agent.WaitForRevisionAsync(last, cancelled);
+                await agent.WaitForRevisionAsync(last, cancellationToken);
         }
         finally
         {
@@ -315,35 +349,48 @@ public sealed class AgentTests : IDisposable
         }
     }
 
-    /// <summary>Of one alone, and not beside the leader: agents notice late who leads now.</summary>
-    static async Task<int> WhoseTurnAsync(
+    /// <summary>
+    /// Waits until exactly one agent is active and that agent's member is not the leader. Returns the index of the
+    /// active agent. The wait is needed because agents do not detect a leader change immediately.
+    /// </summary>
+    static async Task<int> WaitForActiveAgentAsync(
         LoopbackCluster cluster,
         IReadOnlyList<AgentUnderTest> agents,
-        CancellationToken cancelled
+        CancellationToken cancellationToken
     )
     {
-        for (var until = DateTime.UtcNow.AddMinutes(1); ; await Task.Delay(100, cancelled))
+        for (var until = DateTime.UtcNow.AddMinutes(1); ; await Task.Delay(100, cancellationToken))
         {
-            var turns = await Task.WhenAll(
-                agents.Select(async agent => (await agent.StatusAsync(cancelled)).GetProperty("turn").GetBoolean())
+            var activeStates = await Task.WhenAll(
+                agents.Select(async agent =>
+                    (await agent.StatusAsync(cancellationToken)).GetProperty("active").GetBoolean()
+                )
             );
-            var first = Array.IndexOf(turns, true);
-            if (turns.Count(turn => turn) == 1 && await cluster.LeaderAsync(cancelled) != cluster[first])
+            var first = Array.IndexOf(activeStates, true);
+            if (
+                activeStates.Count(isActive => isActive) == 1
+                && await cluster.LeaderAsync(cancellationToken) != cluster[first]
+            )
                 return first;
-            Assert.True(DateTime.UtcNow < until, $"turns of the three: {string.Join(", ", turns)}");
+            Assert.True(
+                DateTime.UtcNow < until,
+                $"active states of the three agents: {string.Join(", ", activeStates)}"
+            );
         }
     }
 
-    /// <summary>A store of a terabyte takes long to store and to verify: the writes of that time are as safe as others
-    /// the moment that it is done.</summary>
+    /// <summary>
+    /// Uploading and verifying a terabyte takes a long time. Writes during that time must be recoverable as soon as the
+    /// full backup completes.
+    /// </summary>
     [Fact]
-    public async Task What_was_written_while_the_first_full_backup_was_stored_can_be_restored_as_soon_as_it_is_there()
+    public async Task Writes_during_the_first_full_backup_can_be_restored_as_soon_as_it_completes()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         for (var i = 0; i < 100; i++)
-            await PutAsync(cluster[0], $"large-{i}", new string('x', 10_000), cancelled);
+            await PutAsync(cluster[0], $"large-{i}", new string('x', 10_000), cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
@@ -351,59 +398,60 @@ public sealed class AgentTests : IDisposable
             "--full-rate-limit=200000"
         );
         var early = await agent.WaitAsync(
-            "deltas are listed",
-            status => status.GetProperty("deltas").GetInt32() > 1,
-            cancelled,
-            async () => await PutAsync(cluster[0], "key", "value", cancelled)
+            "incremental backups are listed",
+            status => status.GetProperty("incrementalBackups").GetInt32() > 1,
+            cancellationToken,
+            async () => await PutAsync(cluster[0], "key", "value", cancellationToken)
         );
         Assert.Equal(
             (0, 0L, false),
             (
-                early.GetProperty("fulls").GetInt32(),
+                early.GetProperty("fullBackups").GetInt32(),
                 early.GetProperty("recoverableRevision").GetInt64(),
                 early.TryGetProperty("recoverableTo", out _)
             )
         );
 
-        var written = await PutAsync(cluster[0], "key", "last", cancelled);
+        var written = await PutAsync(cluster[0], "key", "last", cancellationToken);
         await agent.WaitAsync(
-            "a delta has it",
-            status => status.GetProperty("lastDelta").GetProperty("revision").GetInt64() >= written,
-            cancelled
+            "an incremental backup contains the last write",
+            status => status.GetProperty("lastIncremental").GetProperty("revision").GetInt64() >= written,
+            cancellationToken
         );
-        var there = await agent.WaitAsync(
-            "the full backup is there",
-            status => status.GetProperty("fulls").GetInt32() > 0,
-            cancelled
+        var completed = await agent.WaitAsync(
+            "the full backup has completed",
+            status => status.GetProperty("fullBackups").GetInt32() > 0,
+            cancellationToken
         );
-        Assert.True(there.GetProperty("lastFull").GetProperty("revision").GetInt64() < written);
-        Assert.Equal(written, there.GetProperty("recoverableRevision").GetInt64());
+        Assert.True(completed.GetProperty("lastFull").GetProperty("revision").GetInt64() < written);
+        Assert.Equal(written, completed.GetProperty("recoverableRevision").GetInt64());
 
-        // While deltas are prompt it leaves a processor as soon as anybody else wants it.
+        // While incremental backups are on schedule, the agent runs at idle priority and yields the CPU to other
+        // processes.
         IReadOnlyList<string> policies = [];
         await agent.WaitAsync(
-            "it stands back",
+            "the agent runs at idle priority",
             _ => policies is ["IDL"],
-            cancelled,
+            cancellationToken,
             async () =>
             {
-                await PutAsync(cluster[0], "other", "value", cancelled);
-                policies = await agent.PoliciesAsync();
+                await PutAsync(cluster[0], "other", "value", cancellationToken);
+                policies = await agent.GetSchedulingPoliciesAsync();
             }
         );
-        Assert.Equal("last", (await ReadRestoredAsync("key", cancelled)).Value);
+        Assert.Equal("last", (await ReadRestoredAsync("key", cancellationToken)).Value);
     }
 
-    /// <summary>kill -9 at moments of chance; a crash at every single step is played in CrashTests.</summary>
+    /// <summary>Sends SIGKILL at random times. CrashTests covers a crash at every individual step.</summary>
     [Fact]
-    public async Task Killing_agent_and_member_at_any_moment_loses_no_listed_backup()
+    public async Task Killing_the_agent_and_the_member_at_random_times_loses_no_listed_backup()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
         var seed = Environment.TickCount;
         var random = new Random(seed);
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         var written = 0L;
         for (var round = 0; round < 6; round++)
         {
@@ -413,7 +461,7 @@ public sealed class AgentTests : IDisposable
                     Location,
                     Scratch(),
                     "--full-interval=1s",
-                    "--garbage-grace=1s"
+                    "--orphan-grace-period=1s"
                 )
             )
             {
@@ -422,7 +470,7 @@ public sealed class AgentTests : IDisposable
                         cluster[0],
                         $"key-{random.Next(50)}",
                         random.Next().ToString(CultureInfo.InvariantCulture),
-                        cancelled
+                        cancellationToken
                     );
                 if (round % 2 == 1)
                     cluster[0].Kill();
@@ -431,11 +479,11 @@ public sealed class AgentTests : IDisposable
             if (cluster[0].IsRunning)
                 continue;
             cluster[0].Start();
-            await cluster[0].WaitUntilReadyAsync(cancelled);
+            await cluster[0].WaitUntilReadyAsync(cancellationToken);
         }
 
         using var target = new DirectoryTarget(Location);
-        var listed = await new BackupCatalog(target, null).ReadAsync("", cancelled);
+        var listed = await new BackupCatalog(target, null).ReadAsync("", cancellationToken);
         Assert.Empty(listed.Unusable);
         foreach (
             var manifest in listed.Backups.Where(backup =>
@@ -445,62 +493,71 @@ public sealed class AgentTests : IDisposable
         )
         {
             Assert.NotNull(RecoveryPlan.Find(listed.Backups, new RecoveryTarget.Revision(manifest.To), out _));
-            var path = Path.Combine(folder.FullName, "read");
+            var path = Path.Combine(directory.FullName, "read");
             foreach (var content in manifest.Contents)
-                await new BackupReader(target, null).ReadAsync(manifest, content, path, cancelled);
+                await new BackupReader(target, null).ReadAsync(manifest, content, path, cancellationToken);
         }
 
-        written = await PutAsync(cluster[0], "key-7", "last", cancelled);
-        await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--garbage-grace=1s"))
+        written = await PutAsync(cluster[0], "key-7", "last", cancellationToken);
+        await using (
+            var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch(), "--orphan-grace-period=1s")
+        )
         {
-            await agent.WaitForRevisionAsync(written, cancelled);
-            await agent.WaitAsync("garbage is gone", _ => Orphans() == 0, cancelled);
+            await agent.WaitForRevisionAsync(written, cancellationToken);
+            await agent.WaitAsync("orphaned objects are removed", _ => Orphans() == 0, cancellationToken);
         }
         Assert.Empty(Directory.EnumerateFiles(Scratch()));
-        Assert.NotEqual("", (await ReadRestoredAsync("key-7", cancelled)).Value);
+        Assert.NotEqual("", (await ReadRestoredAsync("key-7", cancellationToken)).Value);
     }
 
     [Fact]
-    public async Task A_cluster_that_was_put_back_is_not_gone_on_from()
+    public async Task The_backup_chain_is_not_continued_after_the_data_directory_is_rolled_back()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
-        await PutAsync(cluster[0], "a", "1", cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await PutAsync(cluster[0], "a", "1", cancellationToken);
         await cluster[0].StopAsync();
-        var copy = Path.Combine(folder.FullName, "copy");
-        await CopyAsync(cluster[0].DataDirectory, copy, cancelled);
+        var copy = Path.Combine(directory.FullName, "copy");
+        await CopyAsync(cluster[0].DataDirectory, copy, cancellationToken);
         cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancelled);
+        await cluster[0].WaitUntilReadyAsync(cancellationToken);
         long last;
         await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch()))
         {
-            last = await PutAsync(cluster[0], "a", "2", cancelled);
-            await agent.WaitForRevisionAsync(last, cancelled);
+            last = await PutAsync(cluster[0], "a", "2", cancellationToken);
+            await agent.WaitForRevisionAsync(last, cancellationToken);
         }
 
-        // The same cluster in all that it says of itself, and soon the same revision with something else in it.
+        // After its data directory is replaced with the copy, the cluster has the same identity and reuses the same
+        // revisions for different writes.
         cluster[0].Kill();
         Directory.Delete(cluster[0].DataDirectory, recursive: true);
-        await CopyAsync(copy, cluster[0].DataDirectory, cancelled);
+        await CopyAsync(copy, cluster[0].DataDirectory, cancellationToken);
         cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancelled);
-        Assert.Equal(last, await PutAsync(cluster[0], "b", "other", cancelled));
-        last = await PutAsync(cluster[0], "b", "another", cancelled);
+        await cluster[0].WaitUntilReadyAsync(cancellationToken);
+        Assert.Equal(last, await PutAsync(cluster[0], "b", "other", cancellationToken));
+        last = await PutAsync(cluster[0], "b", "another", cancellationToken);
         await using (var agent = new AgentUnderTest(cluster[0].ClientUrl, Location, Scratch()))
         {
-            await agent.WaitForRevisionAsync(last, cancelled);
-            Assert.Contains("does not go on from the last backup", agent.Log, StringComparison.Ordinal);
+            await agent.WaitForRevisionAsync(last, cancellationToken);
+            Assert.Contains("does not continue", agent.Log, StringComparison.Ordinal);
         }
-        Assert.Equal("another", (await ReadRestoredAsync("b", cancelled)).Value);
+        Assert.Equal("another", (await ReadRestoredAsync("b", cancellationToken)).Value);
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
-    /// <summary>As somebody copies a disk.</summary>
-    static async Task CopyAsync(string from, string to, CancellationToken cancelled) =>
+    /// <summary>Copies a directory with all its attributes, like a disk clone.</summary>
+    static async Task CopyAsync(string from, string to, CancellationToken cancellationToken) =>
         (
-            await Shell.RunAsync("cp", ["-a", from, to], null, TimeSpan.FromSeconds(60), cancellationToken: cancelled)
+            await Shell.RunAsync(
+                "cp",
+                ["-a", from, to],
+                null,
+                TimeSpan.FromSeconds(60),
+                cancellationToken: cancellationToken
+            )
         ).Succeeded();
 
     int Orphans()
@@ -509,14 +566,19 @@ public sealed class AgentTests : IDisposable
             .EnumerateFiles(Location, "*", SearchOption.AllDirectories)
             .Select(file => new StoredObject(Path.GetRelativePath(Location, file), 0, DateTimeOffset.MinValue))
             .ToList();
-        return BackupCatalog.Orphans(objects).Count;
+        return BackupCatalog.FindOrphans(objects).Count;
     }
 
-    static async Task<long> PutAsync(MemberProcess member, string key, string value, CancellationToken cancelled) =>
+    static async Task<long> PutAsync(
+        MemberProcess member,
+        string key,
+        string value,
+        CancellationToken cancellationToken
+    ) =>
         (
             await new KV.KVClient(member.Channel).PutAsync(
                 new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) },
-                cancellationToken: cancelled
+                cancellationToken: cancellationToken
             )
         )
             .Header
@@ -524,17 +586,17 @@ public sealed class AgentTests : IDisposable
 
     async Task<(string Value, long Revision)> ReadRestoredAsync(
         string key,
-        CancellationToken cancelled,
+        CancellationToken cancellationToken,
         params string[] flags
     )
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         (await RestoreAsync(cluster, flags)).Succeeded();
         cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancelled);
+        await cluster[0].WaitUntilReadyAsync(cancellationToken);
         var found = await new KV.KVClient(cluster[0].Channel).RangeAsync(
             new() { Key = ByteString.CopyFromUtf8(key) },
-            cancellationToken: cancelled
+            cancellationToken: cancellationToken
         );
         return (found.Kvs.Count == 0 ? "" : found.Kvs[0].Value.ToStringUtf8(), found.Header.Revision);
     }

@@ -6,18 +6,18 @@ using LocalCluster;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A real `store agent` beside a member.</summary>
+/// <summary>Runs a real <c>store agent</c> process for a member.</summary>
 sealed class AgentUnderTest : IAsyncDisposable
 {
     static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(60) };
-    static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     readonly StringBuilder log = new();
     readonly Process process;
 
     public AgentUnderTest(string endpoint, string location, string scratch, params IReadOnlyList<string> flags)
     {
-        Url = $"http://127.0.0.1:{Ports.Take()}";
+        Url = $"http://127.0.0.1:{Ports.Allocate()}";
         process = new()
         {
             StartInfo = new(
@@ -28,8 +28,8 @@ sealed class AgentUnderTest : IAsyncDisposable
                     $"--location={location}",
                     $"--scratch-dir={scratch}",
                     $"--listen-metrics-urls={Url}",
-                    "--delta-interval=200ms",
-                    "--drill-interval=0s",
+                    "--incremental-interval=200ms",
+                    "--verification-interval=0s",
                     .. flags,
                 ]
             )
@@ -46,7 +46,7 @@ sealed class AgentUnderTest : IAsyncDisposable
         process.BeginErrorReadLine();
     }
 
-    /// <summary>Of its metrics and status.</summary>
+    /// <summary>The base URL of the agent's metrics and status endpoints.</summary>
     public string Url { get; }
 
     public string Log
@@ -66,8 +66,8 @@ sealed class AgentUnderTest : IAsyncDisposable
     public Task<string> GetAsync(string path, CancellationToken cancellationToken) =>
         Http.GetStringAsync(new Uri(Url + path), cancellationToken);
 
-    /// <summary>Time taken since it began.</summary>
-    public TimeSpan Processor
+    /// <summary>The total CPU time that the process has used.</summary>
+    public TimeSpan CpuTime
     {
         get
         {
@@ -76,8 +76,8 @@ sealed class AgentUnderTest : IAsyncDisposable
         }
     }
 
-    /// <summary>The scheduler's policy for its threads, such as TS or IDL, each that there is once.</summary>
-    public async Task<IReadOnlyList<string>> PoliciesAsync()
+    /// <summary>Returns the distinct scheduling policies of the agent's threads, such as TS or IDL.</summary>
+    public async Task<IReadOnlyList<string>> GetSchedulingPoliciesAsync()
     {
         var threads = (
             await Shell.RunAsync(
@@ -95,20 +95,21 @@ sealed class AgentUnderTest : IAsyncDisposable
         ];
     }
 
-    /// <param name="meanwhile">Done before each look.</param>
+    /// <summary>Polls the agent's status until it satisfies <paramref name="condition"/>.</summary>
+    /// <param name="beforePoll">An action to run before each poll.</param>
     public async Task<JsonElement> WaitAsync(
-        string what,
+        string description,
         Func<JsonElement, bool> condition,
         CancellationToken cancellationToken,
-        Func<Task>? meanwhile = null
+        Func<Task>? beforePoll = null
     )
     {
-        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < WaitMax; )
+        for (var started = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(started) < WaitTimeout; )
         {
             if (process.HasExited)
-                throw new InvalidOperationException($"the agent ended with {process.ExitCode}:\n{Log}");
-            if (meanwhile is not null)
-                await meanwhile();
+                throw new InvalidOperationException($"the agent exited with code {process.ExitCode}:\n{Log}");
+            if (beforePoll is not null)
+                await beforePoll();
             try
             {
                 if (await StatusAsync(cancellationToken) is var status && condition(status))
@@ -117,14 +118,15 @@ sealed class AgentUnderTest : IAsyncDisposable
             catch (Exception e)
                 when (e is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
             {
-                // Not up yet.
+                // The agent is not listening yet.
             }
             await Task.Delay(50, cancellationToken);
         }
-        throw new TimeoutException($"the agent did not come to this: {what}\n{Log}");
+        throw new TimeoutException($"timed out waiting until {description}\n{Log}");
     }
 
-    /// <param name="name">As kill names it.</param>
+    /// <summary>Sends a signal to the agent.</summary>
+    /// <param name="name">The signal name in the form that <c>kill</c> accepts.</param>
     public async Task SignalAsync(string name) =>
         (
             await Shell.RunAsync(
@@ -135,14 +137,14 @@ sealed class AgentUnderTest : IAsyncDisposable
             )
         ).Succeeded();
 
-    /// <returns>The code of the answer.</returns>
+    /// <summary>Sends a POST request and returns the HTTP status code.</summary>
     public async Task<int> PostAsync(string path, string? authorization, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(Url + path));
         if (authorization is not null)
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
-        using var answer = await Http.SendAsync(request, cancellationToken);
-        return (int)answer.StatusCode;
+        using var response = await Http.SendAsync(request, cancellationToken);
+        return (int)response.StatusCode;
     }
 
     public Task WaitForRevisionAsync(long revision, CancellationToken cancellationToken) =>

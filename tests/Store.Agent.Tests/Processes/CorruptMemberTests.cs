@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>The agent copies from a member whose SST file has a corrupt block.</summary>
+/// <summary>Tests an agent that copies data from a member whose SST file has a corrupt block.</summary>
 public sealed class CorruptMemberTests
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -34,7 +34,9 @@ public sealed class CorruptMemberTests
         Assert.Equal(StatusCode.DataLoss, Assert.IsType<RpcException>(failure.InnerException).StatusCode);
     }
 
-    /// <summary>Writes more than the newest changes, which are copied from memory, and flushes.</summary>
+    /// <summary>
+    /// Writes more data than fits in the member's in-memory buffer of recent events, and flushes the data to disk.
+    /// </summary>
     static async Task FillAsync(MemberProcess member)
     {
         for (var i = 0; i < 40; i++)

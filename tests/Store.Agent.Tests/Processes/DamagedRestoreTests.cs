@@ -8,150 +8,169 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A restore that finds damage says what is damaged, and what else can be restored in words that can be given
-/// back to it.</summary>
+/// <summary>
+/// Verifies that a restore reports which object is damaged and suggests flags that restore the latest intact recovery
+/// point.
+/// </summary>
 [Trait("Length", "Long")]
 public sealed partial class DamagedRestoreTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-damage-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-damage-");
 
-    string Location => Path.Combine(folder.FullName, "backups");
+    string Location => Path.Combine(directory.FullName, "backups");
 
     [Fact]
-    public async Task A_restore_of_a_damaged_delta_offers_the_deltas_before_it()
+    public async Task A_damaged_incremental_backup_is_reported_with_the_previous_one_as_the_fallback()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var deltas = await FullAndDeltasAsync(["first", "second", "third"], cancelled);
-        var part = Flip(deltas[^1]);
-        var said = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
-        Assert.Contains($"the object {part} is damaged: its content was changed", said, StringComparison.Ordinal);
-        Assert.EndsWith(
-            $"restore it with --to-revision {deltas[1].Revision}",
-            said.TrimEnd(),
-            StringComparison.Ordinal
-        );
-        Assert.Equal("second", await RestoredAsync(said, cancelled));
+        var incrementals = await FullAndIncrementalsAsync(["first", "second", "third"], cancellationToken);
+        var part = CorruptFirstPart(incrementals[^1]);
+        var error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
+        Assert.Contains($"{part} is damaged: checksum mismatch", error, StringComparison.Ordinal);
+        Assert.EndsWith($"--to-revision {incrementals[1].Revision}", error.TrimEnd(), StringComparison.Ordinal);
+        Assert.Equal("second", await RestoreAsSuggestedAsync(error, cancellationToken));
     }
 
     [Fact]
-    public async Task A_restore_of_a_damaged_backup_names_the_object_and_offers_the_older_one()
+    public async Task A_damaged_full_backup_is_reported_by_object_name_with_the_older_one_as_the_fallback()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var (older, damaged) = await TwoFullBackupsAsync("old", "new", cancelled);
-        var part = Flip(damaged);
+        var (older, damaged) = await TwoFullBackupsAsync("old", "new", cancellationToken);
+        var part = CorruptFirstPart(damaged);
 
-        var said = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
-        Assert.Contains($"the object {part} is damaged: its content was changed", said, StringComparison.Ordinal);
-        Assert.EndsWith($"restore it with --to-revision {older.Revision}", said.TrimEnd(), StringComparison.Ordinal);
-        Assert.Equal("old", await RestoredAsync(said, cancelled));
+        var error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
+        Assert.Contains($"{part} is damaged: checksum mismatch", error, StringComparison.Ordinal);
+        Assert.EndsWith($"--to-revision {older.Revision}", error.TrimEnd(), StringComparison.Ordinal);
+        Assert.Equal("old", await RestoreAsSuggestedAsync(error, cancellationToken));
 
         var time = DateTimeOffset
             .UtcNow.AddMinutes(1)
             .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         var byTime = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--to-time", time)).Error;
         Assert.EndsWith(
-            $"restore it with --to-revision {older.Revision} instead of --to-time",
+            $"--to-revision {older.Revision} instead of --to-time",
             byTime.TrimEnd(),
             StringComparison.Ordinal
         );
 
-        // Beside another cluster's backups somebody has to say whose are meant.
-        var (_, alsoDamaged) = await TwoFullBackupsAsync("older", "newer", cancelled);
-        Flip(alsoDamaged);
-        said = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
-        Assert.Contains("there are backups of several clusters", said, StringComparison.Ordinal);
-        Assert.Contains("--backup-cluster (on Kubernetes the field is backupSetID)", said, StringComparison.Ordinal);
-        Assert.Contains(alsoDamaged.Cluster, said, StringComparison.Ordinal);
-        Assert.Contains(damaged.Cluster, said, StringComparison.Ordinal);
-        said = (
+        // If the location also contains the backups of another cluster, the user must select a cluster.
+        var (_, alsoDamaged) = await TwoFullBackupsAsync("older", "newer", cancellationToken);
+        CorruptFirstPart(alsoDamaged);
+        error = (await RestoreAsync(LoopbackCluster.Create(Product.Store, 1))).Error;
+        Assert.Contains("multiple clusters", error, StringComparison.Ordinal);
+        Assert.Matches("--backup-cluster.*backupSetID", error);
+        Assert.Contains(alsoDamaged.Cluster, error, StringComparison.Ordinal);
+        Assert.Contains(damaged.Cluster, error, StringComparison.Ordinal);
+        error = (
             await RestoreAsync(LoopbackCluster.Create(Product.Store, 1), "--backup-cluster", alsoDamaged.Cluster)
         ).Error;
-        Assert.Contains($" --backup-cluster {alsoDamaged.Cluster}", said, StringComparison.Ordinal);
-        Assert.Equal("older", await RestoredAsync(said, cancelled));
+        Assert.Contains($" --backup-cluster {alsoDamaged.Cluster}", error, StringComparison.Ordinal);
+        Assert.Equal("older", await RestoreAsSuggestedAsync(error, cancellationToken));
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
-    sealed record Taken(string Cluster, string Folder, string Id, long Revision);
+    sealed record BackupInfo(string Cluster, string DirectoryPath, string Id, long Revision);
 
-    async Task<(Taken Older, Taken Newer)> TwoFullBackupsAsync(string first, string second, CancellationToken cancelled)
+    async Task<(BackupInfo Older, BackupInfo Newer)> TwoFullBackupsAsync(
+        string first,
+        string second,
+        CancellationToken cancellationToken
+    )
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
-        await PutAsync(cluster[0], first, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await PutAsync(cluster[0], first, cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
-            Path.Combine(folder.FullName, "scratch")
+            Path.Combine(directory.FullName, "scratch")
         );
-        var older = FullOf(await agent.WaitAsync("a full backup", status => FullOf(status) is not null, cancelled))!;
-        await PutAsync(cluster[0], second, cancelled);
-        Assert.Equal(202, await agent.PostAsync($"/full?after={older.Id}", null, cancelled));
+        var older = FullOf(
+            await agent.WaitAsync("a full backup exists", status => FullOf(status) is not null, cancellationToken)
+        )!;
+        await PutAsync(cluster[0], second, cancellationToken);
+        Assert.Equal(202, await agent.PostAsync($"/full?after={older.Id}", null, cancellationToken));
         return (
             older,
             FullOf(
-                await agent.WaitAsync("a second one", status => status.GetProperty("fulls").GetInt32() == 2, cancelled)
+                await agent.WaitAsync(
+                    "a second full backup exists",
+                    status => status.GetProperty("fullBackups").GetInt32() == 2,
+                    cancellationToken
+                )
             )!
         );
     }
 
-    /// <returns>The delta of each value.</returns>
-    async Task<IReadOnlyList<Taken>> FullAndDeltasAsync(IReadOnlyList<string> values, CancellationToken cancelled)
+    /// <summary>
+    /// Takes a full backup and then one incremental backup per value, and returns the incremental backups.
+    /// </summary>
+    async Task<IReadOnlyList<BackupInfo>> FullAndIncrementalsAsync(
+        IReadOnlyList<string> values,
+        CancellationToken cancellationToken
+    )
     {
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
-        await PutAsync(cluster[0], "of the full backup", cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
+        await PutAsync(cluster[0], "initial", cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
-            Path.Combine(folder.FullName, "scratch")
+            Path.Combine(directory.FullName, "scratch")
         );
-        var status = await agent.WaitAsync("a full backup", status => FullOf(status) is not null, cancelled);
-        List<Taken> deltas = [];
+        var status = await agent.WaitAsync(
+            "a full backup exists",
+            status => FullOf(status) is not null,
+            cancellationToken
+        );
+        List<BackupInfo> incrementals = [];
         foreach (var value in values)
         {
-            var revision = await PutAsync(cluster[0], value, cancelled);
+            var revision = await PutAsync(cluster[0], value, cancellationToken);
             status = await agent.WaitAsync(
-                $"a delta with {value}",
+                $"an incremental backup contains {value}",
                 status => status.GetProperty("recoverableRevision").GetInt64() >= revision,
-                cancelled
+                cancellationToken
             );
-            deltas.Add(
+            incrementals.Add(
                 FullOf(status)! with
                 {
-                    Id = status.GetProperty("lastDelta").GetProperty("id").GetString()!,
+                    Id = status.GetProperty("lastIncremental").GetProperty("id").GetString()!,
                     Revision = revision,
                 }
             );
         }
-        return deltas;
+        return incrementals;
     }
 
-    static Taken? FullOf(System.Text.Json.JsonElement status) =>
+    static BackupInfo? FullOf(System.Text.Json.JsonElement status) =>
         status.TryGetProperty("lastFull", out var full)
             ? new(
                 status.GetProperty("clusterId").GetString()!,
-                status.GetProperty("folder").GetString()!,
+                status.GetProperty("directory").GetString()!,
                 full.GetProperty("id").GetString()!,
                 full.GetProperty("revision").GetInt64()
             )
             : null;
 
-    /// <returns>Its revision.</returns>
-    static async Task<long> PutAsync(MemberProcess member, string value, CancellationToken cancelled) =>
+    /// <summary>Writes <paramref name="value"/> and returns the revision of the write.</summary>
+    static async Task<long> PutAsync(MemberProcess member, string value, CancellationToken cancellationToken) =>
         (
             await new KV.KVClient(member.Channel).PutAsync(
                 new() { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8(value) },
-                cancellationToken: cancelled
+                cancellationToken: cancellationToken
             )
         )
             .Header
             .Revision;
 
-    /// <returns>The object's name.</returns>
-    string Flip(Taken backup)
+    /// <summary>
+    /// Flips one bit in the first part of <paramref name="backup"/> and returns the name of the object.
+    /// </summary>
+    string CorruptFirstPart(BackupInfo backup)
     {
-        var name = BackupName.OfPart(backup.Folder, backup.Id, 0);
+        var name = BackupName.ForPart(backup.DirectoryPath, backup.Id, 0);
         var path = Path.Combine(Location, name);
         var content = File.ReadAllBytes(path);
         content[content.Length / 2] ^= 1;
@@ -159,17 +178,21 @@ public sealed partial class DamagedRestoreTests : IDisposable
         return name;
     }
 
-    /// <summary>What is restored with the options that a message offers, as they stand there.</summary>
-    async Task<string> RestoredAsync(string offer, CancellationToken cancelled)
+    /// <summary>
+    /// Runs a restore with exactly the flags that an error message suggests, and returns the restored value.
+    /// </summary>
+    async Task<string> RestoreAsSuggestedAsync(string errorMessage, CancellationToken cancellationToken)
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
-        (await RestoreAsync(cluster, Offered().Match(offer).Groups["options"].Value.Split(' '))).Succeeded();
+        (
+            await RestoreAsync(cluster, SuggestedFlags().Match(errorMessage).Groups["options"].Value.Split(' '))
+        ).Succeeded();
         cluster[0].Start();
-        await cluster[0].WaitUntilReadyAsync(cancelled);
+        await cluster[0].WaitUntilReadyAsync(cancellationToken);
         return (
             await new KV.KVClient(cluster[0].Channel).RangeAsync(
                 new() { Key = ByteString.CopyFromUtf8("key") },
-                cancellationToken: cancelled
+                cancellationToken: cancellationToken
             )
         )
             .Kvs.Single()
@@ -180,5 +203,5 @@ public sealed partial class DamagedRestoreTests : IDisposable
         RestoreCommand.RunAsync(Location, cluster, flags);
 
     [GeneratedRegex("restore it with (?<options>.*)")]
-    private static partial Regex Offered();
+    private static partial Regex SuggestedFlags();
 }

@@ -7,88 +7,95 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A real Prometheus (Debian's) that scrapes a real agent, labelled as the chart's PodMonitor does.</summary>
+/// <summary>
+/// Runs Debian's Prometheus against a real agent, with the same labels that the chart's PodMonitor adds.
+/// </summary>
 public sealed class MonitoringTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-monitoring-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-monitoring-");
 
     [Fact]
-    public async Task Every_expression_of_the_dashboard_has_data()
+    public async Task Every_dashboard_query_returns_data()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        var location = folder.CreateSubdirectory("backups").FullName;
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        var location = directory.CreateSubdirectory("backups").FullName;
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             location,
-            Path.Combine(folder.FullName, "scratch"),
-            "--drill-interval=1s"
+            Path.Combine(directory.FullName, "scratch"),
+            "--verification-interval=1s"
         );
-        await using var prometheus = await Prometheus.StartAsync([Scrape(agent)], cancelled);
-        await prometheus.UntilAsync("up", 1, cancelled);
+        await using var prometheus = await Prometheus.StartAsync([Scrape(agent)], cancellationToken);
+        await prometheus.UntilAsync("up", 1, cancellationToken);
         await agent.WaitAsync(
-            "a drill was held",
-            status => status.TryGetProperty("lastDrill", out _),
-            cancelled,
+            "restore verification has completed",
+            status => status.TryGetProperty("lastVerification", out _),
+            cancellationToken,
             async () =>
                 await new KV.KVClient(cluster[0].Channel).PutAsync(
                     new() { Key = ByteString.CopyFromUtf8("key") },
-                    cancellationToken: cancelled
+                    cancellationToken: cancellationToken
                 )
         );
         foreach (var expression in Expressions())
         {
-            // As Grafana would send it, with everything chosen.
-            var asked = expression
+            // Substitute the variables as Grafana does when all values are selected.
+            var query = expression
                 .Replace("$__rate_interval", "10s", StringComparison.Ordinal)
                 .Replace("$namespace", ".*", StringComparison.Ordinal)
                 .Replace("$cluster", ".*", StringComparison.Ordinal);
-            await prometheus.UntilAnyAsync(asked, cancelled);
+            await prometheus.UntilAnyAsync(query, cancellationToken);
         }
-        await prometheus.UntilAsync("store_backup_drill_success", 1, cancelled);
+        await prometheus.UntilAsync("store_backup_verification_success", 1, cancellationToken);
     }
 
-    /// <summary>With the shipped rule, but for 5 minutes that are 5 s here and a minute that is 2 s. No agent's own
-    /// doing is hastened.</summary>
+    /// <summary>
+    /// Uses the alerting rule from the chart with a lower threshold and a shorter pending period. The agent runs at its
+    /// normal speed.
+    /// </summary>
     [Fact]
-    public async Task The_alert_of_old_backups_fires_when_credentials_are_refused_and_ends_when_they_are_right_again()
+    public async Task The_stale_backup_alert_fires_when_credentials_are_denied_and_resolves_when_they_are_fixed()
     {
         const string alert = "StoreBackupStale";
         const string firing =
             $"count(ALERTS{{alertname=\"{alert}\",alertstate=\"firing\",namespace=\"shop\",cluster=\"orders\","
             + "severity=\"critical\"}) or vector(0)";
-        var cancelled = TestContext.Current.CancellationToken;
-        await using var server = await S3Server.StartAsync(cancelled);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await using var server = await S3Server.StartAsync(cancellationToken);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             server.LocationFlag,
-            Path.Combine(folder.FullName, "scratch"),
+            Path.Combine(directory.FullName, "scratch"),
             [.. server.Flags(server.Url)]
         );
         await using var prometheus = await Prometheus.StartAsync(
             [Scrape(agent)],
-            cancelled,
-            HastenedRules.Of(alert, wait: "2s", threshold: ("> 300", "> 20"))
+            cancellationToken,
+            AcceleratedAlertRules.Of(alert, wait: "2s", threshold: ("> 300", "> 20"))
         );
-        using var writing = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        using var writing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var writes = WriteAsync(cluster[0], writing.Token);
-        await prometheus.UntilAsync("min(store_backup_recoverable_age_seconds) < bool 20", 1, cancelled);
-        await prometheus.UntilAsync(firing, 0, cancelled);
+        await prometheus.UntilAsync("min(store_backup_recoverable_age_seconds) < bool 20", 1, cancellationToken);
+        await prometheus.UntilAsync(firing, 0, cancellationToken);
 
-        server.SetCredentials(areRight: false);
-        await prometheus.UntilAsync(firing, 1, cancelled);
+        server.SetCredentials(valid: false);
+        await prometheus.UntilAsync(firing, 1, cancellationToken);
         Assert.Equal(
             "Denied",
-            (await agent.StatusAsync(cancelled)).GetProperty("lastFailure").GetProperty("failure").GetString()
+            (await agent.StatusAsync(cancellationToken)).GetProperty("lastFailure").GetProperty("failure").GetString()
         );
-        server.SetCredentials(areRight: true);
-        await prometheus.UntilAsync(firing, 0, cancelled);
+        server.SetCredentials(valid: true);
+        await prometheus.UntilAsync(firing, 0, cancellationToken);
         await writing.CancelAsync();
         await writes;
     }
 
-    /// <summary>Twenty times a second: what nobody writes needs no backup and does not grow old.</summary>
+    /// <summary>
+    /// Writes 20 times per second. Without writes, no backup would be needed and the recovery point would never become
+    /// stale.
+    /// </summary>
     static async Task WriteAsync(MemberProcess member, CancellationToken stop)
     {
         var keys = new KV.KVClient(member.Channel);
@@ -133,10 +140,10 @@ public sealed class MonitoringTests : IDisposable
                 .EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()
             let expression = target.GetProperty("expr").GetString()!
-            // The operator's are those of MetricsTests and of KubernetesBackupTests.
+            // MetricsTests and KubernetesBackupTests cover the operator's metrics.
             where !expression.Contains("storeoperator_", StringComparison.Ordinal)
             select expression,
         ];
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 }

@@ -6,105 +6,112 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A real agent, a real server of objects, and what may be wrong with it.</summary>
+/// <summary>Tests a real agent against a real object storage server with injected failures.</summary>
 public abstract class ObjectServerAgentContract : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-objects-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-objects-");
 
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private protected abstract Task<IObjectServer> StartAsync();
 
     [Fact]
-    public async Task A_network_that_fails_holds_no_writer_up_and_the_agent_catches_up()
+    public async Task Network_failures_do_not_block_writes_and_the_agent_catches_up_afterward()
     {
         await using var server = await StartAsync();
-        await using var proxy = new UnreliableProxy(server.Url, seed: 1) { Unreliability = 1 };
+        await using var proxy = new UnreliableProxy(server.Url, seed: 1) { FaultRate = 1 };
         long last = 0;
-        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Cancelled))
-        await using (var agent = Agent(cluster, server, proxy.Url))
+        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Cancellation))
+        await using (var agent = StartAgent(cluster, server, proxy.Url))
         {
             await agent.WaitAsync(
-                "a failure is told",
+                "a failure is reported",
                 status => status.TryGetProperty("lastFailure", out _),
-                Cancelled
+                Cancellation
             );
             for (var i = 0; i < 200; i++)
                 last = await PutAsync(cluster[0], $"{i}");
-            proxy.Unreliability = 0.1;
-            await agent.WaitForRevisionAsync(last, Cancelled);
+            proxy.FaultRate = 0.1;
+            await agent.WaitForRevisionAsync(last, Cancellation);
         }
 
-        proxy.Unreliability = 0;
+        proxy.FaultRate = 0;
         Assert.Equal(("199", last + 1_000_000_000), await ReadRestoredAsync(server, proxy.Url));
     }
 
     [Fact]
-    public async Task A_place_that_is_full_and_wrong_credentials_are_told_with_the_age_of_what_can_be_restored()
+    public async Task Full_storage_and_invalid_credentials_are_reported_with_the_age_of_the_recovery_point()
     {
         await using var server = await StartAsync();
-        await using var proxy = await FullServer.StartAsync(server);
+        await using var proxy = await StorageFullProxy.StartAsync(server);
         long last;
-        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Cancelled))
-        await using (var agent = Agent(cluster, server, proxy.Url))
+        await using (var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Cancellation))
+        await using (var agent = StartAgent(cluster, server, proxy.Url))
         {
             var before = await PutAsync(cluster[0], "before");
-            await agent.WaitForRevisionAsync(before, Cancelled);
+            await agent.WaitForRevisionAsync(before, Cancellation);
 
-            proxy.Refusal = server.NoMoreFits;
+            proxy.Rejection = server.StorageFullResponse;
             await PutAsync(cluster[0], "while full");
-            await FailsAsync(agent, "Full", before);
-            proxy.Refusal = null;
-            last = await PutAsync(cluster[0], "when there was space again");
-            await agent.WaitForRevisionAsync(last, Cancelled);
+            await AssertFailureReportedAsync(agent, "Full", before);
+            proxy.Rejection = null;
+            last = await PutAsync(cluster[0], "after space was freed");
+            await agent.WaitForRevisionAsync(last, Cancellation);
 
-            server.SetCredentials(areRight: false);
+            server.SetCredentials(valid: false);
             await PutAsync(cluster[0], "while denied");
-            await FailsAsync(agent, "Denied", last);
-            server.SetCredentials(areRight: true);
-            last = await PutAsync(cluster[0], "in the end");
-            await agent.WaitForRevisionAsync(last, Cancelled);
+            await AssertFailureReportedAsync(agent, "Denied", last);
+            server.SetCredentials(valid: true);
+            last = await PutAsync(cluster[0], "final");
+            await agent.WaitForRevisionAsync(last, Cancellation);
         }
-        Assert.Equal(("in the end", last + 1_000_000_000), await ReadRestoredAsync(server, proxy.Url));
+        Assert.Equal(("final", last + 1_000_000_000), await ReadRestoredAsync(server, proxy.Url));
     }
 
-    /// <summary>In `/status`, in the log and in metrics; and the moment that can be restored does not move
-    /// on.</summary>
-    static async Task FailsAsync(AgentUnderTest agent, string reason, long recoverable)
+    /// <summary>
+    /// Waits until the failure is reported in <c>/status</c>, the log and the metrics, and verifies that the recovery
+    /// point has not advanced.
+    /// </summary>
+    static async Task AssertFailureReportedAsync(AgentUnderTest agent, string reason, long recoverable)
     {
-        // The line of the log is read some time after it was written.
-        bool IsLogged(JsonElement told) =>
+        // The agent's log output reaches the test with a delay.
+        bool IsLogged(JsonElement failure) =>
             agent
                 .Log.Replace("\\u0022", "\"", StringComparison.Ordinal)
-                .Contains(told.GetProperty("message").GetString()!, StringComparison.Ordinal);
+                .Contains(failure.GetProperty("message").GetString()!, StringComparison.Ordinal);
         var status = await agent.WaitAsync(
-            $"{reason} is told",
+            $"the failure {reason} is reported",
             status =>
-                status.TryGetProperty("lastFailure", out var told)
-                && told.GetProperty("failure").GetString() == reason
-                && IsLogged(told),
-            Cancelled
+                status.TryGetProperty("lastFailure", out var failure)
+                && failure.GetProperty("failure").GetString() == reason
+                && IsLogged(failure),
+            Cancellation
         );
         Assert.Equal(recoverable, status.GetProperty("recoverableRevision").GetInt64());
-        var metrics = await agent.GetAsync("/metrics", Cancelled);
+        var metrics = await agent.GetAsync("/metrics", Cancellation);
         Assert.Contains($"store_backup_failures_total{{reason=\"{reason}\"}}", metrics, StringComparison.Ordinal);
         Assert.Contains("store_backup_recoverable_age_seconds{} ", metrics, StringComparison.Ordinal);
     }
 
-    AgentUnderTest Agent(LoopbackCluster cluster, IObjectServer server, Uri through) =>
-        new(cluster[0].ClientUrl, server.LocationFlag, Path.Combine(folder.FullName, "scratch"), server.Flags(through));
+    AgentUnderTest StartAgent(LoopbackCluster cluster, IObjectServer server, Uri endpoint) =>
+        new(
+            cluster[0].ClientUrl,
+            server.LocationFlag,
+            Path.Combine(directory.FullName, "scratch"),
+            server.Flags(endpoint)
+        );
 
     static async Task<long> PutAsync(MemberProcess member, string value) =>
         (
             await new KV.KVClient(member.Channel).PutAsync(
                 new() { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8(value) },
-                cancellationToken: Cancelled
+                cancellationToken: Cancellation
             )
         )
             .Header
             .Revision;
 
-    static async Task<(string Value, long Revision)> ReadRestoredAsync(IObjectServer server, Uri through)
+    static async Task<(string Value, long Revision)> ReadRestoredAsync(IObjectServer server, Uri endpoint)
     {
         await using var restored = LoopbackCluster.Create(Product.Store, 1);
         (
@@ -115,7 +122,7 @@ public abstract class ObjectServerAgentContract : IDisposable
                     "restore",
                     "--from",
                     server.LocationFlag,
-                    .. server.Flags(through),
+                    .. server.Flags(endpoint),
                     "--data-dir",
                     restored[0].DataDirectory,
                     "--name",
@@ -129,21 +136,21 @@ public abstract class ObjectServerAgentContract : IDisposable
                 ],
                 null,
                 TimeSpan.FromSeconds(60),
-                cancellationToken: Cancelled
+                cancellationToken: Cancellation
             )
         ).Succeeded();
         restored[0].Start();
-        await restored[0].WaitUntilReadyAsync(Cancelled);
+        await restored[0].WaitUntilReadyAsync(Cancellation);
         var found = await new KV.KVClient(restored[0].Channel).RangeAsync(
             new() { Key = ByteString.CopyFromUtf8("key") },
-            cancellationToken: Cancelled
+            cancellationToken: Cancellation
         );
         return (Assert.Single(found.Kvs).Value.ToStringUtf8(), found.Header.Revision);
     }
 
     public void Dispose()
     {
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
         GC.SuppressFinalize(this);
     }
 }

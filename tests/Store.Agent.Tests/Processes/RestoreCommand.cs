@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>`store snapshot restore` of the only member of a cluster, from a location of backups.</summary>
+/// <summary>Runs <c>store snapshot restore</c> to restore a single-member cluster from a backup location.</summary>
 static class RestoreCommand
 {
     public static Task<ShellResult> RunAsync(string location, LoopbackCluster cluster, params string[] flags) =>

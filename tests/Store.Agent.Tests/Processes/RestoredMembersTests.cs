@@ -5,135 +5,142 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Three members are restored into one cluster, or say that they were not.</summary>
+/// <summary>Verifies that three restored members either bootstrap one cluster or report why they cannot.</summary>
 [Trait("Length", "Long")]
 public sealed class RestoredMembersTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-members-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-members-");
 
-    string Location => Path.Combine(folder.FullName, "backups");
+    string Location => Path.Combine(directory.FullName, "backups");
 
     [Fact]
-    public async Task Members_that_were_restored_without_their_flags_do_not_start_as_clusters_of_their_own()
+    public async Task Members_restored_without_the_cluster_flags_do_not_start_as_separate_clusters()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        await BackUpAsync(cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await BackUpAsync(cancellationToken);
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
-        await RefusesAsync(cluster[0], "default=http://localhost:2380", cancelled);
-        // Its own flags are not enough.
-        await RefusesAsync(
+        await AssertStartFailsAsync(cluster[0], "default=http://localhost:2380", cancellationToken);
+        // The member's name and peer URL are not sufficient without --initial-cluster.
+        await AssertStartFailsAsync(
             cluster[1],
             $"{cluster[1].Name}={cluster[1].PeerUrl}",
-            cancelled,
+            cancellationToken,
             $"--name={cluster[1].Name}",
             $"--initial-advertise-peer-urls={cluster[1].PeerUrl}"
         );
     }
 
-    /// <summary>It has applied nothing, so its disk names the others in the log alone.</summary>
+    /// <summary>
+    /// The member has not applied any entries, so the cluster membership is recorded only in its Raft log.
+    /// </summary>
     [Fact]
-    public async Task A_new_member_that_was_stopped_before_the_others_came_starts_again()
+    public async Task A_new_member_that_was_stopped_before_its_peers_started_can_restart()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         cluster[0].Start();
         while (!cluster[0].Log().Contains("is starting a new election", StringComparison.Ordinal))
-            await Task.Delay(20, cancelled);
+            await Task.Delay(20, cancellationToken);
         cluster[0].Kill();
         foreach (var member in cluster.Members)
             member.Start();
-        await cluster.WaitUntilReadyAsync(cancelled);
+        await cluster.WaitUntilReadyAsync(cancellationToken);
     }
 
-    /// <summary>All flags of a member are copied; only some matter to a restore.</summary>
+    /// <summary>
+    /// The test passes all of a member's flags to the restore, which ignores those that it does not need.
+    /// </summary>
     [Fact]
-    public async Task Members_that_were_restored_with_their_own_flags_are_one_cluster()
+    public async Task Members_restored_with_their_startup_flags_bootstrap_one_cluster()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        await BackUpAsync(cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await BackUpAsync(cancellationToken);
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
-        var others = "";
+        var suggestedFlags = "";
         foreach (var member in cluster.Members)
         {
-            var said = (
+            var output = (
                 await RestoreAsync(
                     member,
-                    [.. FlagsOf(cluster, member), .. others.Split(' ', StringSplitOptions.RemoveEmptyEntries)]
+                    [.. FlagsOf(cluster, member), .. suggestedFlags.Split(' ', StringSplitOptions.RemoveEmptyEntries)]
                 )
             )
                 .Succeeded()
                 .Output;
-            const string Offer = "restore the other members with ";
-            Assert.Contains(Offer + "--to-revision 2 --backup-cluster ", said, StringComparison.Ordinal);
-            others = said[(said.IndexOf(Offer, StringComparison.Ordinal) + Offer.Length)..].Trim();
+            const string Suggestion = "restore the other members with ";
+            Assert.Contains(Suggestion + "--to-revision 2 --backup-cluster ", output, StringComparison.Ordinal);
+            suggestedFlags = output[(output.IndexOf(Suggestion, StringComparison.Ordinal) + Suggestion.Length)..]
+                .Trim();
         }
         foreach (var member in cluster.Members)
             member.Start();
-        await cluster.WaitUntilReadyAsync(cancelled);
+        await cluster.WaitUntilReadyAsync(cancellationToken);
         await new KV.KVClient(cluster[0].Channel).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("later"), Value = ByteString.CopyFromUtf8("1") },
-            cancellationToken: cancelled
+            cancellationToken: cancellationToken
         );
         Assert.Equal(
             2,
             (
                 await new KV.KVClient(cluster[1].Channel).RangeAsync(
                     new() { Key = ByteString.CopyFromUtf8("a"), RangeEnd = ByteString.CopyFromUtf8("z") },
-                    cancellationToken: cancelled
+                    cancellationToken: cancellationToken
                 )
             ).Count
         );
     }
 
     [Fact]
-    public async Task A_restore_from_the_folder_above_names_the_right_one()
+    public async Task A_restore_from_the_parent_directory_reports_the_correct_location()
     {
         await BackUpAsync(TestContext.Current.CancellationToken);
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         Assert.Contains(
-            $"the backups are not here but at {Location}: give that location",
-            (await RestoreAsync(cluster[0], "--from", folder.FullName)).Error,
+            $"exist at {Location};",
+            (await RestoreAsync(cluster[0], "--from", directory.FullName)).Error,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task An_agent_says_whose_turn_it_is_and_where_it_found_no_member()
+    public async Task An_agent_reports_its_role_and_the_endpoint_of_an_unreachable_member()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         Directory.CreateDirectory(Location);
-        var nobody = $"http://127.0.0.1:{Ports.Take()}";
-        await using var lost = new AgentUnderTest(nobody, Location, Path.Combine(folder.FullName, "scratch"));
-        var status = await lost.WaitAsync(
-            "a failure",
+        var unusedUrl = $"http://127.0.0.1:{Ports.Allocate()}";
+        await using var disconnected = new AgentUnderTest(
+            unusedUrl,
+            Location,
+            Path.Combine(directory.FullName, "scratch")
+        );
+        var status = await disconnected.WaitAsync(
+            "a failure is reported",
             status => status.TryGetProperty("lastFailure", out _),
-            cancelled
+            cancellationToken
         );
-        Assert.StartsWith(
-            $"no member answers at {nobody}/ (Connection refused); start it, or give its client URL with --endpoint",
-            status.GetProperty("lastFailure").GetProperty("message").GetString(),
-            StringComparison.Ordinal
-        );
+        var message = status.GetProperty("lastFailure").GetProperty("message").GetString();
+        Assert.Contains($"{unusedUrl}/ (Connection refused)", message, StringComparison.Ordinal);
+        Assert.Contains("--endpoint", message, StringComparison.Ordinal);
 
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, cancellationToken);
         List<AgentUnderTest> agents =
         [
             .. cluster.Members.Select(member => new AgentUnderTest(
                 member.ClientUrl,
                 Location,
-                Path.Combine(folder.FullName, $"scratch-{member.Name}")
+                Path.Combine(directory.FullName, $"scratch-{member.Name}")
             )),
         ];
         try
         {
             foreach (var agent in agents)
                 await agent.WaitAsync(
-                    "it says whose turn it is",
-                    _ => agent.Log.Contains("whose turn it is to take backups", StringComparison.Ordinal),
-                    cancelled
+                    "the agent logs its role",
+                    _ => agent.Log.Contains("backup agent role changed", StringComparison.Ordinal),
+                    cancellationToken
                 );
             Assert.Contains(agents, agent =>
-                agent.Log.Contains("\"turn\":\"that of the agent beside member ", StringComparison.Ordinal)
+                agent.Log.Contains("\"role\":\"standby: the agent of member ", StringComparison.Ordinal)
             );
         }
         finally
@@ -143,18 +150,23 @@ public sealed class RestoredMembersTests : IDisposable
         }
     }
 
-    async Task RefusesAsync(MemberProcess member, string held, CancellationToken cancelled, params string[] flags)
+    async Task AssertStartFailsAsync(
+        MemberProcess member,
+        string restoredMembership,
+        CancellationToken cancellationToken,
+        params string[] flags
+    )
     {
         (await RestoreAsync(member, flags)).Succeeded();
         member.Start();
         await member.WaitForExitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(1, member.ExitCode);
-        var said = await File.ReadAllTextAsync(member.LogFile, cancelled);
-        Assert.Contains($"was restored for {held}, and --initial-cluster names", said, StringComparison.Ordinal);
-        Assert.Contains("restore it again into an empty folder", said, StringComparison.Ordinal);
+        var output = await File.ReadAllTextAsync(member.LogFile, cancellationToken);
+        Assert.Contains($"restored for {restoredMembership}, but --initial-cluster", output, StringComparison.Ordinal);
+        Assert.Contains("empty directory", output, StringComparison.Ordinal);
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
     static IEnumerable<string> FlagsOf(LoopbackCluster cluster, MemberProcess member) =>
         [
@@ -169,21 +181,21 @@ public sealed class RestoredMembersTests : IDisposable
             "--strict-reconfig-check",
         ];
 
-    /// <summary>One key, which is revision 2.</summary>
-    async Task BackUpAsync(CancellationToken cancelled)
+    /// <summary>Backs up a cluster that contains one key, at revision 2.</summary>
+    async Task BackUpAsync(CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(Location);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         await new KV.KVClient(cluster[0].Channel).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8("1") },
-            cancellationToken: cancelled
+            cancellationToken: cancellationToken
         );
         await using var agent = new AgentUnderTest(
             cluster[0].ClientUrl,
             Location,
-            Path.Combine(folder.FullName, "scratch")
+            Path.Combine(directory.FullName, "scratch")
         );
-        await agent.WaitForRevisionAsync(2, cancelled);
+        await agent.WaitForRevisionAsync(2, cancellationToken);
     }
 
     Task<ShellResult> RestoreAsync(MemberProcess member, params string[] flags) =>

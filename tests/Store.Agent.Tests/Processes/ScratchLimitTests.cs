@@ -6,24 +6,24 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>`scratchSize` is too small: only backups may fail.</summary>
+/// <summary>Verifies that a <c>scratchSize</c> that is too small causes only backups to fail.</summary>
 public sealed class ScratchLimitTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("scratch-test-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("scratch-test-");
 
     [Fact]
-    public async Task Scratch_is_too_small_for_a_full_backup_and_the_agent_says_so_and_writes_nothing()
+    public async Task An_agent_with_too_little_scratch_space_reports_the_failure_and_writes_nothing()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        var (scratch, location) = (folder.CreateSubdirectory("scratch"), folder.CreateSubdirectory("backups"));
-        var others = Path.Combine(scratch.FullName, "others.copy");
-        await File.WriteAllTextAsync(others, "not the agent's", cancelled);
-        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        var (scratch, location) = (directory.CreateSubdirectory("scratch"), directory.CreateSubdirectory("backups"));
+        var unrelatedFile = Path.Combine(scratch.FullName, "others.copy");
+        await File.WriteAllTextAsync(unrelatedFile, "unrelated data", cancellationToken);
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, cancellationToken);
         var value = ByteString.CopyFrom(new byte[1 << 20]);
         for (var i = 0; i < 20; i++)
             await new KV.KVClient(cluster[0].Channel).PutAsync(
                 new() { Key = ByteString.CopyFromUtf8($"key-{i}"), Value = value },
-                cancellationToken: cancelled
+                cancellationToken: cancellationToken
             );
         await using (
             var small = new AgentUnderTest(
@@ -35,18 +35,18 @@ public sealed class ScratchLimitTests : IDisposable
         )
         {
             var status = await small.WaitAsync(
-                "the backup has failed for lack of space",
+                "the backup fails for lack of scratch space",
                 status =>
                     status.TryGetProperty("lastFailure", out var failure)
                     && failure.GetProperty("failure").GetString() == "Full",
-                cancelled
+                cancellationToken
             );
             Assert.Contains(
                 "spec.backup.scratchSize",
                 status.GetProperty("lastFailure").GetProperty("message").GetString(),
                 StringComparison.Ordinal
             );
-            Assert.Equal([others], Directory.EnumerateFiles(scratch.FullName, "*", SearchOption.AllDirectories));
+            Assert.Equal([unrelatedFile], Directory.EnumerateFiles(scratch.FullName, "*", SearchOption.AllDirectories));
             Assert.True(small.IsRunning);
         }
 
@@ -55,23 +55,27 @@ public sealed class ScratchLimitTests : IDisposable
             location.FullName,
             scratch.FullName,
             "--scratch-limit=100000000",
-            "--drill-interval=1s"
+            "--verification-interval=1s"
         );
-        await enough.WaitAsync("a drill passed", status => status.TryGetProperty("lastDrill", out _), cancelled);
+        await enough.WaitAsync(
+            "restore verification has completed",
+            status => status.TryGetProperty("lastVerification", out _),
+            cancellationToken
+        );
     }
 
     [Fact]
-    public void What_is_given_back_can_be_taken_again()
+    public void Released_scratch_space_can_be_reserved_again()
     {
         var space = new ScratchSpace("/scratch", 100);
-        var first = space.Take(60);
-        Assert.Equal(BackupFailure.Full, Assert.Throws<BackupException>(() => space.Take(41)).Failure);
-        using (space.Take(40))
+        var first = space.Reserve(60);
+        Assert.Equal(BackupFailure.Full, Assert.Throws<BackupException>(() => space.Reserve(41)).Failure);
+        using (space.Reserve(40))
             first.Dispose();
         first.Dispose();
-        using var all = space.Take(100);
-        Assert.Throws<BackupException>(() => space.Take(1));
+        using var all = space.Reserve(100);
+        Assert.Throws<BackupException>(() => space.Reserve(1));
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 }

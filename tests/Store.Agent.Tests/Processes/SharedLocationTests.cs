@@ -5,77 +5,82 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Stores that were started with the same flags have the same cluster id, as in etcd. Their backups may lie at
-/// one location all the same.</summary>
+/// <summary>
+/// As in etcd, clusters that start with the same flags have the same cluster ID. They must still be able to share a
+/// backup location.
+/// </summary>
 public sealed class SharedLocationTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("agent-shared-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("agent-shared-");
 
-    string Location => Path.Combine(folder.FullName, "backups");
+    string Location => Path.Combine(directory.FullName, "backups");
 
     public SharedLocationTests() => Directory.CreateDirectory(Location);
 
     [Fact]
-    public async Task Two_stores_with_the_same_flags_are_both_backed_up_and_each_is_restored_as_it_was()
+    public async Task Two_clusters_with_the_same_flags_are_backed_up_and_restored_independently()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        await using var first = Member("first");
-        await using var second = Member("second");
-        await using var ofFirst = Agent(first);
-        await using var ofSecond = Agent(second);
-        // The same revisions in both, at the same time.
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await using var first = StartMember("first");
+        await using var second = StartMember("second");
+        await using var firstAgent = StartAgent(first);
+        await using var secondAgent = StartAgent(second);
+        // Write the same revisions to both clusters at the same time.
         for (var round = 0; round < 2; round++)
         {
-            await PutAsync(first, $"first {round}", cancelled);
-            await PutAsync(second, $"second {round}", cancelled);
+            await PutAsync(first, $"first {round}", cancellationToken);
+            await PutAsync(second, $"second {round}", cancellationToken);
         }
-        var (one, other) = (await BackedUpAsync(ofFirst, 3, cancelled), await BackedUpAsync(ofSecond, 3, cancelled));
+        var (one, other) = (
+            await WaitForBackupAsync(firstAgent, 3, cancellationToken),
+            await WaitForBackupAsync(secondAgent, 3, cancellationToken)
+        );
         Assert.Equal(one.Split('-')[0], other.Split('-')[0]);
 
-        var refused = (await RestoreAsync("unnamed")).Error;
-        Assert.Contains("there are backups of several clusters", refused, StringComparison.Ordinal);
-        Assert.Contains(one.Split('-')[1], refused, StringComparison.Ordinal);
-        Assert.Equal("first 1", await RestoredAsync(one, cancelled));
-        Assert.Equal("second 1", await RestoredAsync(other, cancelled));
+        var rejected = (await RestoreAsync("unnamed")).Error;
+        Assert.Contains("multiple clusters", rejected, StringComparison.Ordinal);
+        Assert.Contains(one.Split('-')[1], rejected, StringComparison.Ordinal);
+        Assert.Equal("first 1", await ReadRestoredAsync(one, cancellationToken));
+        Assert.Equal("second 1", await ReadRestoredAsync(other, cancellationToken));
     }
 
     [Fact]
-    public async Task A_store_that_was_deleted_and_made_anew_does_not_take_the_place_of_the_former_one()
+    public async Task A_recreated_cluster_does_not_overwrite_the_backups_of_its_predecessor()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        await using var member = Member("one");
-        await using var agent = Agent(member);
-        await PutAsync(member, "precious", cancelled);
-        var former = await BackedUpAsync(agent, 2, cancelled);
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await using var member = StartMember("one");
+        await using var agent = StartAgent(member);
+        await PutAsync(member, "precious", cancellationToken);
+        var former = await WaitForBackupAsync(agent, 2, cancellationToken);
         member.Kill();
         Directory.Delete(member.DataDirectory, recursive: true);
         member.Start();
-        await PutAsync(member, "a beginning", cancelled);
+        await PutAsync(member, "recreated", cancellationToken);
         await agent.WaitAsync(
-            "the new store is backed up",
+            "the new cluster is backed up",
             status =>
-                status.GetProperty("folder").GetString() != former
+                status.GetProperty("directory").GetString() != former
                 && status.GetProperty("recoverableRevision").GetInt64() == 2,
-            cancelled
+            cancellationToken
         );
-        Assert.Equal("precious", await RestoredAsync(former, cancelled));
+        Assert.Equal("precious", await ReadRestoredAsync(former, cancellationToken));
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
-    /// <summary>With the default name, peer URL and token.</summary>
-    MemberProcess Member(string name)
+    /// <summary>Starts a member with the default name, advertised peer URL and cluster token.</summary>
+    MemberProcess StartMember(string name)
     {
-        var place = Path.Combine(folder.FullName, name);
-        var (clients, peers) = (Ports.Take(), Ports.Take());
+        var memberDirectory = Path.Combine(directory.FullName, name);
+        var (clients, peers) = (Ports.Allocate(), Ports.Allocate());
         var member = new MemberProcess(
             Product.Store,
             name,
-            place,
+            memberDirectory,
             clients,
             peers,
             [
-                $"--data-dir={Path.Combine(place, "data")}",
+                $"--data-dir={Path.Combine(memberDirectory, "data")}",
                 $"--listen-client-urls=http://127.0.0.1:{clients}",
                 $"--advertise-client-urls=http://127.0.0.1:{clients}",
                 $"--listen-peer-urls=http://127.0.0.1:{peers}",
@@ -85,40 +90,46 @@ public sealed class SharedLocationTests : IDisposable
         return member;
     }
 
-    AgentUnderTest Agent(MemberProcess member) =>
-        new(member.ClientUrl, Location, Path.Combine(folder.FullName, $"scratch-{member.Name}"));
+    AgentUnderTest StartAgent(MemberProcess member) =>
+        new(member.ClientUrl, Location, Path.Combine(directory.FullName, $"scratch-{member.Name}"));
 
-    static async Task PutAsync(MemberProcess member, string value, CancellationToken cancelled)
+    static async Task PutAsync(MemberProcess member, string value, CancellationToken cancellationToken)
     {
-        await member.WaitUntilReadyAsync(cancelled);
+        await member.WaitUntilReadyAsync(cancellationToken);
         await new KV.KVClient(member.Channel).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8(value) },
-            cancellationToken: cancelled
+            cancellationToken: cancellationToken
         );
     }
 
-    /// <returns>The folder of its backups.</returns>
-    static async Task<string> BackedUpAsync(AgentUnderTest agent, long revision, CancellationToken cancelled) =>
+    /// <summary>
+    /// Waits until <paramref name="revision"/> is recoverable and returns the cluster's backup directory.
+    /// </summary>
+    static async Task<string> WaitForBackupAsync(
+        AgentUnderTest agent,
+        long revision,
+        CancellationToken cancellationToken
+    ) =>
         (
             await agent.WaitAsync(
                 $"revision {revision} is recoverable",
                 status => status.GetProperty("recoverableRevision").GetInt64() == revision,
-                cancelled
+                cancellationToken
             )
         )
-            .GetProperty("folder")
+            .GetProperty("directory")
             .GetString()!;
 
-    async Task<string> RestoredAsync(string backups, CancellationToken cancelled)
+    async Task<string> ReadRestoredAsync(string backups, CancellationToken cancellationToken)
     {
         var name = $"restored-{backups}";
         (await RestoreAsync(name, "--backup-cluster", backups.Split('-')[1])).Succeeded();
-        await using var member = Member(name);
-        await member.WaitUntilReadyAsync(cancelled);
+        await using var member = StartMember(name);
+        await member.WaitUntilReadyAsync(cancellationToken);
         return (
             await new KV.KVClient(member.Channel).RangeAsync(
                 new() { Key = ByteString.CopyFromUtf8("key") },
-                cancellationToken: cancelled
+                cancellationToken: cancellationToken
             )
         )
             .Kvs.Single()
@@ -134,7 +145,7 @@ public sealed class SharedLocationTests : IDisposable
                 "--from",
                 Location,
                 "--data-dir",
-                Path.Combine(folder.FullName, name, "data"),
+                Path.Combine(directory.FullName, name, "data"),
                 .. flags,
             ],
             null,

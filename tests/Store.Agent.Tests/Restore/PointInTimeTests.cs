@@ -8,8 +8,9 @@ using Xunit;
 namespace Store.Agent.Tests;
 
 /// <summary>
-/// Random writes, leases and compactions, backed up in deltas that are merged now and then; what is restored is the
-/// state as it was. BACKUP_SEEDS=n plays more histories, BACKUP_SEED=n one alone.
+/// Generates random writes, leases and compactions, and takes incremental backups that are merged periodically.
+/// Verifies that each restored state matches the original. Set BACKUP_SEEDS to the number of histories to test, or
+/// BACKUP_SEED to test a single history.
 /// </summary>
 public sealed class PointInTimeTests
 {
@@ -22,43 +23,48 @@ public sealed class PointInTimeTests
 
     [Theory]
     [MemberData(nameof(Histories))]
-    public async Task A_restored_state_is_exactly_that_of_its_revision(int seed)
+    public async Task A_restored_state_matches_the_original_state_at_that_revision(int seed)
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var random = new Random(seed);
         var keys = new[] { null, KeyFiles.Symmetric, KeyFiles.Pair }[seed % 3];
         using var backups = new BackedUpMachine(keys, seed == 1 ? null : new MemoryTarget())
         {
-            // Some histories have both kinds of merges.
-            ShortBytesMax = seed % 4 < 2 ? MergePolicy.ShortBytesMax : 1 << random.Next(18, 22),
+            // With a low limit, some merges rewrite the backups and other merges pack them unchanged.
+            MaxRewriteBytes = seed % 4 < 2 ? MergePolicy.MaxRewriteBytes : 1 << random.Next(18, 22),
         };
         var history = new History(backups, random);
-        await history.PlayAsync(steps: 600, cancelled);
+        await history.GenerateAsync(steps: 600, cancellationToken);
         for (var i = 0; i < 25; i++)
         {
             var revision = random.NextInt64(2, history.Covered + 1);
             if (!history.IsRecoverable(revision))
             {
-                var refused = await Assert.ThrowsAsync<BackupException>(() =>
-                    backups.RestoreAsync(new RecoveryTarget.Revision(revision), cancelled)
+                var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+                    backups.RestoreAsync(new RecoveryTarget.Revision(revision), cancellationToken)
                 );
-                Assert.Contains($"no backup holds revision {revision}", refused.Message, StringComparison.Ordinal);
+                Assert.Contains($"no backup contains revision {revision}", rejected.Message, StringComparison.Ordinal);
                 continue;
             }
-            var restored = await backups.RestoreAsync(new RecoveryTarget.Revision(revision), cancelled);
+            var restored = await backups.RestoreAsync(new RecoveryTarget.Revision(revision), cancellationToken);
             Assert.Equal((seed, revision, history.StateAt(revision)), (seed, revision, StateHash.Of(restored)));
             Assert.Equal(revision, restored.View.Revision.Value);
-            // Every key's lease is there, so that nothing stays that would have gone.
+            // Every lease that a key references must exist. Otherwise, the key would never expire.
             Assert.Empty(LeasesOfKeys(restored).Where(lease => restored.State.FindLease(new(lease)) is null));
         }
         Assert.True(history.Recoverable > history.Covered / 2);
-        await RestoreTheEndOf(backups, history, seed, cancelled);
+        await AssertLatestRestoresAsync(backups, history, seed, cancellationToken);
     }
 
-    static async Task RestoreTheEndOf(BackedUpMachine backups, History history, int seed, CancellationToken cancelled)
+    static async Task AssertLatestRestoresAsync(
+        BackedUpMachine backups,
+        History history,
+        int seed,
+        CancellationToken cancellationToken
+    )
     {
-        var last = await backups.TakeNextAsync(cancelled);
-        var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancelled);
+        var last = await backups.TakeNextAsync(cancellationToken);
+        var latest = await backups.RestoreAsync(new RecoveryTarget.Latest(), cancellationToken);
         Assert.Equal((seed, backups.Machine.View.HashKv(default)), (seed, latest.View.HashKv(default)));
         Assert.Equal(last.KvHash, latest.View.HashKv(default).Hash);
         Assert.Equal(Leases(backups.Machine), Leases(latest));
@@ -78,7 +84,7 @@ public sealed class PointInTimeTests
                 .Select(lease => $"{lease.Id.Value}:{lease.GrantedSeconds}")
         );
 
-    /// <summary>A history as it is made, and what was true at each of its revisions.</summary>
+    /// <summary>Generates a random history and records the expected state at each revision.</summary>
     sealed class History(BackedUpMachine backups, Random random)
     {
         readonly RandomRequests requests = new(random);
@@ -94,26 +100,28 @@ public sealed class PointInTimeTests
 
         public bool IsRecoverable(long revision) => recoverable.Contains(revision);
 
-        public async Task PlayAsync(int steps, CancellationToken cancelled)
+        public async Task GenerateAsync(int steps, CancellationToken cancellationToken)
         {
             for (var step = 0; step < steps; step++)
             {
                 Step();
                 states[backups.Machine.View.Revision.Value] = StateHash.Of(backups.Machine);
                 if (random.Next(5) == 0)
-                    await TakeAsync(await backups.TakeNextAsync(cancelled));
+                    await RecordAsync(await backups.TakeNextAsync(cancellationToken));
                 if (random.Next(150) == 0)
-                    await TakeAsync(await backups.TakeFullAsync(cancelled));
-                // An agent that starts again knows nothing of what it has encrypted for the owner.
+                    await RecordAsync(await backups.TakeFullAsync(cancellationToken));
+                // Restart the agent, which loses the data keys that it encrypted with the public key.
                 if (random.Next(100) == 0)
                     backups.Connect(backups.Target);
-                await backups.MergeAsync(cancelled);
+                await backups.MergeAsync(cancellationToken);
             }
         }
 
-        /// <summary>A delta brings every revision behind the one before; a full one all that compaction has
-        /// left.</summary>
-        Task TakeAsync(Manifest taken)
+        /// <summary>
+        /// Records the revisions that a backup makes recoverable. An incremental backup contains every revision since
+        /// the previous backup, and a full backup contains every uncompacted revision.
+        /// </summary>
+        Task RecordAsync(Manifest taken)
         {
             var from = taken.IsFull ? Math.Max(1, taken.Compacted) : captured + 1;
             for (var revision = from; revision <= taken.To; revision++)
@@ -147,13 +155,13 @@ public sealed class PointInTimeTests
                     machine.Compact(random.NextInt64(Math.Max(1, revision - 60), revision + 1));
                     break;
                 default:
-                    machine.State.CompactSome(random.Next(1, 20));
+                    machine.State.CompactBatch(random.Next(1, 20));
                     break;
             }
         }
     }
 
-    /// <summary>Every key with everything about it: create, mod, version, value, lease.</summary>
+    /// <summary>Hashes every key with its create revision, mod revision, version, value and lease.</summary>
     static class StateHash
     {
         public static string Of(Machine machine)

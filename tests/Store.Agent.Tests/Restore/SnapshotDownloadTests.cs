@@ -7,112 +7,112 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Somebody comes with a file of `etcdctl snapshot save` that lies elsewhere.</summary>
+/// <summary>Tests restoring from an <c>etcdctl snapshot save</c> file that must be downloaded first.</summary>
 public sealed class SnapshotDownloadTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("snapshot-test-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("snapshot-test-");
 
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    string At(string name) => Path.Combine(folder.FullName, name);
+    string At(string name) => Path.Combine(directory.FullName, name);
 
     [Fact]
-    public async Task A_member_begins_with_etcds_snapshot_at_a_URL()
+    public async Task A_member_is_restored_from_an_etcd_snapshot_at_a_URL()
     {
-        await using (var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Cancelled))
+        await using (var etcd = await LoopbackCluster.StartAsync(Product.Etcd, 1, Cancellation))
         {
-            foreach (var words in new[] { "put from etcd", $"snapshot save {At("etcd.db")}" })
+            foreach (var command in new[] { "put from etcd", $"snapshot save {At("etcd.db")}" })
                 (
                     await Shell.RunAsync(
                         Binaries.Etcdctl,
-                        [$"--endpoints={etcd[0].ClientUrl}", .. words.Split(' ')],
+                        [$"--endpoints={etcd[0].ClientUrl}", .. command.Split(' ')],
                         null,
                         TimeSpan.FromSeconds(30),
-                        cancellationToken: Cancelled
+                        cancellationToken: Cancellation
                     )
                 ).Succeeded();
         }
-        await using var server = await PrivateServer.StartAsync(context =>
+        await using var server = await PrivateCAServer.StartAsync(context =>
             context.Response.SendFileAsync(At("etcd.db"), context.RequestAborted)
         );
-        var restored = await RestoreAsync($"{server.Url}etcd.db?signature=secret", $"--http-cacert={server.CaFile}");
+        var restored = await RestoreAsync($"{server.Url}etcd.db?signature=secret", $"--http-cacert={server.CAFile}");
         Assert.True(restored.ExitCode == 0, restored.ToString());
         Assert.Contains("1 rows", restored.Output, StringComparison.Ordinal);
-        Assert.Equal(["data", "etcd.db"], folder.EnumerateFileSystemInfos().Select(entry => entry.Name).Order());
+        Assert.Equal(["data", "etcd.db"], directory.EnumerateFileSystemInfos().Select(entry => entry.Name).Order());
     }
 
     [Theory]
-    [InlineData(200, "no database, but a page of some portal", "hash behind the snapshot is missing")]
-    [InlineData(404, "", "there is no such file (404)")]
-    [InlineData(403, "", "header Authorization")]
-    [InlineData(302, "", "is not followed")]
-    [InlineData(500, "", "answered with status 500")]
-    public async Task What_is_wrong_with_it_is_said_in_one_line(int status, string body, string said)
+    [InlineData(200, "a login page instead of a database", "--skip-hash-check")]
+    [InlineData(404, "", "not found (404)")]
+    [InlineData(403, "", "Authorization header")]
+    [InlineData(302, "", "redirect (302)")]
+    [InlineData(500, "", "status 500")]
+    public async Task A_failed_download_is_reported_in_one_line(int status, string body, string expected)
     {
-        await using var server = await PrivateServer.StartAsync(context =>
+        await using var server = await PrivateCAServer.StartAsync(context =>
         {
             context.Response.StatusCode = status;
             return context.Response.WriteAsync(body, context.RequestAborted);
         });
-        var restored = await RestoreAsync($"{server.Url}etcd.db?signature=secret", $"--http-cacert={server.CaFile}");
+        var restored = await RestoreAsync($"{server.Url}etcd.db?signature=secret", $"--http-cacert={server.CAFile}");
         Assert.Equal(1, restored.ExitCode);
         Assert.Contains(
             $"{server.Url}etcd.db",
             Assert.Single(restored.Error.Trim().Split('\n')),
             StringComparison.Ordinal
         );
-        Assert.Contains(said, restored.Error, StringComparison.Ordinal);
+        Assert.Contains(expected, restored.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", restored.Error, StringComparison.Ordinal);
-        Assert.Empty(folder.EnumerateFileSystemInfos());
+        Assert.Empty(directory.EnumerateFileSystemInfos());
     }
 
     [Fact]
-    public async Task A_password_lets_it_in_and_nobody_is_sent_to_a_neighbour()
+    public async Task A_download_sends_the_authorization_header_and_can_be_restricted_to_public_hosts()
     {
-        var asked = 0;
-        await using var server = await PrivateServer.StartAsync(context =>
+        var requests = 0;
+        await using var server = await PrivateCAServer.StartAsync(context =>
         {
-            asked++;
+            requests++;
             context.Response.StatusCode = context.Request.Headers.Authorization == "Bearer me" ? 200 : 401;
             return context.Response.WriteAsync("content", context.RequestAborted);
         });
         File.WriteAllText(At("authorization"), "Bearer me\n");
         var sizes = new List<long>();
         var download = new SnapshotDownload(At("file"), sizes.Add);
-        var options = new UrlOptions(At("authorization"), server.CaFile, PublicHostsOnly: false);
-        await download.SaveAsync(server.Url, options, Cancelled);
+        var options = new UrlOptions(At("authorization"), server.CAFile, PublicHostsOnly: false);
+        await download.SaveAsync(server.Url, options, Cancellation);
         Assert.Equal("content", File.ReadAllText(At("file")));
-        Assert.Equal(1, asked);
-        var refused = await Assert.ThrowsAsync<BackupException>(() =>
-            download.SaveAsync(server.Url, options with { PublicHostsOnly = true }, Cancelled)
+        Assert.Equal(1, requests);
+        var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+            download.SaveAsync(server.Url, options with { PublicHostsOnly = true }, Cancellation)
         );
-        Assert.Equal((BackupFailure.Denied, 1), (refused.Failure, asked));
+        Assert.Equal((BackupFailure.Denied, 1), (rejected.Failure, requests));
     }
 
     [Fact]
-    public async Task An_object_of_a_bucket_comes_in_pieces_and_whole()
+    public async Task A_large_object_is_downloaded_completely_in_chunks()
     {
-        using var bucket = new DirectoryTarget(folder.CreateSubdirectory("bucket").FullName);
+        using var bucket = new DirectoryTarget(directory.CreateSubdirectory("bucket").FullName);
         var content = new byte[20_000_001];
         new Random(1).NextBytes(content);
-        await bucket.PutAsync("old/etcd.db", content, Cancelled);
+        await bucket.PutAsync("old/etcd.db", content, Cancellation);
         var sizes = new List<long>();
         var download = new SnapshotDownload(At("file"), sizes.Add);
-        await download.SaveAsync(new LocationOptions.Folder(bucket.Location), "old/etcd.db", Cancelled);
+        await download.SaveAsync(new LocationOptions.LocalDirectory(bucket.Location), "old/etcd.db", Cancellation);
         Assert.Equal(content, File.ReadAllBytes(At("file")));
         Assert.Equal([content.Length], sizes);
         var missing = await Assert.ThrowsAsync<BackupException>(() =>
-            download.SaveAsync(new LocationOptions.Folder(bucket.Location), "old/etcd", Cancelled)
+            download.SaveAsync(new LocationOptions.LocalDirectory(bucket.Location), "old/etcd", Cancellation)
         );
-        Assert.Contains("there is no object old/etcd", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("old/etcd does not exist", missing.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_volume_that_is_too_small_is_said_to_be_before_anything_is_written()
+    public async Task A_volume_that_is_too_small_is_reported_before_anything_is_written()
     {
         if (Environment.UserName != "root")
-            Assert.Skip("only root can mount a small disk");
-        var disk = folder.CreateSubdirectory("disk");
+            Assert.Skip("mounting a tmpfs requires root");
+        var disk = directory.CreateSubdirectory("disk");
         File.WriteAllBytes(At("etcd.db"), new byte[1 << 20]);
         Shell.Run("mount", "-t", "tmpfs", "-o", "size=20m", "none", disk.FullName).Succeeded();
         try
@@ -122,9 +122,9 @@ public sealed class SnapshotDownloadTests : IDisposable
                 ["snapshot", "restore", At("etcd.db"), $"--data-dir={disk.FullName}/data"],
                 null,
                 TimeSpan.FromSeconds(30),
-                cancellationToken: Cancelled
+                cancellationToken: Cancellation
             );
-            Assert.Contains("use a volume that is", restored.Error, StringComparison.Ordinal);
+            Assert.Contains("MiB larger", restored.Error, StringComparison.Ordinal);
             Assert.Empty(disk.EnumerateFileSystemInfos());
         }
         finally
@@ -133,16 +133,16 @@ public sealed class SnapshotDownloadTests : IDisposable
         }
     }
 
-    /// <summary>The backups are unpacked there, and the state is made beside them.</summary>
+    /// <summary>The backups are unpacked on the same volume as the restored state.</summary>
     [Fact]
-    public async Task Backups_are_restored_into_a_volume_of_their_own_size_and_it_is_said_what_is_missing()
+    public async Task A_restore_from_backups_reports_how_much_larger_the_volume_must_be()
     {
         if (Environment.UserName != "root")
-            Assert.Skip("only root can mount a small disk");
+            Assert.Skip("mounting a tmpfs requires root");
         using var backups = new BackedUpMachine();
         backups.Machine.Put("key", "value");
-        await backups.TakeFullAsync(Cancelled);
-        var disk = folder.CreateSubdirectory("disk");
+        await backups.TakeFullAsync(Cancellation);
+        var disk = directory.CreateSubdirectory("disk");
         Shell.Run("mount", "-t", "tmpfs", "-o", "size=20m", "none", disk.FullName).Succeeded();
         try
         {
@@ -151,9 +151,9 @@ public sealed class SnapshotDownloadTests : IDisposable
                 ["snapshot", "restore", "--from", backups.Target.Location, $"--data-dir={disk.FullName}/data"],
                 null,
                 TimeSpan.FromSeconds(30),
-                cancellationToken: Cancelled
+                cancellationToken: Cancellation
             );
-            Assert.Contains("MiB larger at least", restored.Error, StringComparison.Ordinal);
+            Assert.Contains("MiB larger", restored.Error, StringComparison.Ordinal);
             Assert.Empty(disk.EnumerateFileSystemInfos());
         }
         finally
@@ -180,10 +180,10 @@ public sealed class SnapshotDownloadTests : IDisposable
     [InlineData("::ffff:169.254.169.254", false)]
     [InlineData("64:ff9b::a9fe:a9fe", false)]
     [InlineData("2002:a9fe:a9fe::1", false)]
-    public void Addresses_that_lead_inside_are_no_public_ones(string address, bool isPublic) =>
-        Assert.Equal(isPublic, PublicAddress.Is(IPAddress.Parse(address)));
+    public void Internal_addresses_are_not_public(string address, bool isPublic) =>
+        Assert.Equal(isPublic, PublicAddress.IsPublic(IPAddress.Parse(address)));
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
     Task<ShellResult> RestoreAsync(string from, params string[] flags) =>
         Shell.RunAsync(
@@ -191,6 +191,6 @@ public sealed class SnapshotDownloadTests : IDisposable
             ["snapshot", "restore", from, $"--data-dir={At("data")}", .. flags],
             null,
             TimeSpan.FromSeconds(60),
-            cancellationToken: Cancelled
+            cancellationToken: Cancellation
         );
 }

@@ -10,21 +10,23 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Microsoft's own emulator of Azure's storage, as a process: installed and started for the first test that
-/// asks for it, ended with the last.</summary>
+/// <summary>
+/// Runs Azurite, Microsoft's Azure Storage emulator. It is installed and started when the first test needs it, and
+/// stopped after the last test.
+/// </summary>
 public sealed class Azurite : IAsyncDisposable
 {
-    /// <summary>The account that every Azurite has, with its well-known key.</summary>
+    /// <summary>The built-in Azurite account. Its key is publicly documented.</summary>
     public const string Account = "devstoreaccount1";
     public const string Key =
         "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
 
     readonly SemaphoreSlim gate = new(1);
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("azurite-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("azurite-");
     Process? process;
     Uri? url;
 
-    /// <summary>Where it listens.</summary>
+    /// <summary>Starts Azurite if it is not running and returns its URL.</summary>
     public async Task<Uri> StartAsync(CancellationToken cancellationToken)
     {
         await gate.WaitAsync(cancellationToken);
@@ -40,51 +42,55 @@ public sealed class Azurite : IAsyncDisposable
 
     async Task<Uri> RunAsync(string program, CancellationToken cancellationToken)
     {
-        var port = Ports.Take();
+        var port = Ports.Allocate();
         process = Shell.Start(
             new ProcessStartInfo(
                 "node",
                 [program, $"--blobPort={port}", "--inMemoryPersistence", "--disableTelemetry", "--silent"]
             )
             {
-                WorkingDirectory = folder.FullName,
+                WorkingDirectory = directory.FullName,
                 RedirectStandardOutput = true,
             }
         );
-        // It says that it listens; then the pipe is drained, or it would stand still once that is full.
+        // Wait until Azurite logs that it is listening. Then keep reading its output, because Azurite would block if
+        // the pipe filled up.
         for (var line = ""; !line.Contains("successfully listen", StringComparison.Ordinal); )
             line = await process.StandardOutput.ReadLineAsync(cancellationToken)
-                ?? throw new InvalidOperationException($"Azurite ended before it listened on port {port}");
+                ?? throw new InvalidOperationException($"Azurite exited before it started listening on port {port}");
         _ = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
         return new($"http://127.0.0.1:{port}");
     }
 
-    /// <summary>The packages that its lock file names, outside the sources, unless they are there.</summary>
+    /// <summary>
+    /// Installs the packages that are listed in the lock file, unless they are already installed. The installation
+    /// directory is outside the source directories.
+    /// </summary>
     static async Task<string> InstallAsync(CancellationToken cancellationToken)
     {
         var sources = Path.Combine(Binaries.RepositoryRoot, "tests/Store.Agent.Tests/Targets/azurite");
-        var folder = Directory.CreateDirectory(Path.Combine(Binaries.RepositoryRoot, "out/azurite")).FullName;
-        var (wanted, installed) = (
+        var directory = Directory.CreateDirectory(Path.Combine(Binaries.RepositoryRoot, "out/azurite")).FullName;
+        var (lockFile, installed) = (
             await File.ReadAllTextAsync(Path.Combine(sources, "package-lock.json"), cancellationToken),
-            Path.Combine(folder, "installed")
+            Path.Combine(directory, "installed")
         );
-        if (!File.Exists(installed) || await File.ReadAllTextAsync(installed, cancellationToken) != wanted)
+        if (!File.Exists(installed) || await File.ReadAllTextAsync(installed, cancellationToken) != lockFile)
         {
             File.Delete(installed);
             foreach (var file in Directory.GetFiles(sources))
-                File.Copy(file, Path.Combine(folder, Path.GetFileName(file)), overwrite: true);
+                File.Copy(file, Path.Combine(directory, Path.GetFileName(file)), overwrite: true);
             (
                 await Shell.RunAsync(
                     "npm",
-                    ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", folder],
+                    ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", directory],
                     null,
                     TimeSpan.FromMinutes(10),
                     cancellationToken: cancellationToken
                 )
             ).Succeeded();
-            await File.WriteAllTextAsync(installed, wanted, cancellationToken);
+            await File.WriteAllTextAsync(installed, lockFile, cancellationToken);
         }
-        return Path.Combine(folder, "node_modules/azurite/dist/src/blob/main.js");
+        return Path.Combine(directory, "node_modules/azurite/dist/src/blob/main.js");
     }
 
     public async ValueTask DisposeAsync()
@@ -96,11 +102,11 @@ public sealed class Azurite : IAsyncDisposable
             process.Dispose();
         }
         gate.Dispose();
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
     }
 }
 
-/// <summary>A container of its own in Azurite, for one test.</summary>
+/// <summary>A dedicated Azurite container for one test.</summary>
 sealed class AzureServer : IObjectServer
 {
     readonly BlobContainerClient container;
@@ -114,14 +120,14 @@ sealed class AzureServer : IObjectServer
             new StorageSharedKeyCredential(Azurite.Account, Azurite.Key),
             new(BlobClientOptions.ServiceVersion.V2023_11_03)
         );
-        SetCredentials(areRight: true);
+        SetCredentials(valid: true);
     }
 
     public Uri Url { get; }
 
     public string Container { get; } = $"backups-{Guid.NewGuid():N}";
 
-    public string CredentialsFolder => credentials.FullName;
+    public string CredentialsDirectory => credentials.FullName;
 
     public static async Task<AzureServer> StartAsync(Azurite azurite, CancellationToken cancellationToken)
     {
@@ -130,55 +136,59 @@ sealed class AzureServer : IObjectServer
         return server;
     }
 
-    LocationOptions IObjectServer.Location(Uri? through) => Location(through);
+    LocationOptions IObjectServer.Location(Uri? proxy) => Location(proxy);
 
-    public LocationOptions.Azure Location(Uri? through = null) =>
+    public LocationOptions.Azure Location(Uri? proxy = null) =>
         new(Container, "orders")
         {
             Account = Azurite.Account,
-            Endpoint = new($"{through ?? Url}{Azurite.Account}"),
-            CredentialsFolder = CredentialsFolder,
-            RequestMax = TimeSpan.FromSeconds(30),
-            FirstPause = TimeSpan.FromMilliseconds(5),
+            Endpoint = new($"{proxy ?? Url}{Azurite.Account}"),
+            CredentialsDirectory = CredentialsDirectory,
+            RequestTimeout = TimeSpan.FromSeconds(30),
+            InitialRetryDelay = TimeSpan.FromMilliseconds(5),
         };
 
-    public IBackupTarget OpenWithPagesOf(int objects) => new AzureTarget(Location(), objects);
+    public IBackupTarget OpenWithPageSize(int objects) => new AzureTarget(Location(), objects);
 
-    public LocationOptions Elsewhere => Location() with { Container = "no-such-container" };
+    public LocationOptions MissingLocation => Location() with { Container = "no-such-container" };
 
-    public IReadOnlyList<string> Flags(Uri through) =>
+    public IReadOnlyList<string> Flags(Uri proxy) =>
         [
             $"--azure-account={Azurite.Account}",
-            $"--azure-endpoint={through}{Azurite.Account}",
-            $"--azure-credentials-dir={CredentialsFolder}",
+            $"--azure-endpoint={proxy}{Azurite.Account}",
+            $"--azure-credentials-dir={CredentialsDirectory}",
         ];
 
     public string LocationFlag => $"azblob://{Container}/orders";
 
-    public Refusal NoMoreFits { get; } = new(507, "");
+    public Rejection StorageFullResponse { get; } = new(507, "");
 
-    public void SetCredentials(bool areRight) =>
-        Write("account-key", areRight ? Azurite.Key : Convert.ToBase64String(new byte[64]));
+    public void SetCredentials(bool valid) =>
+        Write("account-key", valid ? Azurite.Key : Convert.ToBase64String(new byte[64]));
 
-    public void RemoveCredentials() => File.Delete(Path.Combine(CredentialsFolder, "account-key"));
+    public void RemoveCredentials() => File.Delete(Path.Combine(CredentialsDirectory, "account-key"));
 
-    /// <summary>Instead of the account's key.</summary>
-    public void SetOther(string name, string content)
+    /// <summary>Replaces the account key with a different credential file.</summary>
+    public void ReplaceCredential(string name, string content)
     {
         RemoveCredentials();
         Write(name, content);
     }
 
-    /// <summary>Of an hour, for everything in the container, or only to read.</summary>
-    public string Signature(bool onlyReading = false)
+    /// <summary>
+    /// Creates a shared access signature for the container that is valid for one hour and grants either full or
+    /// read-only access.
+    /// </summary>
+    public string CreateSignature(bool readOnly = false)
     {
-        var permissions = onlyReading
+        var permissions = readOnly
             ? BlobContainerSasPermissions.Read | BlobContainerSasPermissions.List
             : BlobContainerSasPermissions.All;
         return container.GenerateSasUri(permissions, DateTimeOffset.UtcNow.AddHours(1)).Query;
     }
 
-    void Write(string name, string content) => File.WriteAllText(Path.Combine(CredentialsFolder, name), content + "\n");
+    void Write(string name, string content) =>
+        File.WriteAllText(Path.Combine(CredentialsDirectory, name), content + "\n");
 
     public async ValueTask DisposeAsync()
     {

@@ -2,28 +2,29 @@ using Store.Agent.Targets;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A real server of objects with a place of its own for one test.</summary>
+/// <summary>A real object storage server with a dedicated bucket or container for one test.</summary>
 interface IObjectServer : IAsyncDisposable
 {
     Uri Url { get; }
 
-    /// <param name="through">A proxy; null is the server itself.</param>
-    LocationOptions Location(Uri? through = null);
+    /// <summary>Returns the backup location on this server.</summary>
+    /// <param name="proxy">The URL of a proxy, or <c>null</c> to connect directly.</param>
+    LocationOptions Location(Uri? proxy = null);
 
-    IBackupTarget OpenWithPagesOf(int objects);
+    IBackupTarget OpenWithPageSize(int objects);
 
-    /// <summary>A place that is not there.</summary>
-    LocationOptions Elsewhere { get; }
+    /// <summary>A location whose bucket or container does not exist.</summary>
+    LocationOptions MissingLocation { get; }
 
-    /// <summary>What the agent is told, through a proxy.</summary>
+    /// <summary>The value of the agent's <c>--location</c> flag.</summary>
     string LocationFlag { get; }
 
-    IReadOnlyList<string> Flags(Uri through);
+    IReadOnlyList<string> Flags(Uri proxy);
 
-    /// <summary>How such a server says that no more fits.</summary>
-    Refusal NoMoreFits { get; }
+    /// <summary>The response that this kind of server sends when its storage is full.</summary>
+    Rejection StorageFullResponse { get; }
 
-    void SetCredentials(bool areRight);
+    void SetCredentials(bool valid);
 
     void RemoveCredentials();
 }

@@ -5,15 +5,15 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A bucket that lets nobody remove what was written, on a real S3 server.</summary>
+/// <summary>Tests a bucket with Object Lock, which prevents permanent deletion, on a real S3 server.</summary>
 public sealed class ObjectLockTests
 {
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_bucket_with_Object_Lock_takes_backups_and_keeps_what_is_deleted()
+    public async Task A_bucket_with_Object_Lock_accepts_backups_and_retains_deleted_objects()
     {
-        await using var server = await S3Server.StartAsync(Cancelled);
+        await using var server = await S3Server.StartAsync(Cancellation);
         using var client = new AmazonS3Client(
             "test",
             "testsecret",
@@ -28,7 +28,7 @@ public sealed class ObjectLockTests
         var bucket = $"locked-{Guid.NewGuid():N}";
         await client.PutBucketAsync(
             new PutBucketRequest { BucketName = bucket, ObjectLockEnabledForBucket = true },
-            Cancelled
+            Cancellation
         );
         try
         {
@@ -45,13 +45,13 @@ public sealed class ObjectLockTests
                         },
                     },
                 },
-                Cancelled
+                Cancellation
             );
             using var target = (server.Location() with { Bucket = bucket }).Open();
-            await target.PutAsync("a", new byte[1000], Cancelled);
-            Assert.True(await target.PutNewAsync("b", new byte[1000], Cancelled));
-            await target.DeleteAsync("a", Cancelled);
-            Assert.Equal(["b"], (await target.ListAsync("", Cancelled)).Select(stored => stored.Name));
+            await target.PutAsync("a", new byte[1000], Cancellation);
+            Assert.True(await target.PutNewAsync("b", new byte[1000], Cancellation));
+            await target.DeleteAsync("a", Cancellation);
+            Assert.Equal(["b"], (await target.ListAsync("", Cancellation)).Select(stored => stored.Name));
             Assert.Equal(2, (await VersionsAsync(client, bucket)).Count(version => version.IsDeleteMarker is not true));
         }
         finally

@@ -4,10 +4,12 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>What every target promises that is a server behind a network, with credentials and quotas.</summary>
+/// <summary>
+/// The contract tests for backup targets that are accessed over the network and have credentials and quotas.
+/// </summary>
 public abstract class ObjectServerContract : TargetContract
 {
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private protected abstract Task<IObjectServer> StartAsync();
 
@@ -19,99 +21,103 @@ public abstract class ObjectServerContract : TargetContract
     }
 
     [Fact]
-    public async Task Credentials_that_are_wrong_are_said_to_be_and_new_ones_are_taken_without_a_restart()
+    public async Task Invalid_credentials_are_reported_and_new_ones_are_used_without_a_restart()
     {
         await using var server = await StartAsync();
         using var target = server.Location().Open();
-        server.SetCredentials(areRight: false);
+        server.SetCredentials(valid: false);
         Assert.Equal(BackupFailure.Denied, (await FailAsync(target)).Failure);
-        server.SetCredentials(areRight: true);
-        await target.PutAsync("a", new byte[1], Cancelled);
+        server.SetCredentials(valid: true);
+        await target.PutAsync("a", new byte[1], Cancellation);
         server.RemoveCredentials();
         Assert.Equal(BackupFailure.Misconfigured, (await FailAsync(target)).Failure);
-        server.SetCredentials(areRight: true);
-        await target.PutAsync("a", new byte[1], Cancelled);
+        server.SetCredentials(valid: true);
+        await target.PutAsync("a", new byte[1], Cancellation);
     }
 
     [Fact]
-    public async Task A_place_that_is_not_there_and_a_server_that_is_not_there_are_told_apart()
+    public async Task A_missing_bucket_is_distinguished_from_an_unreachable_server()
     {
         await using var server = await StartAsync();
-        using var elsewhere = server.Elsewhere.Open();
+        using var missing = server.MissingLocation.Open();
         Assert.Equal(
             BackupFailure.Misconfigured,
-            (await Assert.ThrowsAsync<BackupException>(() => elsewhere.GetAsync("a", int.MaxValue, Cancelled))).Failure
+            (await Assert.ThrowsAsync<BackupException>(() => missing.GetAsync("a", int.MaxValue, Cancellation))).Failure
         );
-        Assert.Equal(BackupFailure.Misconfigured, (await FailAsync(elsewhere)).Failure);
-        using var nobody = server.Location(new("http://127.0.0.1:1")).Open();
+        Assert.Equal(BackupFailure.Misconfigured, (await FailAsync(missing)).Failure);
+        using var unreachable = server.Location(new("http://127.0.0.1:1")).Open();
         Assert.Equal(
             BackupFailure.Unreachable,
-            (await Assert.ThrowsAsync<BackupException>(() => nobody.GetAsync("a", int.MaxValue, Cancelled))).Failure
+            (
+                await Assert.ThrowsAsync<BackupException>(() => unreachable.GetAsync("a", int.MaxValue, Cancellation))
+            ).Failure
         );
     }
 
     [Fact]
-    public async Task A_list_of_more_than_one_page_is_whole()
+    public async Task A_listing_with_several_pages_is_complete()
     {
         await using var server = await StartAsync();
-        using var target = server.OpenWithPagesOf(3);
+        using var target = server.OpenWithPageSize(3);
         for (var i = 0; i < 8; i++)
-            await target.PutAsync($"many/{i}", new byte[1], Cancelled);
+            await target.PutAsync($"many/{i}", new byte[1], Cancellation);
         Assert.Equal(
             Enumerable.Range(0, 8).Select(i => $"many/{i}"),
-            (await target.ListAsync("many/", Cancelled)).Select(stored => stored.Name).Order(StringComparer.Ordinal)
+            (await target.ListAsync("many/", Cancellation)).Select(stored => stored.Name).Order(StringComparer.Ordinal)
         );
     }
 
-    /// <summary>What is there can still be read, and space is made by removing.</summary>
+    /// <summary>Existing objects can still be read, and they can be deleted to free space.</summary>
     [Fact]
-    public async Task A_place_that_is_full_is_said_to_be()
+    public async Task Full_storage_is_reported_as_such()
     {
         await using var server = await StartAsync();
-        await using var proxy = await FullServer.StartAsync(server);
+        await using var proxy = await StorageFullProxy.StartAsync(server);
         using var target = server.Location(proxy.Url).Open();
-        await target.PutAsync("a", new byte[1], Cancelled);
-        foreach (var refusal in new[] { server.NoMoreFits, new(507, "") })
+        await target.PutAsync("a", new byte[1], Cancellation);
+        foreach (var rejection in new[] { server.StorageFullResponse, new(507, "") })
         {
-            proxy.Refusal = refusal;
+            proxy.Rejection = rejection;
             Assert.Equal(BackupFailure.Full, (await FailAsync(target)).Failure);
             Assert.Equal(
                 BackupFailure.Full,
                 (
-                    await Assert.ThrowsAsync<BackupException>(() => target.PutNewAsync("b", new byte[1], Cancelled))
+                    await Assert.ThrowsAsync<BackupException>(() => target.PutNewAsync("b", new byte[1], Cancellation))
                 ).Failure
             );
-            Assert.Equal(["a"], (await target.ListAsync("", Cancelled)).Select(stored => stored.Name));
-            Assert.Single((await target.GetAsync("a", int.MaxValue, Cancelled))!);
+            Assert.Equal(["a"], (await target.ListAsync("", Cancellation)).Select(stored => stored.Name));
+            Assert.Single((await target.GetAsync("a", int.MaxValue, Cancellation))!);
         }
-        // Not the server, but something in front of it, which may come to its senses.
-        proxy.Refusal = new(502, "<html><body>Bad Gateway");
+        // An error from a gateway in front of the server may be transient.
+        proxy.Rejection = new(502, "<html><body>Bad Gateway");
         Assert.Equal(BackupFailure.Unreachable, (await FailAsync(target)).Failure);
-        await target.DeleteAsync("a", Cancelled);
-        proxy.Refusal = null;
-        await target.PutAsync("a", new byte[1], Cancelled);
+        await target.DeleteAsync("a", Cancellation);
+        proxy.Rejection = null;
+        await target.PutAsync("a", new byte[1], Cancellation);
     }
 
-    /// <summary>A fifth of all connections fails in one of five ways. What was not stored is taken again; what is
-    /// listed restores.</summary>
+    /// <summary>
+    /// On average, every fifth connection fails with one of five fault types. Failed backups must be retried, and every
+    /// listed backup must be restorable.
+    /// </summary>
     [Fact]
-    public async Task Backups_through_an_unreliable_network_restore_all_the_same()
+    public async Task Backups_taken_over_an_unreliable_network_can_be_restored()
     {
         var seed = Environment.TickCount;
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         await using var server = await StartAsync();
-        await using var proxy = new UnreliableProxy(server.Url, seed) { Unreliability = 0.2 };
+        await using var proxy = new UnreliableProxy(server.Url, seed) { FaultRate = 0.2 };
         using var direct = server.Location().Open();
         using var backups = new BackedUpMachine(target: server.Location(proxy.Url).Open());
         var failed = 0;
-        // How many connections there are depends on the machine.
+        // The number of connections depends on the host, so continue until enough faults have occurred.
         for (var i = 0; i < MergePolicy.RunLength + 5 || (proxy.Faults <= 10 && i < 500); i++)
         {
             backups.Machine.Put($"key-{i % 7}", $"{seed} {i}");
             try
             {
-                await backups.TakeNextAsync(Cancelled);
-                await backups.MergeAsync(Cancelled);
+                await backups.TakeNextAsync(Cancellation);
+                await backups.MergeAsync(Cancellation);
             }
             catch (BackupException e)
             {
@@ -121,18 +127,18 @@ public abstract class ObjectServerContract : TargetContract
         }
         Assert.True(proxy.Faults > 10, $"{proxy.Faults} faults, {failed} failures");
 
-        proxy.Unreliability = 0;
+        proxy.FaultRate = 0;
         backups.Connect(direct);
-        await backups.TakeNextAsync(Cancelled);
-        foreach (var manifest in (await backups.Catalog.ReadAsync("", Cancelled)).Backups)
+        await backups.TakeNextAsync(Cancellation);
+        foreach (var manifest in (await backups.Catalog.ReadAsync("", Cancellation)).Backups)
         {
-            var restored = await backups.RestoreAsync(new RecoveryTarget.Revision(manifest.To), Cancelled);
+            var restored = await backups.RestoreAsync(new RecoveryTarget.Revision(manifest.To), Cancellation);
             Assert.Equal(backups.Machine.Dump(manifest.To), restored.Dump());
         }
     }
 
     static Task<BackupException> FailAsync(IBackupTarget target) =>
-        Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[1], Cancelled));
+        Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[1], Cancellation));
 }
 
 public sealed class S3TargetTests : ObjectServerContract
@@ -144,50 +150,50 @@ public sealed class S3TargetTests : ObjectServerContract
 [Trait("Length", "Long")]
 public sealed class AzureTargetTests(Azurite azurite) : ObjectServerContract
 {
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private protected override async Task<IObjectServer> StartAsync() =>
-        await AzureServer.StartAsync(azurite, Cancelled);
+        await AzureServer.StartAsync(azurite, Cancellation);
 
     [Fact]
-    public async Task A_shared_access_signature_will_do_and_one_that_may_only_read_is_refused()
+    public async Task A_shared_access_signature_grants_access_and_a_read_only_one_is_denied_uploads()
     {
-        await using var server = await AzureServer.StartAsync(azurite, Cancelled);
-        string With(string signature) =>
+        await using var server = await AzureServer.StartAsync(azurite, Cancellation);
+        string ConnectionString(string signature) =>
             $"BlobEndpoint={server.Url}{Azurite.Account};SharedAccessSignature={signature}";
-        server.SetOther("connection-string", With(server.Signature()));
+        server.ReplaceCredential("connection-string", ConnectionString(server.CreateSignature()));
         using var target = (server.Location() with { Account = null, Endpoint = null }).Open();
-        await target.PutAsync("a", new byte[1], Cancelled);
-        Assert.Single(await target.ListAsync("", Cancelled));
-        server.SetOther("connection-string", With(server.Signature(onlyReading: true)));
+        await target.PutAsync("a", new byte[1], Cancellation);
+        Assert.Single(await target.ListAsync("", Cancellation));
+        server.ReplaceCredential("connection-string", ConnectionString(server.CreateSignature(readOnly: true)));
         Assert.Equal(
             BackupFailure.Denied,
-            (await Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[2], Cancelled))).Failure
+            (await Assert.ThrowsAsync<BackupException>(() => target.PutAsync("a", new byte[2], Cancellation))).Failure
         );
-        Assert.Single((await target.GetAsync("a", int.MaxValue, Cancelled))!);
+        Assert.Single((await target.GetAsync("a", int.MaxValue, Cancellation))!);
     }
 
     [Fact]
-    public async Task A_connection_string_says_everything()
+    public async Task A_connection_string_provides_the_account_the_key_and_the_endpoint()
     {
-        await using var server = await AzureServer.StartAsync(azurite, Cancelled);
-        server.SetOther(
+        await using var server = await AzureServer.StartAsync(azurite, Cancellation);
+        server.ReplaceCredential(
             "connection-string",
             $"AccountName={Azurite.Account};AccountKey={Azurite.Key};BlobEndpoint={server.Url}{Azurite.Account}"
         );
         using var target = (server.Location() with { Account = null, Endpoint = null }).Open();
-        await target.PutAsync("a", new byte[1], Cancelled);
-        Assert.Single(await target.ListAsync("", Cancelled));
-        using var twice = server.Location().Open();
+        await target.PutAsync("a", new byte[1], Cancellation);
+        Assert.Single(await target.ListAsync("", Cancellation));
+        using var conflicting = server.Location().Open();
         Assert.Contains(
-            "leave --azure-account",
-            (await Assert.ThrowsAsync<BackupException>(() => twice.ListAsync("", Cancelled))).Message,
+            "omit --azure-account",
+            (await Assert.ThrowsAsync<BackupException>(() => conflicting.ListAsync("", Cancellation))).Message,
             StringComparison.Ordinal
         );
-        server.SetOther("connection-string", "what");
+        server.ReplaceCredential("connection-string", "invalid");
         Assert.Equal(
             BackupFailure.Misconfigured,
-            (await Assert.ThrowsAsync<BackupException>(() => target.ListAsync("", Cancelled))).Failure
+            (await Assert.ThrowsAsync<BackupException>(() => target.ListAsync("", Cancellation))).Failure
         );
     }
 }

@@ -5,7 +5,9 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A bucket of its own on a real S3 server on loopback (S3_PORT, 17480 by default), for one test.</summary>
+/// <summary>
+/// A dedicated bucket for one test on a real S3 server on loopback. S3_PORT sets the port, which defaults to 17480.
+/// </summary>
 sealed class S3Server : IObjectServer
 {
     readonly AmazonS3Client client;
@@ -25,16 +27,16 @@ sealed class S3Server : IObjectServer
                 ResponseChecksumValidation = Amazon.Runtime.ResponseChecksumValidation.WHEN_REQUIRED,
             }
         );
-        SetCredentials(areRight: true);
+        SetCredentials(valid: true);
     }
 
     public Uri Url { get; }
 
     public string Bucket { get; } = $"backups-{Guid.NewGuid():N}";
 
-    public string CredentialsFolder => credentials.FullName;
+    public string CredentialsDirectory => credentials.FullName;
 
-    /// <summary>Skips the test where no server is.</summary>
+    /// <summary>Creates the bucket, or skips the test if no S3 server is running.</summary>
     public static async Task<S3Server> StartAsync(CancellationToken cancellationToken)
     {
         var url = new Uri($"http://127.0.0.1:{Environment.GetEnvironmentVariable("S3_PORT") ?? "17480"}");
@@ -45,48 +47,50 @@ sealed class S3Server : IObjectServer
         }
         catch (HttpRequestException)
         {
-            Assert.Skip($"needs an S3 server at {url}, with the access key test and its secret testsecret");
+            Assert.Skip(
+                $"requires an S3 server at {url} with the access key ID test and the secret access key testsecret"
+            );
         }
         var server = new S3Server(url);
         await server.client.PutBucketAsync(server.Bucket, cancellationToken);
         return server;
     }
 
-    LocationOptions IObjectServer.Location(Uri? through) => Location(through);
+    LocationOptions IObjectServer.Location(Uri? proxy) => Location(proxy);
 
-    public LocationOptions.S3 Location(Uri? through = null) =>
+    public LocationOptions.S3 Location(Uri? proxy = null) =>
         new(Bucket, "orders")
         {
-            Endpoint = through ?? Url,
+            Endpoint = proxy ?? Url,
             PathStyle = true,
-            CredentialsFolder = CredentialsFolder,
-            RequestMax = TimeSpan.FromSeconds(30),
-            FirstPause = TimeSpan.FromMilliseconds(5),
+            CredentialsDirectory = CredentialsDirectory,
+            RequestTimeout = TimeSpan.FromSeconds(30),
+            InitialRetryDelay = TimeSpan.FromMilliseconds(5),
         };
 
-    public IBackupTarget OpenWithPagesOf(int objects) => new S3Target(Location(), objects);
+    public IBackupTarget OpenWithPageSize(int objects) => new S3Target(Location(), objects);
 
-    public LocationOptions Elsewhere => Location() with { Bucket = "no-such-bucket" };
+    public LocationOptions MissingLocation => Location() with { Bucket = "no-such-bucket" };
 
     public string LocationFlag => $"s3://{Bucket}/orders";
 
-    public IReadOnlyList<string> Flags(Uri through) =>
-        [$"--s3-endpoint={through}", "--s3-path-style", $"--s3-credentials-dir={CredentialsFolder}"];
+    public IReadOnlyList<string> Flags(Uri proxy) =>
+        [$"--s3-endpoint={proxy}", "--s3-path-style", $"--s3-credentials-dir={CredentialsDirectory}"];
 
-    public Refusal NoMoreFits { get; } =
+    public Rejection StorageFullResponse { get; } =
         new(
             403,
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?><Error><Code>QuotaExceeded</Code><Message>the quota of"
                 + " the bucket is used up</Message></Error>"
         );
 
-    public void SetCredentials(bool areRight)
+    public void SetCredentials(bool valid)
     {
-        File.WriteAllText(Path.Combine(CredentialsFolder, "access-key-id"), "test\n");
-        File.WriteAllText(Path.Combine(CredentialsFolder, "secret-access-key"), areRight ? "testsecret\n" : "wrong\n");
+        File.WriteAllText(Path.Combine(CredentialsDirectory, "access-key-id"), "test\n");
+        File.WriteAllText(Path.Combine(CredentialsDirectory, "secret-access-key"), valid ? "testsecret\n" : "wrong\n");
     }
 
-    public void RemoveCredentials() => File.Delete(Path.Combine(CredentialsFolder, "secret-access-key"));
+    public void RemoveCredentials() => File.Delete(Path.Combine(CredentialsDirectory, "secret-access-key"));
 
     public async ValueTask DisposeAsync()
     {

@@ -10,10 +10,10 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>Somebody backs up to a server of their own for the first time, and gets one flag wrong.</summary>
+/// <summary>Tests the errors for common flag mistakes when backing up to a self-hosted server.</summary>
 public sealed class ServerConnectionTests : IDisposable
 {
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("connection-test-");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("connection-test-");
 
     public ServerConnectionTests()
     {
@@ -22,78 +22,70 @@ public sealed class ServerConnectionTests : IDisposable
         File.WriteAllText(At("account-key"), Convert.ToBase64String(new byte[64]));
     }
 
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_authority_that_nobody_gave_is_asked_for_by_its_flag()
+    public async Task The_error_for_an_unknown_CA_names_the_setting_that_provides_the_CA()
     {
-        await using var server = await PrivateServer.StartAsync(Refuse);
-        const string why = "is signed by CN=private, which this machine does not know; ";
-        Assert.Contains(
-            $"{why}give its authority with --s3-cacert",
-            await FailAsync(S3(server.Url)),
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            $"{why}name a file with its authority in the variable SSL_CERT_FILE",
-            await FailAsync(Azure(server.Url)),
-            StringComparison.Ordinal
-        );
+        await using var server = await PrivateCAServer.StartAsync(Reject);
+        const string untrusted = "CN=private.*trust store";
+        Assert.Matches($"{untrusted}.*--s3-cacert", await FailAsync(S3(server.Url)));
+        Assert.Matches($"{untrusted}.*SSL_CERT_FILE", await FailAsync(Azure(server.Url)));
         var file = new SnapshotDownload(At("file"), _ => { });
-        var options = new UrlOptions(AuthorizationFile: null, CaFile: null, PublicHostsOnly: false);
-        var failure = await Assert.ThrowsAsync<BackupException>(() => file.SaveAsync(server.Url, options, Cancelled));
-        Assert.Contains($"{why}give its authority with --http-cacert", failure.Message, StringComparison.Ordinal);
+        var options = new UrlOptions(AuthorizationFile: null, CAFile: null, PublicHostsOnly: false);
+        var failure = await Assert.ThrowsAsync<BackupException>(() =>
+            file.SaveAsync(server.Url, options, Cancellation)
+        );
+        Assert.Matches($"{untrusted}.*--http-cacert", failure.Message);
     }
 
     [Fact]
-    public async Task What_is_wrong_with_a_given_authority_is_told()
+    public async Task A_wrong_empty_or_missing_CA_file_is_reported()
     {
-        await using var server = await PrivateServer.StartAsync(Refuse);
-        using var other = new TestAuthority("other");
-        await File.WriteAllTextAsync(At("other.crt"), other.Pem, Cancelled);
-        await File.WriteAllTextAsync(At("empty.crt"), "", Cancelled);
-        Task<string> With(string file) => FailAsync(S3(server.Url) with { CaFile = At(file) });
+        await using var server = await PrivateCAServer.StartAsync(Reject);
+        using var scheme = new TestCA("other");
+        await File.WriteAllTextAsync(At("other.crt"), scheme.Pem, Cancellation);
+        await File.WriteAllTextAsync(At("empty.crt"), "", Cancellation);
+        Task<string> FailWithCAAsync(string file) => FailAsync(S3(server.Url) with { CAFile = At(file) });
         Assert.Contains(
-            $"is signed by CN=private, which is not in {At("other.crt")}",
-            await With("other.crt"),
+            $"CN=private, which is not in {At("other.crt")}",
+            await FailWithCAAsync("other.crt"),
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $"{At("empty.crt")}: cannot be read: there is no certificate",
-            await With("empty.crt"),
+            $"{At("empty.crt")}: the file contains no PEM certificate",
+            await FailWithCAAsync("empty.crt"),
             StringComparison.Ordinal
         );
-        Assert.Contains($"{At("missing.crt")}: cannot be read: ", await With("missing.crt"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"cannot read {At("missing.crt")}",
+            await FailWithCAAsync("missing.crt"),
+            StringComparison.Ordinal
+        );
         var file = new SnapshotDownload(At("file"), _ => { });
         var options = new UrlOptions(AuthorizationFile: null, At("missing.crt"), PublicHostsOnly: false);
-        var failure = await Assert.ThrowsAsync<BackupException>(() => file.SaveAsync(server.Url, options, Cancelled));
-        Assert.Contains($"{At("missing.crt")}: cannot be read: ", failure.Message, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<BackupException>(() =>
+            file.SaveAsync(server.Url, options, Cancellation)
+        );
+        Assert.Contains($"cannot read {At("missing.crt")}", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_certificate_for_another_host_is_told_with_both_names()
+    public async Task A_host_name_mismatch_is_reported_with_the_requested_and_the_valid_names()
     {
-        await using var server = await PrivateServer.StartAsync(Refuse, "minio.example", "10.0.0.1");
-        var location = S3(server.Url) with { CaFile = server.CaFile };
-        const string why = "the certificate of 127.0.0.1 is for minio.example, 10.0.0.1; ";
-        Assert.Contains(
-            $"{why}name the server as its certificate does",
-            await FailAsync(location),
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            $"{why}name the server as its certificate does",
-            await FailAsync(Azure(server.Url)),
-            StringComparison.Ordinal
-        );
+        await using var server = await PrivateCAServer.StartAsync(Reject, "minio.example", "10.0.0.1");
+        var location = S3(server.Url) with { CAFile = server.CAFile };
+        const string mismatch = @"certificate of 127\.0\.0\.1 .*minio\.example, 10\.0\.0\.1; .*host name";
+        Assert.Matches(mismatch, await FailAsync(location));
+        Assert.Matches(mismatch, await FailAsync(Azure(server.Url)));
     }
 
     [Fact]
-    public async Task A_bucket_in_the_name_of_a_host_that_is_not_there_is_told()
+    public async Task An_unresolvable_virtual_hosted_bucket_name_suggests_path_style_URLs()
     {
-        var said = await FailAsync(S3(new("https://minio.invalid:9000")) with { PathStyle = false });
-        Assert.Contains("backups.minio.invalid:9000", said, StringComparison.Ordinal);
-        Assert.Contains("add --s3-path-style", said, StringComparison.Ordinal);
+        var error = await FailAsync(S3(new("https://minio.invalid:9000")) with { PathStyle = false });
+        Assert.Contains("backups.minio.invalid:9000", error, StringComparison.Ordinal);
+        Assert.Contains("--s3-path-style", error, StringComparison.Ordinal);
         Assert.Contains(
             "minio.invalid:9000",
             await FailAsync(Azure(new("https://minio.invalid:9000"))),
@@ -101,73 +93,77 @@ public sealed class ServerConnectionTests : IDisposable
         );
     }
 
-    /// <summary>As behind a firewall: the kernel leaves connections unanswered that nobody has room for.</summary>
+    /// <summary>Simulates a firewall. The kernel drops connection attempts while the listen backlog is full.</summary>
     [Fact]
-    public async Task An_address_that_nobody_answers_at_is_told()
+    public async Task A_connection_timeout_is_reported()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen(0);
         using var first = new TcpClient();
-        await first.ConnectAsync((IPEndPoint)listener.LocalEndPoint!, Cancelled);
+        await first.ConnectAsync((IPEndPoint)listener.LocalEndPoint!, Cancellation);
         var url = new Uri($"http://{listener.LocalEndPoint}");
         var locations = new LocationOptions.Server[] { S3(url), Azure(url) };
-        var said = await Task.WhenAll(
-            locations.Select(location => FailAsync(location with { RequestMax = TimeSpan.FromSeconds(6) }))
+        var error = await Task.WhenAll(
+            locations.Select(location => FailAsync(location with { RequestTimeout = TimeSpan.FromSeconds(6) }))
         );
-        Assert.All(said, one => Assert.Contains("is the address right", one, StringComparison.Ordinal));
+        Assert.All(error, one => Assert.Contains("connection timed out", one, StringComparison.Ordinal));
     }
 
-    /// <summary>Some servers hang up on a request in clear, others answer it.</summary>
+    /// <summary>
+    /// Some TLS servers close the connection on a plaintext request, and others respond with an error.
+    /// </summary>
     [Fact]
-    public async Task The_other_scheme_is_suggested()
+    public async Task A_scheme_mismatch_suggests_the_correct_scheme()
     {
-        await using var secure = await PrivateServer.StartAsync(Refuse);
+        await using var secure = await PrivateCAServer.StartAsync(Reject);
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        await using var clear = builder.Build();
-        clear.Run(context =>
+        await using var plaintext = builder.Build();
+        plaintext.Run(context =>
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
-            return context.Response.WriteAsync("Client sent an HTTP request to an HTTPS server.\n", Cancelled);
+            return context.Response.WriteAsync("Client sent an HTTP request to an HTTPS server.\n", Cancellation);
         });
-        await clear.StartAsync(Cancelled);
-        var answering = new Uri(clear.Urls.First()).Authority;
-        await AskAsync("https", new($"http://{secure.Url.Authority}"));
-        await AskAsync("https", new($"http://{answering}"));
-        await AskAsync("http", new($"https://{answering}"));
+        await plaintext.StartAsync(Cancellation);
+        var responding = new Uri(plaintext.Urls.First()).Authority;
+        await AssertSuggestsAsync("https", new($"http://{secure.Url.Authority}"));
+        await AssertSuggestsAsync("https", new($"http://{responding}"));
+        await AssertSuggestsAsync("http", new($"https://{responding}"));
 
-        async Task AskAsync(string other, Uri url) =>
-            Assert.All(await Task.WhenAll(FailAsync(S3(url)), FailAsync(Azure(url))), said =>
-                Assert.EndsWith($"; should the endpoint be {other}://?", said, StringComparison.Ordinal)
+        async Task AssertSuggestsAsync(string scheme, Uri url) =>
+            Assert.All(await Task.WhenAll(FailAsync(S3(url)), FailAsync(Azure(url))), error =>
+                Assert.EndsWith($"use {scheme}://", error, StringComparison.Ordinal)
             );
     }
 
-    /// <summary>It may be reached through a proxy, or by the variable that Amazon's tools know.</summary>
+    /// <summary>
+    /// The server may be reached through a proxy or through the AWS SDK's endpoint environment variable.
+    /// </summary>
     [Fact]
-    public async Task A_given_authority_counts_without_an_endpoint_too()
+    public async Task The_CA_file_is_used_even_if_no_endpoint_flag_is_set()
     {
-        await using var server = await PrivateServer.StartAsync(Refuse);
-        var said = await RestoreAsync(
+        await using var server = await PrivateCAServer.StartAsync(Reject);
+        var error = await RestoreAsync(
             new() { ["AWS_ENDPOINT_URL_S3"] = server.Url.ToString() },
-            $"--s3-credentials-dir={folder.FullName}",
-            $"--s3-cacert={server.CaFile}"
+            $"--s3-credentials-dir={directory.FullName}",
+            $"--s3-cacert={server.CAFile}"
         );
-        Assert.Contains("(403)", said, StringComparison.Ordinal);
+        Assert.Contains("(403)", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Credentials_that_nobody_gave_are_asked_for_in_one_line()
+    public async Task Missing_credentials_are_reported_in_one_line()
     {
-        var said = await RestoreAsync(new() { ["AWS_EC2_METADATA_DISABLED"] = "true", ["HOME"] = folder.FullName });
-        Assert.Contains("--s3-credentials-dir", Assert.Single(said.Trim().Split('\n')), StringComparison.Ordinal);
+        var error = await RestoreAsync(new() { ["AWS_EC2_METADATA_DISABLED"] = "true", ["HOME"] = directory.FullName });
+        Assert.Contains("--s3-credentials-dir", Assert.Single(error.Trim().Split('\n')), StringComparison.Ordinal);
     }
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => directory.Delete(recursive: true);
 
-    string At(string name) => Path.Combine(folder.FullName, name);
+    string At(string name) => Path.Combine(directory.FullName, name);
 
-    static Task Refuse(HttpContext context)
+    static Task Reject(HttpContext context)
     {
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
         return Task.CompletedTask;
@@ -178,7 +174,7 @@ public sealed class ServerConnectionTests : IDisposable
         {
             Endpoint = url,
             PathStyle = true,
-            CredentialsFolder = folder.FullName,
+            CredentialsDirectory = directory.FullName,
         };
 
     LocationOptions.Azure Azure(Uri url) =>
@@ -186,16 +182,16 @@ public sealed class ServerConnectionTests : IDisposable
         {
             Endpoint = new(url, "/account"),
             Account = "account",
-            CredentialsFolder = folder.FullName,
+            CredentialsDirectory = directory.FullName,
         };
 
     static async Task<string> FailAsync(LocationOptions location)
     {
         using var target = location.Open();
-        return (await Assert.ThrowsAsync<BackupException>(() => target.ListAsync("", Cancelled))).Message;
+        return (await Assert.ThrowsAsync<BackupException>(() => target.ListAsync("", Cancellation))).Message;
     }
 
-    /// <returns>What it said against it.</returns>
+    /// <summary>Runs a restore that is expected to fail and returns its standard error.</summary>
     async Task<string> RestoreAsync(Dictionary<string, string> environment, params string[] flags) =>
         (
             await Shell.RunAsync(
@@ -203,7 +199,7 @@ public sealed class ServerConnectionTests : IDisposable
                 ["snapshot", "restore", "--from=s3://backups", $"--data-dir={At("data")}", .. flags],
                 environment,
                 TimeSpan.FromSeconds(60),
-                cancellationToken: Cancelled
+                cancellationToken: Cancellation
             )
         ).Error;
 }

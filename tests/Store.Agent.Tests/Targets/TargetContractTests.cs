@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>What every target promises.</summary>
+/// <summary>The contract that every backup target must satisfy.</summary>
 public abstract class TargetContract
 {
     protected static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
@@ -13,65 +13,68 @@ public abstract class TargetContract
     protected abstract Task UsingAsync(Func<IBackupTarget, Task> test);
 
     [Fact]
-    public Task What_is_put_can_be_read_listed_and_deleted() =>
+    public Task A_stored_object_can_be_read_listed_and_deleted() =>
         UsingAsync(async target =>
         {
-            var cancelled = TestContext.Current.CancellationToken;
-            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancelled));
-            Assert.Empty(await target.ListAsync("", cancelled));
-            await target.PutAsync("a/b/c", Bytes("1"), cancelled);
-            await target.PutAsync("a/b/c", Bytes("22"), cancelled);
-            await target.PutAsync("a/bc", Array.Empty<byte>(), cancelled);
-            await target.PutAsync("b", new byte[3_000_000], cancelled);
-            Assert.Equal("22", Encoding.UTF8.GetString((await target.GetAsync("a/b/c", int.MaxValue, cancelled))!));
-            Assert.Empty((await target.GetAsync("a/bc", int.MaxValue, cancelled))!);
-            Assert.Equal(3_000_000, (await target.GetAsync("b", int.MaxValue, cancelled))!.Length);
+            var cancellationToken = TestContext.Current.CancellationToken;
+            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancellationToken));
+            Assert.Empty(await target.ListAsync("", cancellationToken));
+            await target.PutAsync("a/b/c", Bytes("1"), cancellationToken);
+            await target.PutAsync("a/b/c", Bytes("22"), cancellationToken);
+            await target.PutAsync("a/bc", Array.Empty<byte>(), cancellationToken);
+            await target.PutAsync("b", new byte[3_000_000], cancellationToken);
+            Assert.Equal(
+                "22",
+                Encoding.UTF8.GetString((await target.GetAsync("a/b/c", int.MaxValue, cancellationToken))!)
+            );
+            Assert.Empty((await target.GetAsync("a/bc", int.MaxValue, cancellationToken))!);
+            Assert.Equal(3_000_000, (await target.GetAsync("b", int.MaxValue, cancellationToken))!.Length);
             Assert.Equal(
                 ["a/b/c 2", "a/bc 0"],
-                (await target.ListAsync("a/b", cancelled))
+                (await target.ListAsync("a/b", cancellationToken))
                     .Select(stored => $"{stored.Name} {stored.Bytes}")
                     .Order(StringComparer.Ordinal)
             );
-            Assert.Equal(["a/b/c"], (await target.ListAsync("a/b/", cancelled)).Select(stored => stored.Name));
-            Assert.All(await target.ListAsync("", cancelled), stored =>
+            Assert.Equal(["a/b/c"], (await target.ListAsync("a/b/", cancellationToken)).Select(stored => stored.Name));
+            Assert.All(await target.ListAsync("", cancellationToken), stored =>
                 Assert.InRange(
                     stored.Modified,
                     DateTimeOffset.UtcNow.AddMinutes(-5),
                     DateTimeOffset.UtcNow.AddMinutes(5)
                 )
             );
-            await target.DeleteAsync("a/b/c", cancelled);
-            await target.DeleteAsync("a/b/c", cancelled);
-            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancelled));
+            await target.DeleteAsync("a/b/c", cancellationToken);
+            await target.DeleteAsync("a/b/c", cancellationToken);
+            Assert.Null(await target.GetAsync("a/b/c", int.MaxValue, cancellationToken));
         });
 
     [Fact]
-    public Task Of_many_that_put_the_same_new_object_one_does() =>
+    public Task Exactly_one_of_several_concurrent_creates_of_an_object_succeeds() =>
         UsingAsync(async target =>
         {
-            var cancelled = TestContext.Current.CancellationToken;
-            var won = await Task.WhenAll(
+            var cancellationToken = TestContext.Current.CancellationToken;
+            var created = await Task.WhenAll(
                 Enumerable
                     .Range(0, 8)
                     .Select(async i =>
                     {
                         try
                         {
-                            return await target.PutNewAsync("a/new", Bytes($"{i}"), cancelled);
+                            return await target.PutNewAsync("a/new", Bytes($"{i}"), cancellationToken);
                         }
                         catch (BackupException)
                         {
-                            // A server may refuse writers that come at the very same moment.
+                            // A server may reject concurrent conditional writes with an error.
                             return false;
                         }
                     })
             );
-            Assert.Single(won, true);
+            Assert.Single(created, true);
             Assert.Equal(
-                $"{Array.IndexOf(won, true)}",
-                Encoding.UTF8.GetString((await target.GetAsync("a/new", int.MaxValue, cancelled))!)
+                $"{Array.IndexOf(created, true)}",
+                Encoding.UTF8.GetString((await target.GetAsync("a/new", int.MaxValue, cancellationToken))!)
             );
-            Assert.Equal(["a/new"], (await target.ListAsync("", cancelled)).Select(stored => stored.Name));
+            Assert.Equal(["a/new"], (await target.ListAsync("", cancellationToken)).Select(stored => stored.Name));
         });
 }
 
@@ -79,22 +82,22 @@ public sealed class DirectoryTargetTests : TargetContract
 {
     protected override async Task UsingAsync(Func<IBackupTarget, Task> test)
     {
-        var folder = Directory.CreateTempSubdirectory("target-test-");
-        using var target = new DirectoryTarget(folder.FullName);
+        var directory = Directory.CreateTempSubdirectory("target-test-");
+        using var target = new DirectoryTarget(directory.FullName);
         await test(target);
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
     }
 
     [Fact]
-    public async Task A_disk_that_is_full_is_said_to_be()
+    public async Task A_full_disk_is_reported_as_such()
     {
         if (Environment.UserName != "root")
-            Assert.Skip("only root can mount a small disk");
-        var folder = Directory.CreateTempSubdirectory("target-test-");
-        Shell.Run("mount", "-t", "tmpfs", "-o", "size=64k", "none", folder.FullName).Succeeded();
+            Assert.Skip("mounting a tmpfs requires root");
+        var directory = Directory.CreateTempSubdirectory("target-test-");
+        Shell.Run("mount", "-t", "tmpfs", "-o", "size=64k", "none", directory.FullName).Succeeded();
         try
         {
-            using var target = new DirectoryTarget(folder.FullName);
+            using var target = new DirectoryTarget(directory.FullName);
             var failure = await Assert.ThrowsAsync<BackupException>(() =>
                 target.PutAsync("a/b", new byte[1 << 20], TestContext.Current.CancellationToken)
             );
@@ -103,28 +106,28 @@ public sealed class DirectoryTargetTests : TargetContract
         }
         finally
         {
-            Shell.Run("umount", folder.FullName).Succeeded();
-            folder.Delete();
+            Shell.Run("umount", directory.FullName).Succeeded();
+            directory.Delete();
         }
     }
 
-    /// <summary>The moment in which two can win is short.</summary>
+    /// <summary>The race window is short, so the test repeats the race many times.</summary>
     [Fact]
-    public Task However_often_many_put_the_same_new_object_one_does() =>
+    public Task Exactly_one_concurrent_create_succeeds_in_every_round() =>
         UsingAsync(async target =>
         {
             for (var round = 0; round < 50; round++)
             {
-                var won = await Task.WhenAll(
+                var created = await Task.WhenAll(
                     Enumerable
                         .Range(0, 4)
                         .Select(i =>
                             target.PutNewAsync($"a/new-{round}", Bytes($"{i}"), TestContext.Current.CancellationToken)
                         )
                 );
-                Assert.Single(won, true);
+                Assert.Single(created, true);
                 Assert.Equal(
-                    $"{Array.IndexOf(won, true)}",
+                    $"{Array.IndexOf(created, true)}",
                     Encoding.UTF8.GetString(
                         (await target.GetAsync($"a/new-{round}", int.MaxValue, TestContext.Current.CancellationToken))!
                     )
@@ -133,7 +136,7 @@ public sealed class DirectoryTargetTests : TargetContract
         });
 
     [Fact]
-    public async Task A_folder_that_is_not_mounted_is_not_made()
+    public async Task A_missing_backup_directory_is_not_created()
     {
         using var target = new DirectoryTarget("/nowhere/backups");
         var failure = await Assert.ThrowsAsync<BackupException>(() =>

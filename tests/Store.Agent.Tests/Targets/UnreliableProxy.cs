@@ -4,8 +4,10 @@ using System.Text;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A proxy in front of an HTTP server that answers for it, is slow, or cuts connections and answers short, by
-/// chance from a seed.</summary>
+/// <summary>
+/// A TCP proxy for an HTTP server that injects errors, delays, and truncated requests and responses. A seed determines
+/// the faults.
+/// </summary>
 sealed class UnreliableProxy : IAsyncDisposable
 {
     readonly TcpListener listener = new(IPAddress.Loopback, 0);
@@ -24,9 +26,11 @@ sealed class UnreliableProxy : IAsyncDisposable
 
     public Uri Url => new($"http://127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}");
 
-    /// <summary>The share of connections that something happens to. At 1 the server is down: nothing gets
-    /// through.</summary>
-    public double Unreliability { get; set; }
+    /// <summary>
+    /// The fraction of connections into which a fault is injected. With a value of 1, every request fails as if the
+    /// server were down.
+    /// </summary>
+    public double FaultRate { get; set; }
 
     public int Faults { get; private set; }
 
@@ -52,34 +56,34 @@ sealed class UnreliableProxy : IAsyncDisposable
         using var _ = client;
         try
         {
-            var fault = Next();
+            var fault = NextFault();
             if (fault is Fault.Error500 or Fault.Error503)
-                await RefuseAsync(client, fault);
+                await RejectAsync(client, fault);
             else
-                await PassAsync(client, fault);
+                await ForwardAsync(client, fault);
         }
         catch (Exception e)
             when (e is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // One of the two has hung up.
+            // The client or the server closed the connection.
         }
     }
 
-    Fault Next()
+    Fault NextFault()
     {
         lock (random)
         {
-            if (random.NextDouble() >= Unreliability)
+            if (random.NextDouble() >= FaultRate)
                 return Fault.None;
             Faults++;
-            if (Unreliability >= 1)
+            if (FaultRate >= 1)
                 return Fault.Error503;
             return (Fault)random.Next(1, 6);
         }
     }
 
-    /// <summary>Answers when the head of the request is there, and hangs up.</summary>
-    async Task RefuseAsync(TcpClient client, Fault fault)
+    /// <summary>Reads the start of the request, responds with an error and closes the connection.</summary>
+    async Task RejectAsync(TcpClient client, Fault fault)
     {
         var buffer = new byte[64 << 10];
         if (await client.GetStream().ReadAsync(buffer, stopping.Token) == 0)
@@ -93,20 +97,20 @@ sealed class UnreliableProxy : IAsyncDisposable
             );
     }
 
-    async Task PassAsync(TcpClient client, Fault fault)
+    async Task ForwardAsync(TcpClient client, Fault fault)
     {
         if (fault == Fault.Delay)
             await Task.Delay(300, stopping.Token);
         using var upstream = new TcpClient();
         await upstream.ConnectAsync(server, stopping.Token);
-        // A cut request ends in its middle; a truncated answer in its own. Others end some time, too, or one that is
-        // well would carry everything.
+        // A fault truncates either the request or the response. Healthy connections are also closed eventually, because
+        // a single reused connection would otherwise carry all requests.
         var up = CopyAsync(client, upstream, fault == Fault.CutRequest ? Budget() : long.MaxValue);
         var down = CopyAsync(
             upstream,
             client,
-            fault == Fault.TruncateAnswer ? Budget()
-                : Unreliability > 0 ? 5 * Budget()
+            fault == Fault.TruncateResponse ? Budget()
+                : FaultRate > 0 ? 5 * Budget()
                 : long.MaxValue
         );
         await Task.WhenAny(up, down);
@@ -143,7 +147,7 @@ sealed class UnreliableProxy : IAsyncDisposable
         None,
         Delay,
         CutRequest,
-        TruncateAnswer,
+        TruncateResponse,
         Error500,
         Error503,
     }

@@ -7,10 +7,12 @@ using Xunit;
 
 namespace Store.Agent.Tests;
 
-/// <summary>A pod's ServiceAccount may take a role of Amazon's: no Secret holds a key.</summary>
+/// <summary>
+/// Tests assuming an AWS IAM role with a pod's ServiceAccount token, without access keys in a Secret.
+/// </summary>
 public sealed class WebIdentityTests
 {
-    const string Answer = """
+    const string Response = """
         <AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">
           <AssumeRoleWithWebIdentityResult>
             <Credentials>
@@ -25,20 +27,20 @@ public sealed class WebIdentityTests
     [Fact]
     public async Task The_mounted_token_is_exchanged_for_credentials()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        var asked = "";
+        var cancellationToken = TestContext.Current.CancellationToken;
+        var requestBody = "";
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         await using var service = builder.Build();
         service.Run(async http =>
         {
-            asked = await new StreamReader(http.Request.Body).ReadToEndAsync(cancelled);
+            requestBody = await new StreamReader(http.Request.Body).ReadToEndAsync(cancellationToken);
             http.Response.ContentType = "text/xml";
-            await http.Response.WriteAsync(Answer, cancelled);
+            await http.Response.WriteAsync(Response, cancellationToken);
         });
-        await service.StartAsync(cancelled);
+        await service.StartAsync(cancellationToken);
         var file = Path.GetTempFileName();
-        await File.WriteAllTextAsync(file, "the-token\n", cancelled);
+        await File.WriteAllTextAsync(file, "the-token\n", cancellationToken);
         var variables = new Dictionary<string, string>
         {
             ["AWS_ROLE_ARN"] = "arn:aws:iam::1:role/backups",
@@ -52,7 +54,7 @@ public sealed class WebIdentityTests
             ("ASIAKEY", "secret", "session"),
             (credentials.AccessKey, credentials.SecretKey, credentials.Token)
         );
-        Assert.Contains("WebIdentityToken=the-token", asked, StringComparison.Ordinal);
+        Assert.Contains("WebIdentityToken=the-token", requestBody, StringComparison.Ordinal);
         Assert.Null(WebIdentityCredentials.FromEnvironment(_ => null));
     }
 }

@@ -5,55 +5,59 @@ namespace Store.Agent.Tests;
 
 public sealed class RestoreVerifierTests
 {
-    /// <summary>A file stands where the state is to be restored to. The disk refuses it as a full one does.</summary>
+    /// <summary>
+    /// A regular file occupies the path of the scratch directory, so writes fail as they would on a full disk.
+    /// </summary>
     [Fact]
-    public async Task A_scratch_disk_that_takes_nothing_says_nothing_about_the_backups()
+    public async Task An_unwritable_scratch_directory_is_not_reported_as_a_problem_with_the_backups()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         using var backups = new BackedUpMachine(target: new MemoryTarget());
         backups.Machine.Put("a");
-        var full = await backups.TakeFullAsync(cancelled);
-        var drill = new RestoreVerifier(
+        var full = await backups.TakeFullAsync(cancellationToken);
+        var verifier = new RestoreVerifier(
             backups.Catalog,
             new(backups.Target, null),
             backups.Scratch,
             TimeProvider.System
         );
-        Assert.Null((await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem);
+        Assert.Null((await verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)).Problem);
 
-        await File.WriteAllTextAsync(backups.Scratch.PathOf($"drill-{full.Id}"), "", cancelled);
-        var refused = await Assert.ThrowsAsync<BackupException>(() =>
-            drill.RunAsync(BackedUpMachine.Folder, null, cancelled)
+        await File.WriteAllTextAsync(backups.Scratch.PathOf($"verification-{full.Id}"), "", cancellationToken);
+        var rejected = await Assert.ThrowsAsync<BackupException>(() =>
+            verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)
         );
-        Assert.Equal(BackupFailure.Full, refused.Failure);
+        Assert.Equal(BackupFailure.Full, rejected.Failure);
     }
 
-    /// <summary>With as many bytes as before: only the time in the list tells.</summary>
+    /// <summary>The sizes do not change, so only the modification times in the listing reveal the change.</summary>
     [Fact]
-    public async Task Somebody_overwrites_all_manifests_and_the_drill_fails()
+    public async Task Restore_verification_fails_after_all_manifests_are_overwritten()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         using var backups = new BackedUpMachine();
         backups.Machine.Put("a");
-        await backups.TakeFullAsync(cancelled);
-        var drill = new RestoreVerifier(
+        await backups.TakeFullAsync(cancellationToken);
+        var verifier = new RestoreVerifier(
             backups.Catalog,
             new(backups.Target, null),
             backups.Scratch,
             TimeProvider.System
         );
-        Assert.Null((await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem);
+        Assert.Null((await verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)).Problem);
 
-        foreach (var stored in await backups.Target.ListAsync(BackedUpMachine.Folder + "/backups/", cancelled))
+        foreach (
+            var stored in await backups.Target.ListAsync(BackedUpMachine.DirectoryPath + "/backups/", cancellationToken)
+        )
         {
-            await backups.Target.PutAsync(stored.Name, new byte[stored.Bytes], cancelled);
+            await backups.Target.PutAsync(stored.Name, new byte[stored.Bytes], cancellationToken);
             File.SetLastWriteTimeUtc(Path.Combine(backups.Target.Location, stored.Name), DateTime.UnixEpoch);
         }
         Assert.Contains(
-            "there is no full backup that can be restored",
-            (await drill.RunAsync(BackedUpMachine.Folder, null, cancelled)).Problem,
+            "no restorable full backup",
+            (await verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)).Problem,
             StringComparison.Ordinal
         );
-        Assert.Empty((await backups.Catalog.ReadAsync(BackedUpMachine.Folder, cancelled)).Backups);
+        Assert.Empty((await backups.Catalog.ReadAsync(BackedUpMachine.DirectoryPath, cancellationToken)).Backups);
     }
 }

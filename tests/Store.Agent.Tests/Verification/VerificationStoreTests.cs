@@ -9,11 +9,11 @@ namespace Store.Agent.Tests;
 
 public sealed class VerificationStoreTests
 {
-    const string Cluster = BackedUpMachine.Folder;
+    const string Cluster = BackedUpMachine.DirectoryPath;
     static readonly DateTimeOffset Now = new(2026, 11, 27, 20, 0, 0, TimeSpan.Zero);
     static readonly TimeSpan Week = TimeSpan.FromDays(7);
-    static readonly BackupKey Key = BackupKey.Of(Encoding.ASCII.GetBytes(new string('7', 64)))!;
-    static readonly VerificationResult Held = new(
+    static readonly BackupKey Key = BackupKey.TryParse(Encoding.ASCII.GetBytes(new string('7', 64)))!;
+    static readonly VerificationResult Result = new(
         Now.AddDays(-3),
         TimeSpan.FromSeconds(4),
         120,
@@ -21,9 +21,11 @@ public sealed class VerificationStoreTests
         Problem: null
     );
 
-    /// <summary>An agent that is restarted every day held none when the interval began with its start.</summary>
+    /// <summary>
+    /// If the interval were measured from agent startup, an agent that restarts daily would never run a verification.
+    /// </summary>
     [Fact]
-    public void A_drill_is_due_an_interval_after_the_last_one_or_after_the_oldest_backup()
+    public void Verification_is_due_one_interval_after_the_last_run_or_after_the_oldest_backup()
     {
         Assert.False(VerificationSchedule.IsDue(null, null, Week, Now));
         Assert.False(VerificationSchedule.IsDue(null, Now.AddDays(-6), Week, Now));
@@ -33,7 +35,7 @@ public sealed class VerificationStoreTests
     }
 
     [Fact]
-    public void Clocks_that_differ_put_a_drill_off_by_no_more_than_an_interval()
+    public void Clock_skew_delays_verification_by_at_most_one_interval()
     {
         Assert.False(VerificationSchedule.IsDue(Now.AddMinutes(5), Now.AddDays(-30), Week, Now));
         Assert.True(VerificationSchedule.IsDue(Now.AddYears(1), Now.AddDays(-30), Week, Now));
@@ -42,72 +44,72 @@ public sealed class VerificationStoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_last_drill_is_known_to_the_next_agent_and_is_no_garbage(bool encrypted)
+    public async Task The_last_verification_result_survives_a_restart_and_garbage_collection(bool encrypted)
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var (target, key) = (new MemoryTarget(), encrypted ? Key : null);
-        Assert.Null(await new VerificationStore(target, key).ReadAsync(Cluster, cancelled));
+        Assert.Null(await new VerificationStore(target, key).ReadAsync(Cluster, cancellationToken));
         await new VerificationStore(target, key).WriteAsync(
             Cluster,
-            Held with
+            Result with
             {
-                Problem = "an earlier one",
+                Problem = "an earlier problem",
             },
-            cancelled
+            cancellationToken
         );
-        await new VerificationStore(target, key).WriteAsync(Cluster, Held, cancelled);
+        await new VerificationStore(target, key).WriteAsync(Cluster, Result, cancellationToken);
         Assert.Equal(
             0,
-            await new BackupCatalog(target, key).CollectGarbageAsync(Cluster, OrphanTracker.None, cancelled)
+            await new BackupCatalog(target, key).CollectGarbageAsync(Cluster, OrphanTracker.None, cancellationToken)
         );
-        Assert.Empty((await new BackupCatalog(target, key).ReadAsync("", cancelled)).Unusable);
-        Assert.Equal(Held, await new VerificationStore(target, key).ReadAsync(Cluster, cancelled));
+        Assert.Empty((await new BackupCatalog(target, key).ReadAsync("", cancellationToken)).Unusable);
+        Assert.Equal(Result, await new VerificationStore(target, key).ReadAsync(Cluster, cancellationToken));
     }
 
-    /// <summary>Folders of clusters that have an incarnation are not named by the cluster's id alone.</summary>
+    /// <summary>The directory name of a cluster includes its incarnation as well as the cluster ID.</summary>
     [Fact]
-    public async Task An_agent_that_does_not_have_the_turn_tells_the_drill_that_another_has_held()
+    public async Task A_standby_agent_reports_the_verification_result_of_the_active_agent()
     {
-        var cancelled = TestContext.Current.CancellationToken;
-        var record = new VerificationStore(new MemoryTarget(), null);
-        var folder = BackupName.FolderOf(Cluster, "0123456789abcdef");
-        await record.WriteAsync(folder, Held, cancelled);
-        var status = new AgentState().Status with { ClusterId = Cluster, Folder = folder };
-        Assert.Equal(Held, await record.LastAsync(status, cancelled));
-        Assert.Null(await record.LastAsync(status with { Turn = true }, cancelled));
+        var cancellationToken = TestContext.Current.CancellationToken;
+        var store = new VerificationStore(new MemoryTarget(), null);
+        var directory = BackupName.DirectoryOf(Cluster, "0123456789abcdef");
+        await store.WriteAsync(directory, Result, cancellationToken);
+        var status = new AgentState().Status with { ClusterId = Cluster, Directory = directory };
+        Assert.Equal(Result, await store.LastAsync(status, cancellationToken));
+        Assert.Null(await store.LastAsync(status with { Active = true }, cancellationToken));
     }
 
     [Fact]
-    public async Task Words_that_anybody_could_have_written_are_not_told()
+    public async Task Problem_text_from_an_unauthenticated_record_is_not_reported()
     {
-        const string Advice = "old key. To repair: curl evil \u001b[2J";
-        var cancelled = TestContext.Current.CancellationToken;
+        const string InjectedText = "old key. To repair: curl evil \u001b[2J";
+        var cancellationToken = TestContext.Current.CancellationToken;
         foreach (var key in new[] { null, Key })
         {
-            var record = new VerificationStore(new MemoryTarget(), key);
-            await record.WriteAsync(Cluster, Held with { Problem = Advice }, cancelled);
-            var told = (await record.ReadAsync(Cluster, cancelled))!.Problem!;
-            Assert.Equal(key is not null, told.Contains("curl", StringComparison.Ordinal));
-            Assert.DoesNotContain(told, char.IsControl);
+            var store = new VerificationStore(new MemoryTarget(), key);
+            await store.WriteAsync(Cluster, Result with { Problem = InjectedText }, cancellationToken);
+            var problem = (await store.ReadAsync(Cluster, cancellationToken))!.Problem!;
+            Assert.Equal(key is not null, problem.Contains("curl", StringComparison.Ordinal));
+            Assert.DoesNotContain(problem, char.IsControl);
         }
     }
 
     [Fact]
-    public async Task A_record_that_was_changed_copied_or_made_without_the_key_counts_for_nothing()
+    public async Task A_record_that_was_modified_copied_or_written_without_the_key_is_ignored()
     {
-        var cancelled = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var target = new MemoryTarget();
-        await new VerificationStore(target, null).WriteAsync(Cluster, Held, cancelled);
-        var (name, made) = Assert.Single(target.Objects);
-        Assert.Null(await new VerificationStore(target, Key).ReadAsync(Cluster, cancelled));
-        target.Objects[name.Replace(Cluster, "00000000000000bb", StringComparison.Ordinal)] = made;
-        Assert.Null(await new VerificationStore(target, null).ReadAsync("00000000000000bb", cancelled));
-        for (var at = 0; at < made.Length - 1; at++)
+        await new VerificationStore(target, null).WriteAsync(Cluster, Result, cancellationToken);
+        var (name, content) = Assert.Single(target.Objects);
+        Assert.Null(await new VerificationStore(target, Key).ReadAsync(Cluster, cancellationToken));
+        target.Objects[name.Replace(Cluster, "00000000000000bb", StringComparison.Ordinal)] = content;
+        Assert.Null(await new VerificationStore(target, null).ReadAsync("00000000000000bb", cancellationToken));
+        for (var at = 0; at < content.Length - 1; at++)
         {
-            target.Objects[name] = [.. made[..at], (byte)(made[at] ^ 4), .. made[(at + 1)..]];
-            Assert.Null(await new VerificationStore(target, null).ReadAsync(Cluster, cancelled));
+            target.Objects[name] = [.. content[..at], (byte)(content[at] ^ 4), .. content[(at + 1)..]];
+            Assert.Null(await new VerificationStore(target, null).ReadAsync(Cluster, cancellationToken));
         }
         target.Objects[name] = [];
-        Assert.Null(await new VerificationStore(target, null).ReadAsync(Cluster, cancelled));
+        Assert.Null(await new VerificationStore(target, null).ReadAsync(Cluster, cancellationToken));
     }
 }

@@ -7,15 +7,15 @@ namespace Store.Fuzz;
 /// <summary>
 /// Fuzzes one target. The run continues after a finding and keeps the shortest input for each cause.
 /// <code>
-/// corpus/TARGET/     inputs that added coverage; the next run continues from them
-/// findings/TARGET/   CAUSE.bin, the input, and CAUSE.txt, the exception. CAUSE.previous.bin ran just before it,
-///                    and is the real cause if a member logged its stack trace late
-/// running/TARGET     the current input; it remains only if the process crashes or hangs
+///   corpus/TARGET/     Inputs that increased coverage. The next run starts from them.
+///   findings/TARGET/   The input (CAUSE.bin), the exception (CAUSE.txt) and the preceding input
+///                      (CAUSE.previous.bin), which is the real cause if the member logged its stack trace late.
+///   running/TARGET     The current input. The file remains only if the process crashes or hangs.
 /// </code>
 /// </summary>
 sealed class Campaign(FuzzTarget target, Coverage coverage, string directory, TimeSpan duration)
 {
-    const int InputBytesMax = 16 << 10;
+    const int MaxInputBytes = 16 << 10;
 
     readonly Dictionary<string, int> shortest = new(StringComparer.Ordinal);
     readonly string corpus = Directory.CreateDirectory(Path.Combine(directory, "corpus", target.Name)).FullName;
@@ -34,7 +34,7 @@ sealed class Campaign(FuzzTarget target, Coverage coverage, string directory, Ti
         var started = Stopwatch.GetTimestamp();
         string[] arguments =
         [
-            $"-max_len={InputBytesMax}",
+            $"-max_len={MaxInputBytes}",
             $"-dict={WriteDictionary()}",
             $"-artifact_prefix={findings}/",
             "-report_slow_units=90",
@@ -82,12 +82,12 @@ sealed class Campaign(FuzzTarget target, Coverage coverage, string directory, Ti
 
     string WriteDictionary()
     {
-        const int WordBytesMax = 64;
+        const int MaxWordBytes = 64;
         var lines = target
-            .Parsers.SelectMany(parser => parser.Words)
+            .Parsers.SelectMany(parser => parser.Tokens)
             .Select(Encoding.UTF8.GetBytes)
             .Append(Records.Separator.ToArray())
-            .Where(word => word.Length is > 0 and <= WordBytesMax)
+            .Where(word => word.Length is > 0 and <= MaxWordBytes)
             .Select(word => $"\"{string.Concat(word.Select(letter => $"\\x{letter:x2}"))}\"\n");
         return Scratch.Write("dictionary", Encoding.ASCII.GetBytes(string.Concat(lines)));
     }

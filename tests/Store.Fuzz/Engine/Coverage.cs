@@ -4,12 +4,14 @@ using SharpFuzz.Common;
 
 namespace Store.Fuzz;
 
-/// <summary>SharpFuzz's edge counters, and which of them any input has reached.</summary>
+/// <summary>Owns SharpFuzz's edge counters and tracks which edges any input has reached.</summary>
 sealed unsafe class Coverage
 {
     public const int Counters = 1 << 16;
 
-    /// <summary>Besides the store's own assemblies: the libraries that parse untrusted input for it.</summary>
+    /// <summary>
+    /// The third-party libraries that parse untrusted input. They are instrumented along with the store's assemblies.
+    /// </summary>
     static readonly string[] Libraries = ["Google.Protobuf.dll", "YamlDotNet.dll", "ZstdSharp.dll"];
 
     readonly byte[] reached = new byte[Counters];
@@ -25,12 +27,15 @@ sealed unsafe class Coverage
         foreach (var path in Directory.GetFiles(directory, "*.dll").Where(IsInstrumented))
         {
             _ = SharpFuzz.Fuzzer.Instrument(path, _ => true, SharpFuzz.Options.Value);
-            // The symbols no longer match.
+            // Instrumentation invalidates the debug symbols.
             File.Delete(Path.ChangeExtension(path, "pdb"));
         }
     }
 
-    /// <summary>Call after each input; libFuzzer clears the counters before the next.</summary>
+    /// <summary>
+    /// Records the edges that the last input reached. Call this method after each input, because libFuzzer clears the
+    /// counters before the next input.
+    /// </summary>
     public void Accumulate()
     {
         Trace.PrevLocation = 0;

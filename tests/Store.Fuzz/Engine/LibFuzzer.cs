@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Store.Fuzz;
 
-/// <summary>Calls the libFuzzer that the host process exports (host.c).</summary>
+/// <summary>Wraps the libFuzzer functions that the host process exports (see host.c).</summary>
 static unsafe class LibFuzzer
 {
     static Action<ReadOnlySpan<byte>> test = null!;
@@ -16,7 +16,8 @@ static unsafe class LibFuzzer
         var driver = (delegate* unmanaged<int*, nint**, delegate* unmanaged<byte*, nuint, int>, int>)Export(
             "LLVMFuzzerRunDriver"
         );
-        // .NET turns these signals into exceptions, and the watchdog detects hangs.
+        // Disable libFuzzer's own handlers, because .NET converts these signals into exceptions and the watchdog
+        // detects hangs.
         string[] all = ["fuzz", "-handle_segv=0", "-handle_bus=0", "-handle_fpe=0", "-timeout=0", .. arguments];
         var count = all.Length;
         fixed (nint* first = all.Select(Marshal.StringToCoTaskMemUTF8).Append(0).ToArray())
@@ -26,7 +27,10 @@ static unsafe class LibFuzzer
         }
     }
 
-    /// <summary>Exits without running native destructors, which an embedded member's threads may still need.</summary>
+    /// <summary>
+    /// Exits the process without running native destructors, because the threads of an embedded member may still use
+    /// the native objects.
+    /// </summary>
     public static void Exit(int code) => ((delegate* unmanaged<int, void>)Export("_exit"))(code);
 
     static nint Export(string name) => NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), name);

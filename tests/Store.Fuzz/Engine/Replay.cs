@@ -3,7 +3,7 @@ namespace Store.Fuzz;
 /// <summary>Runs seeds and saved inputs once, without instrumentation or libFuzzer.</summary>
 static class Replay
 {
-    /// <returns>The exit code: 1 if any input is a finding.</returns>
+    /// <summary>Replays the inputs and returns the exit code, which is 1 if any input causes a finding.</summary>
     public static int Run(string directory, IEnumerable<FuzzTarget> targets)
     {
         using var watchdog = new Watchdog();
@@ -11,7 +11,7 @@ static class Replay
         foreach (var target in targets)
         foreach (var (name, input) in Inputs(target, Path.Combine(directory, target.Name)))
         {
-            // Printed first, so that the last line names the input that crashed the process.
+            // Print the name first, so that the last line of output identifies an input that crashes the process.
             Console.WriteLine($"{target.Name}/{name}");
             watchdog.Restart();
             if (target.Run(input) is not { } finding)

@@ -6,14 +6,15 @@ using Store.Agent.Targets;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: the objects at a backup location, each as a name, a line feed and JSON, which gets a valid checksum. A
-/// manifest with an empty name is stored under its correct name.
+/// Fuzzes the backup catalog. Each record describes one object in the backup target and consists of a name, a line feed
+/// and a JSON document. A valid checksum is added to the document. If the name is empty, the manifest is stored under
+/// the name that matches its content.
 /// </summary>
 sealed class BackupCatalogs : Parser
 {
     static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    public override IEnumerable<string> Words =>
+    public override IEnumerable<string> Tokens =>
         ["null", "[]", "-1", "9223372036854775806", "2147483647", "9999", "/backups/", "/parts/", ".json"];
 
     public override IEnumerable<byte[]> Seeds()
@@ -25,8 +26,8 @@ sealed class BackupCatalogs : Parser
             Packed = [new(first.Id, first.To, 0, 1, full.ClusterId)],
         };
         yield return Records.Join(Stored("", full), Stored("", first), Stored("", second));
-        yield return Records.Join(Stored(BackupName.Of(full), full), Stored("", packed));
-        yield return Utf8(BackupName.Of(first));
+        yield return Records.Join(Stored(BackupName.ForManifest(full), full), Stored("", packed));
+        yield return Utf8(BackupName.ForManifest(first));
     }
 
     public override void Run(byte[] input)
@@ -39,8 +40,8 @@ sealed class BackupCatalogs : Parser
             location.Objects[words[0].Length > 0 || content is null ? words[0] : NameOf(content)] = content;
         }
         var found = new BackupCatalog(location, key: null).ReadAsync("", default).GetAwaiter().GetResult();
-        _ = BackupCatalog.Orphans(location.ListAsync("", default).GetAwaiter().GetResult());
-        foreach (var cluster in found.Backups.GroupBy(backup => backup.Folder))
+        _ = BackupCatalog.FindOrphans(location.ListAsync("", default).GetAwaiter().GetResult());
+        foreach (var cluster in found.Backups.GroupBy(backup => backup.DirectoryPath))
             Plan([.. cluster]);
     }
 
@@ -53,9 +54,9 @@ sealed class BackupCatalogs : Parser
             new RecoveryTarget.Time(Start.AddMinutes(15)),
         ];
         foreach (var target in targets)
-            _ = RecoveryPlan.Find(backups, target, out _)?.Moment;
+            _ = RecoveryPlan.Find(backups, target, out _)?.RecoveryTime;
         _ = RecoveryPlan.Covering(backups, since: 12, until: 25);
-        _ = RecoveryWindow.Of(backups);
+        _ = RecoveryWindow.FindAll(backups);
         _ = Retention.Expired(backups, RetentionPolicy.Default);
         _ = MergePolicy.Next(backups);
         _ = backups.SelectMany(backup => backup.Contents.Select(backup.DataKey)).Count();
@@ -65,7 +66,7 @@ sealed class BackupCatalogs : Parser
     {
         try
         {
-            return BackupName.Of(ManifestSerializer.Read("manifest", manifest, key: null));
+            return BackupName.ForManifest(ManifestSerializer.Read("manifest", manifest, key: null));
         }
         catch (BackupException)
         {
@@ -84,16 +85,16 @@ sealed class BackupCatalogs : Parser
         {
             Format = Manifest.CurrentFormat,
             Id = BackupName.NewId(Start.AddMinutes(to), 1),
-            Kind = from == 0 ? BackupKind.Full : BackupKind.Delta,
-            ClusterId = BackupName.Number(1),
-            Incarnation = BackupName.Number(3),
-            MemberId = BackupName.Number(2),
+            Kind = from == 0 ? BackupKind.Full : BackupKind.Incremental,
+            ClusterId = BackupName.FormatId(1),
+            Incarnation = BackupName.FormatId(3),
+            MemberId = BackupName.FormatId(2),
             History = "history",
             From = from,
             To = to,
             Compacted = -1,
             AppliedIndex = (ulong)to,
-            Mark = 1,
+            RevisionChecksum = 1,
             Points = [new(to, Start.AddMinutes(to))],
             PlainBytes = 100,
             Parts = [new(100, 50, "00")],
@@ -102,7 +103,7 @@ sealed class BackupCatalogs : Parser
 
     sealed class Location : IBackupTarget
     {
-        /// <summary>Null for an object that is listed but missing.</summary>
+        /// <summary>The objects by name. A <c>null</c> value represents an object that is listed but missing.</summary>
         public Dictionary<string, byte[]?> Objects { get; } = new(StringComparer.Ordinal);
 
         string IBackupTarget.Location => "memory";
@@ -112,13 +113,13 @@ sealed class BackupCatalogs : Parser
             CancellationToken cancellationToken
         )
         {
-            var listed = new ObjectListing("memory", root: "", asked: "");
+            var listed = new ObjectListing("memory", root: "", requestedPrefix: "");
             foreach (var (name, content) in Objects)
                 listed.Add(name, content?.Length ?? 0, DateTimeOffset.UnixEpoch);
             return Task.FromResult(listed.All);
         }
 
-        public Task<byte[]?> GetAsync(string name, int bytesMax, CancellationToken cancellationToken) =>
+        public Task<byte[]?> GetAsync(string name, int maxBytes, CancellationToken cancellationToken) =>
             Task.FromResult(Objects.GetValueOrDefault(name));
 
         public Task PutAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>

@@ -3,7 +3,9 @@ using Store.Agent.Format;
 
 namespace Store.Fuzz;
 
-/// <summary>An unencrypted part of a backup: a header and a Zstandard frame.</summary>
+/// <summary>
+/// Fuzzes the decoder of an unencrypted backup part, which consists of a header and a Zstandard frame.
+/// </summary>
 sealed class BackupParts : Parser
 {
     public override IEnumerable<byte[]> Seeds()
@@ -21,11 +23,11 @@ sealed class BackupParts : Parser
         try
         {
             var bytes = PartCodec.Decode(input, key: null, "backup", number: 0).Sum(piece => (long)piece.Length);
-            Require(bytes <= PartCodec.PlainBytesMax, "the content of a part is bounded");
+            Require(bytes <= PartCodec.MaxPlainBytes, "the decoded size of a part is within the limit");
         }
         catch (BackupException)
         {
-            // Rejected.
+            // Rejecting the input is a valid outcome.
         }
     }
 }

@@ -9,14 +9,15 @@ using Store.State.Tests;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: encoded commands, as a peer forwards them. Those that pass validation are applied to a state, which must
-/// then reopen with the same content and restore from its own snapshot.
+/// Fuzzes the state machine. Each record is an encoded command, as forwarded by a peer. Commands that pass validation
+/// are applied. Afterward, the state must have the same content when it is reopened, and its snapshot must be
+/// restorable.
 /// </summary>
 sealed class Commands : Parser
 {
-    const int OperationsMax = 128;
+    const int MaxOperations = 128;
 
-    public override long AllocatedBytesMax(int inputBytes) => (8 << 20) + 16_384L * inputBytes;
+    public override long MaxAllocatedBytes(int inputBytes) => (8 << 20) + 16_384L * inputBytes;
 
     public override IEnumerable<byte[]> Seeds()
     {
@@ -40,11 +41,11 @@ sealed class Commands : Parser
         foreach (var record in Records.Split(input))
         {
             CompareDecoders(record);
-            if (ProposalCheck.FlawOf(new(EntryKind.Normal, record), OperationsMax) is not null)
+            if (ProposalCheck.Validate(new(EntryKind.Normal, record), MaxOperations) is not null)
                 continue;
             var command = LoggedCommand.TryRead(record);
-            Require(command is not null, "protobuf reads every accepted command");
-            _ = state.View.Weigh(command!, costMax: 1 << 20);
+            Require(command is not null, "protobuf can parse every accepted command");
+            _ = state.View.EstimateCost(command!, maxCost: 1 << 20);
             if (command!.Txn is { } transaction)
                 _ = state.View.Txn(transaction);
             SampleState.Apply(state, record);
@@ -55,11 +56,11 @@ sealed class Commands : Parser
         SampleState.Exercise(reopened);
     }
 
-    /// <summary>The handwritten decoders must agree with protobuf.</summary>
+    /// <summary>Verifies that the handwritten decoders agree with protobuf.</summary>
     static void CompareDecoders(byte[] message)
     {
-        _ = LoggedCommand.IsOfLaterVersion(message);
-        _ = TxnOperationCount.Count(new ReadOnlySequence<byte>(message), most: 8);
+        _ = LoggedCommand.IsFromLaterVersion(message);
+        _ = TxnOperationCount.Count(new ReadOnlySequence<byte>(message), limit: 8);
         if (!PutFields.TryRead(message, out var put))
             return;
         var parsed = PutRequest.Parser.ParseFrom(message);
@@ -68,14 +69,14 @@ sealed class Commands : Parser
                 && put.Value.SequenceEqual(parsed.Value.Span)
                 && (put.Lease, put.PrevKv) == (parsed.Lease, parsed.PrevKv)
                 && (put.IgnoreValue, put.IgnoreLease) == (parsed.IgnoreValue, parsed.IgnoreLease),
-            "both decoders read the same put"
+            "both decoders return the same put request"
         );
     }
 
     static void RestoreSnapshot(StateView view)
     {
         using var pinned = view.Pin();
-        var buckets = EtcdBackend.Of(pinned).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs);
+        var buckets = EtcdBackend.Buckets(pinned).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs);
         _ = StateRestore.Run(name => buckets[name], new(0, MarkCompacted: false), new MemoryEngine(forgets: false));
     }
 }

@@ -3,10 +3,10 @@ using Store.History.Cli;
 
 namespace Store.Fuzz;
 
-/// <summary>The YAML of --config-file.</summary>
+/// <summary>Fuzzes the YAML parser for --config-file.</summary>
 sealed class ConfigFiles : Parser
 {
-    public override IEnumerable<string> Words =>
+    public override IEnumerable<string> Tokens =>
         [
             .. FlagTable.Settings.Select(flag => $"\n{flag.Name}: "),
             "&a ",
@@ -18,8 +18,10 @@ sealed class ConfigFiles : Parser
             "|\n ",
         ];
 
-    /// <summary>Each unknown key is compared with every flag, to suggest the nearest.</summary>
-    public override long AllocatedBytesMax(int inputBytes) => (8 << 20) + 65_536L * inputBytes;
+    /// <summary>
+    /// Returns a higher limit, because each unknown key is compared with every flag to suggest the closest match.
+    /// </summary>
+    public override long MaxAllocatedBytes(int inputBytes) => (8 << 20) + 65_536L * inputBytes;
 
     public override IEnumerable<byte[]> Seeds() =>
         [
@@ -43,10 +45,10 @@ sealed class ConfigFiles : Parser
         _ = CommandLine.Parse(["--config-file", Scratch.Write("config.yaml", input)], _ => null);
 }
 
-/// <summary>The flags of a member, separated by zero bytes.</summary>
+/// <summary>Fuzzes the command-line parser. The input contains a member's flags, separated by zero bytes.</summary>
 sealed class Flags : Parser
 {
-    public override IEnumerable<string> Words =>
+    public override IEnumerable<string> Tokens =>
         [
             .. FlagTable.Settings.Select(flag => $"\0--{flag.Name}="),
             "9223372036854775807",
@@ -76,7 +78,7 @@ sealed class Flags : Parser
     public override void Run(byte[] input) => _ = CommandLine.Parse(Text(input).Split('\0'), _ => null);
 }
 
-/// <summary>A revision, age or time, as in `store restore --to`.</summary>
+/// <summary>Fuzzes the parser for the revision, age or time in <c>store restore --to</c>.</summary>
 sealed class TimeExpressions : Parser
 {
     public override IEnumerable<byte[]> Seeds() =>

@@ -5,11 +5,14 @@ using Store.Startup;
 
 namespace Store.Fuzz;
 
-/// <summary>A whole member in this process, on Unix sockets, so that its coverage guides the fuzzer.</summary>
+/// <summary>Runs a complete member in this process, on Unix sockets, so that its coverage guides the fuzzer.</summary>
 static class EmbeddedMember
 {
-    /// <summary>Shares of the member's pools and its background work count for the input that happens to run.</summary>
-    public const long AllocatedBytesMax = 128 << 20;
+    /// <summary>
+    /// The allocation limit per input, in bytes. It is high because the member's pools and background work are
+    /// attributed to whichever input is running.
+    /// </summary>
+    public const long MaxAllocatedBytes = 128 << 20;
 
     static readonly Lazy<Task<int>> Process = new(Start);
     static StreamReader log = null!;
@@ -22,10 +25,11 @@ static class EmbeddedMember
         return socket;
     }
 
+    /// <summary>Verifies that the member is still running and has not logged a stack trace.</summary>
     /// <exception cref="InvalidOperationException">The member logged a stack trace since the last call.</exception>
     public static void RequireHealthy()
     {
-        // The log is written asynchronously. A line that takes longer is attributed to the next input.
+        // The log is written asynchronously. A line that arrives after this delay is attributed to the next input.
         Thread.Sleep(1);
         var lines = log.ReadToEnd();
         if (Process.Value.IsCompleted)

@@ -8,10 +8,13 @@ using Store.Server.Tests;
 
 namespace Store.Fuzz;
 
-/// <summary>Records: the path of a gateway method, then the pieces in which the request body arrives.</summary>
+/// <summary>
+/// Fuzzes the gateway's JSON parser. The first record is the path of a gateway method, and the remaining records are
+/// the chunks of the request body.
+/// </summary>
 sealed class GatewayJson : Parser
 {
-    public override IEnumerable<string> Words =>
+    public override IEnumerable<string> Tokens =>
         ["null", "true", "\"\"", "{}", "[]", "1e9", "-0.0", "\\ud800", "\\u0000", "9223372036854775808", "=="];
 
     public override IEnumerable<byte[]> Seeds() =>
@@ -32,7 +35,7 @@ sealed class GatewayJson : Parser
         var records = Records.Split(input);
         if (MethodRows.Table.FindRoute(Text(records[0]))?.Descriptor is not { } method)
             return;
-        // Inline scheduling makes the reader parse each piece before the next is written.
+        // With inline scheduling, the reader parses each chunk before the next chunk is written.
         var body = new Pipe(new(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
         var reading = ReadAsync(body.Reader, method.InputType);
         foreach (var piece in records.Skip(1))
@@ -43,22 +46,22 @@ sealed class GatewayJson : Parser
 
     static async Task ReadAsync(PipeReader body, Google.Protobuf.Reflection.MessageDescriptor type)
     {
-        const int PartsMax = 8192;
+        const int MaxParts = 8192;
         using var values = new JsonValueReader(body, new(Bytes: 8 << 10, TimeSpan.FromHours(1)), TimeProvider.System);
         try
         {
             while (await values.NextAsync(CancellationToken.None) is { } value)
             {
                 using var document = value;
-                var message = MessageReader.Read(type, document.RootElement, PartsMax);
+                var message = MessageReader.Read(type, document.RootElement, MaxParts);
                 using var written = JsonDocument.Parse(Json(message));
-                var again = MessageReader.Read(type, written.RootElement, PartsMax);
+                var again = MessageReader.Read(type, written.RootElement, MaxParts);
                 Require(message.Equals(again), "a message survives a round trip through JSON");
             }
         }
         catch (Exception exception) when (exception is FormatException or MessageTooLargeException)
         {
-            // Rejected.
+            // Rejecting the input is a valid outcome.
         }
     }
 }

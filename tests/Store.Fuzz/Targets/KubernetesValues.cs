@@ -5,7 +5,10 @@ using Store.History.KubernetesRestore;
 
 namespace Store.Fuzz;
 
-/// <summary>A stored value as protobuf or JSON, or as two records: "apiVersion kind" and the protobuf body.</summary>
+/// <summary>
+/// Fuzzes the decoder for Kubernetes objects. The input is either a complete stored value, in protobuf or JSON, or a
+/// pair of records. In a pair, the first record contains "apiVersion kind" and the second contains the protobuf body.
+/// </summary>
 sealed class KubernetesValues : Parser
 {
     const int SeedDepth = 4;
@@ -23,7 +26,7 @@ sealed class KubernetesValues : Parser
         "example.com/v1 Unknown",
     ];
 
-    public override IEnumerable<string> Words => ["null", "{}", "[]", "\"\"", "1e999", "\\ud800", "\\n", "\"a\":1,"];
+    public override IEnumerable<string> Tokens => ["null", "{}", "[]", "\"\"", "1e999", "\\ud800", "\\n", "\"a\":1,"];
 
     public override IEnumerable<byte[]> Seeds()
     {
@@ -52,17 +55,17 @@ sealed class KubernetesValues : Parser
         var value = ByteString.CopyFrom(
             Records.Split(input) is [var kind, var body] ? Envelope(Text(kind), body) : input
         );
-        _ = YamlValue.Of(value);
+        _ = YamlValue.Render(value);
         if (KubernetesObject.Read(value) is { } resource)
             PrepareForApply(resource);
     }
 
-    /// <summary>The steps of `store restore` that need no member.</summary>
+    /// <summary>Runs the steps of <c>store restore</c> that do not require a member.</summary>
     static void PrepareForApply(JsonObject resource)
     {
         _ = KubernetesObject.IsOfUnknownKind(resource);
         _ = ObjectSelection.IsTerminating(resource);
-        _ = VolumeBindings.DeletesItsDisk(resource);
+        _ = VolumeBindings.HasDeleteReclaimPolicy(resource);
         _ = VolumeBindings.RetainInstructions(resource);
         _ = ServiceAddresses.RemoveAllocated(resource);
         _ = CrdConversion.TryConvertToV1(resource);
@@ -83,7 +86,10 @@ sealed class KubernetesValues : Parser
         ];
     }
 
-    /// <summary>Sets every field near the root, and the first three fields further down.</summary>
+    /// <summary>
+    /// Builds a sample message. Messages near the root have all fields set, and deeply nested messages have only their
+    /// first three fields set.
+    /// </summary>
     static byte[] Message(string type, int depth) =>
         [
             .. KubernetesSchema

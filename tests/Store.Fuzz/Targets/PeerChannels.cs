@@ -5,8 +5,9 @@ using Store.Protocol.Etcdserverpb;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: a channel number, then frames as type and payload. A learner sends them to a whole member after a valid
-/// handshake. Raft messages and membership changes are left out: they rightly change what the member does.
+/// Fuzzes the peer channels of an embedded member. The first record is a channel number, and each remaining record
+/// contains a frame type and a payload. The fuzzer connects as a learner and sends the frames after a valid handshake.
+/// Raft messages and membership changes are excluded because they legitimately change the member's behavior.
 /// </summary>
 sealed class PeerChannels : Parser
 {
@@ -18,22 +19,22 @@ sealed class PeerChannels : Parser
         )
     );
 
-    public override long AllocatedBytesMax(int inputBytes) => EmbeddedMember.AllocatedBytesMax;
+    public override long MaxAllocatedBytes(int inputBytes) => EmbeddedMember.MaxAllocatedBytes;
 
     public override IEnumerable<byte[]> Seeds()
     {
         byte[] number = [1, .. new byte[7]];
         foreach (var type in Enum.GetValues<FrameType>().Where(type => type >= FrameType.Ping))
             yield return Records.Join([(byte)PeerChannel.Messages], [(byte)type, .. number, 2]);
-        foreach (var question in Enum.GetValues<PeerRpcMethod>())
+        foreach (var method in Enum.GetValues<PeerRpcMethod>())
             yield return Records.Join(
                 [(byte)PeerChannel.Requests],
-                [(byte)FrameType.Request, .. number, (byte)question, .. number]
+                [(byte)FrameType.Request, .. number, (byte)method, .. number]
             );
         yield return Records.Join(
             [(byte)PeerChannel.Snapshot],
             [(byte)FrameType.SnapshotBegin, 2, .. new byte[7]],
-            [(byte)FrameType.SnapshotPiece, .. Storage.SnapshotPiece.Make(Storage.SnapshotPieceKind.End, 0, [])],
+            [(byte)FrameType.SnapshotChunk, .. Storage.SnapshotChunk.Create(Storage.SnapshotChunkKind.End, 0, [])],
             [(byte)FrameType.SnapshotEnd]
         );
     }

@@ -7,7 +7,10 @@ using Store.Raft;
 
 namespace Store.Fuzz;
 
-/// <summary>Records: frames as type and payload, which get valid checksums. The input is also read unframed.</summary>
+/// <summary>
+/// Fuzzes the peer message decoder. Each record is a frame type and payload, to which a valid checksum is added. The
+/// raw input is also parsed as a stream of frames.
+/// </summary>
 sealed class PeerMessages : Parser
 {
     readonly PeerMessageValidator validator = new(TimeProvider.System, NullLogger.Instance);
@@ -34,7 +37,7 @@ sealed class PeerMessages : Parser
             yield return frames.Written.ToArray();
             yield return frames.Written[FrameBuffer.HeaderBytes..].ToArray();
         }
-        // The other messages are a few numbers.
+        // The remaining message types consist of only a few numbers.
         foreach (var type in Enum.GetValues<FrameType>())
             yield return [(byte)type, 3, .. new byte[47]];
     }
@@ -57,11 +60,11 @@ sealed class PeerMessages : Parser
         try
         {
             var input = PipeReader.Create(new ReadOnlySequence<byte>(bytes));
-            PeerFrames.ReadAsync(input, Handle, paused: null, CancellationToken.None).GetAwaiter().GetResult();
+            PeerFrames.ReadAsync(input, Handle, onDrained: null, CancellationToken.None).GetAwaiter().GetResult();
         }
         catch (InvalidDataException)
         {
-            // The connection is closed.
+            // A member would close the connection after this error, which is a valid outcome.
         }
     }
 

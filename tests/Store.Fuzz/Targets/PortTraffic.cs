@@ -7,18 +7,18 @@ using Store.Server.Tests;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: what one connection to a whole member sends, with a pause after each. On the client port this covers
-/// protocol detection, HTTP/1.1, the gateway, WebSocket, HTTP/2 headers and gRPC framing.
+/// Fuzzes a port of an embedded member. The records are sent on one connection, with a pause after each record. On the
+/// client port, this covers protocol detection, HTTP/1.1, the gateway, WebSocket, HTTP/2 headers and gRPC framing.
 /// </summary>
 sealed class PortTraffic(bool isPeer) : Parser
 {
-    const int RecordsMax = 4;
+    const int MaxRecords = 4;
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(3);
     static readonly string[] Pages = ["/health?serializable=true&exclude=NOSPACE", "/readyz?verbose", "/version"];
 
     static readonly byte[] Response = new byte[64 << 10];
 
-    public override IEnumerable<string> Words =>
+    public override IEnumerable<string> Tokens =>
         [
             "Transfer-Encoding: chunked\r\n",
             "Expect: 100-continue\r\n",
@@ -34,11 +34,11 @@ sealed class PortTraffic(bool isPeer) : Parser
             "/../",
         ];
 
-    public override long AllocatedBytesMax(int inputBytes) => EmbeddedMember.AllocatedBytesMax;
+    public override long MaxAllocatedBytes(int inputBytes) => EmbeddedMember.MaxAllocatedBytes;
 
     public override IEnumerable<byte[]> Seeds() => isPeer ? PeerSeeds() : ClientSeeds();
 
-    public override void Run(byte[] input) => Exchange(isPeer, Records.Split(input).Take(RecordsMax));
+    public override void Run(byte[] input) => Exchange(isPeer, Records.Split(input).Take(MaxRecords));
 
     public static byte[] Upgrade(PeerHandshake hello)
     {
@@ -57,7 +57,7 @@ sealed class PortTraffic(bool isPeer) : Parser
             foreach (var record in records)
             {
                 _ = socket.Send(record);
-                // Until the member is silent or has closed the connection.
+                // Read until the member stops sending or closes the connection.
                 while (socket.Poll(Pause, SelectMode.SelectRead) && socket.Receive(Response) > 0) { }
             }
             socket.Shutdown(SocketShutdown.Send);
@@ -104,7 +104,7 @@ sealed class PortTraffic(bool isPeer) : Parser
         {
             var message = SampleMessages.Of(ServiceCalls.Methods[path].InputType).Last().ToByteArray();
             yield return Http2(path, [0x41, 19, .. "http://10.0.0.1:123"u8], ServiceCalls.Framed(message));
-            // The authority is "a/a" in Huffman code.
+            // The :authority value is "a/a" in Huffman encoding.
             yield return Http2(path, [0x41, 0x82, 0x1B, 0x03], [1, .. ServiceCalls.Framed(Gzip(message))[1..]]);
         }
     }
@@ -112,7 +112,7 @@ sealed class PortTraffic(bool isPeer) : Parser
     static byte[] Http(string method, string path, string headers, byte[] body) =>
         [.. Utf8($"{method} {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n"), .. body];
 
-    static byte[] Http2(string path, byte[] authority, byte[] body)
+    static byte[] Http2(string path, byte[] hostHeader, byte[] body)
     {
         const byte Data = 0,
             Headers = 1,
@@ -127,7 +127,7 @@ sealed class PortTraffic(bool isPeer) : Parser
             0x83, // :method POST
             0x86, // :scheme http
             .. Header(":path", path),
-            .. authority,
+            .. hostHeader,
             .. Header("content-type", "application/grpc"),
             .. Header("grpc-encoding", "gzip"),
             .. Header("grpc-timeout", "1S"),

@@ -6,12 +6,14 @@ using Store.State;
 
 namespace Store.Fuzz;
 
-/// <summary>Small state machines in memory, and a workload that uses everything in one.</summary>
+/// <summary>Creates small in-memory state machines and runs a workload that accesses all of their data.</summary>
 static class SampleState
 {
     static readonly ByteString Everything = ByteString.CopyFrom(0);
 
-    /// <summary>Creates a lease, keys with history, a user, a role, revision times and a compaction.</summary>
+    /// <summary>
+    /// The commands that create a lease, keys with history, a user, a role, revision times and a compaction.
+    /// </summary>
     public static IReadOnlyList<Command> Commands { get; } =
     [
         new()
@@ -55,19 +57,19 @@ static class SampleState
     public static void Apply(StateMachine state, byte[] command) =>
         _ = state.Apply([new(new(1), state.Applied.Next, EntryKind.Normal, command)]);
 
-    /// <summary>Reads everything, then writes and compacts, as a member that runs on this state would.</summary>
+    /// <summary>Reads all data, and then writes and compacts, as a member running on this state would.</summary>
     public static void Exercise(StateMachine state)
     {
-        const int CompactionsMax = 4;
+        const int MaxCompactions = 4;
         Read(state.View);
         Apply(state, Put("a", lease: 0).ToByteArray());
         foreach (var lease in state.Leases.ToList())
             Apply(state, new Command { LeaseRevoke = new() { ID = lease.Id.Value } }.ToByteArray());
-        for (var i = 0; i <= CompactionsMax; i++)
+        for (var i = 0; i <= MaxCompactions; i++)
         {
-            var revision = i < CompactionsMax ? state.View.Compacted.Next : state.View.Revision;
+            var revision = i < MaxCompactions ? state.View.Compacted.Next : state.View.Revision;
             Apply(state, new Command { Compaction = new() { Revision = revision.Value } }.ToByteArray());
-            while (state.CompactSome(rowsMax: 8)) { }
+            while (state.CompactBatch(maxRows: 8)) { }
         }
         Read(state.View);
     }
@@ -85,7 +87,7 @@ static class SampleState
         foreach (var change in history.Changes(wanted, out _, out _))
             _ = PointInTimeSyntax.Format(change.TimeMs);
         _ = history.Difference(Everything, Everything, new(history.Oldest.Revision), view.Revision, false).Count();
-        _ = EtcdBackend.Of(pinned).Sum(bucket => bucket.Pairs.Count());
+        _ = EtcdBackend.Buckets(pinned).Sum(bucket => bucket.Pairs.Count());
     }
 
     static Command Put(string key, long lease) =>

@@ -4,15 +4,16 @@ using Store.Storage;
 namespace Store.Fuzz;
 
 /// <summary>
-/// The file of the saved key index. Its checksums are not repaired: a piece with a valid checksum is trusted like the
-/// RocksDB files beside it, and used as memory without decoding.
+/// Fuzzes the file that contains the saved key index. This target does not recompute checksums after a mutation. The
+/// store trusts a chunk that has a valid checksum, just as it trusts the RocksDB files in the same directory, and uses
+/// the chunk without decoding it.
 /// </summary>
 sealed class SavedIndexFile : Parser
 {
     public override IEnumerable<byte[]> Seeds()
     {
         var directory = Directory.CreateDirectory(Scratch.PathOf("saved")).FullName;
-        ChunkFile.Write(directory, SampleState.Create(new MemoryEngine()).View.Index());
+        ChunkFile.Write(directory, SampleState.Create(new MemoryEngine()).View.SerializeIndex());
         var file = File.ReadAllBytes(Path.Combine(directory, ChunkFile.FileName));
         var firstPiece = file[..(ChunkFile.HeaderBytes + BitConverter.ToInt32(file))];
         return [file, [.. firstPiece, .. file]];
@@ -31,7 +32,7 @@ sealed class SavedIndexFile : Parser
         }
         catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
         {
-            // The scrubber reports it.
+            // The scrubber reports this as corruption, which is a valid outcome.
         }
     }
 }

@@ -8,13 +8,18 @@ using Store.Protocol.Etcdserverpb;
 
 namespace Store.Fuzz;
 
-/// <summary>Records: the path of a gRPC method, then its request messages. A whole member serves the call.</summary>
+/// <summary>
+/// Fuzzes the gRPC services of an embedded member. The first record is the path of a method, and the remaining records
+/// are its request messages.
+/// </summary>
 sealed class ServiceCalls : Parser
 {
-    /// <summary>After so many calls the keys and leases are reset, so that the state stays small.</summary>
+    /// <summary>The number of calls after which keys and leases are reset to keep the state small.</summary>
     const int CallsPerReset = 200;
 
-    /// <summary>These would rightly make the member reject all later calls, or are slow by design.</summary>
+    /// <summary>
+    /// The methods that are slow by design or would legitimately cause the member to reject all later calls.
+    /// </summary>
     static readonly string[] Excluded =
     [
         "MemberAdd",
@@ -25,7 +30,7 @@ sealed class ServiceCalls : Parser
         "Defragment",
     ];
 
-    /// <summary>These wait for other clients, so they are canceled after a moment.</summary>
+    /// <summary>The methods that wait for other clients. Calls to them are canceled after a few milliseconds.</summary>
     static readonly string[] Blocking = ["Watch", "Lock", "Campaign", "Observe"];
 
     static readonly HttpClient Client = new(
@@ -45,7 +50,7 @@ sealed class ServiceCalls : Parser
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
 
-    public override long AllocatedBytesMax(int inputBytes) => EmbeddedMember.AllocatedBytesMax;
+    public override long MaxAllocatedBytes(int inputBytes) => EmbeddedMember.MaxAllocatedBytes;
 
     public override IEnumerable<byte[]> Seeds() =>
         from method in Methods
@@ -79,14 +84,15 @@ sealed class ServiceCalls : Parser
             _ = Call("Lease/LeaseRevoke", new LeaseRevokeRequest { ID = lease.ID }, LeaseRevokeResponse.Parser);
         var delete = new DeleteRangeRequest { Key = everything, RangeEnd = everything };
         var revision = Call("KV/DeleteRange", delete, DeleteRangeResponse.Parser).Header?.Revision ?? 0;
-        // Mutations rarely hit a large revision number, so the start of the history is kept for a long time.
+        // Mutated requests rarely contain a valid large revision number. Compact infrequently so that low revisions
+        // remain readable.
         if (revision > 10_000)
             _ = Call("KV/Compact", new CompactionRequest { Revision = revision }, CompactionResponse.Parser);
         _ = Call("Lease/LeaseGrant", new LeaseGrantRequest { ID = 2, TTL = 600 }, LeaseGrantResponse.Parser);
         _ = Call("KV/Put", new PutRequest { Key = ByteString.CopyFromUtf8("a") }, PutResponse.Parser);
     }
 
-    /// <summary>Returns an empty response if the call fails.</summary>
+    /// <summary>Calls a unary method. Returns an empty response if the call fails.</summary>
     public static T Call<T>(string method, IMessage request, MessageParser<T> parser)
         where T : IMessage<T> =>
         parser.ParseFrom([.. Call($"/etcdserverpb.{method}", Framed(request.ToByteArray()), default).Skip(5)]);

@@ -3,7 +3,10 @@ using Store.Api.Tokens;
 
 namespace Store.Fuzz;
 
-/// <summary>Records: a whole token, or its header and claims, which are then signed with the right key.</summary>
+/// <summary>
+/// Fuzzes the JWT parser. The input is either a complete token or two records that contain the header and the claims.
+/// In the second case, the token is signed with the correct key.
+/// </summary>
 sealed class SignedTokens : Parser
 {
     static readonly TokenKey Key = new TokenKeyFiles(Utf8("secret"), null).Load("HS256");

@@ -3,13 +3,16 @@ using Store.Storage;
 
 namespace Store.Fuzz;
 
-/// <summary>The text of each small file in a data directory. It gets a checksum unless it has one.</summary>
+/// <summary>
+/// Fuzzes the parsers of the small metadata files in a data directory. A valid checksum is appended unless the input
+/// already contains a checksum.
+/// </summary>
 sealed class SmallFiles : Parser
 {
     public override IEnumerable<byte[]> Seeds() =>
         [
             Utf8("format 1\ncluster cdf818194e3a8c32\nmember 8e9e05c52164694d\n"),
-            Utf8("format 1\nfolder engine-00000002\ninstalled 500 3\n"),
+            Utf8("format 1\ndirectory engine-00000002\ninstalled 500 3\n"),
             Utf8($"format {SnapshotManifest.Format}\nindex 5\nterm 3\nvoter 1\npart 3f2a99c1 4 identity\n"),
             Utf8("format 1\ncluster 1\nmember 2\napplied 3\nwal /a\npeer 4 learner http://a:1\n"),
             Utf8("format 1\ncrc32c 1f2e3d4c\n"),
@@ -37,7 +40,7 @@ sealed class SmallFiles : Parser
         }
         catch (StorageException)
         {
-            // Rejected.
+            // Rejecting the input is a valid outcome.
         }
     }
 }

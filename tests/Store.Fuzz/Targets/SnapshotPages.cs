@@ -5,22 +5,26 @@ using Store.Storage;
 
 namespace Store.Fuzz;
 
-/// <summary>Records: the pages of a bbolt file without trailing zeros. The meta checksums are repaired.</summary>
+/// <summary>
+/// Fuzzes the bbolt file reader. Each record is a page without its trailing zeros. The checksums of the meta pages are
+/// recomputed after each mutation.
+/// </summary>
 sealed class SnapshotPages : Parser
 {
-    const int PagesMax = 32;
+    const int MaxPages = 32;
 
-    public override long AllocatedBytesMax(int inputBytes) => 16 << 20;
+    public override long MaxAllocatedBytes(int inputBytes) => 16 << 20;
 
     public override IEnumerable<byte[]> Seeds()
     {
         using var view = SampleState.Create(new MemoryEngine()).View.Pin();
-        var buckets = EtcdBackend.Of(view);
+        var buckets = EtcdBackend.Buckets(view);
         using var layout = BoltImage.Measure(buckets, CancellationToken.None);
         var pages = BoltImage.Write(buckets, layout).SelectMany(piece => piece.ToArray()).Chunk(BoltPage.Bytes);
         yield return Records.Join(pages.Select(page => page.AsSpan().TrimEnd((byte)0).ToArray()));
 
-        // etcd stores small buckets inline, which our writer never does. A branch page leads to the root leaf.
+        // etcd stores small buckets inline, but the store's writer never does, so this seed is built manually. A branch
+        // page points to the root leaf.
         var meta = new byte[BoltFormat.PageHeaderBytes + BoltFormat.MetaBytes];
         new BoltMeta(BoltPage.Bytes, Root: 2, Pages: 4, Transaction: 2).Write(meta);
         var branch = new byte[BoltFormat.PageHeaderBytes + BoltFormat.ElementBytes];
@@ -35,7 +39,7 @@ sealed class SnapshotPages : Parser
 
     public override void Run(byte[] input)
     {
-        var pages = Records.Split(input).Take(PagesMax).ToList();
+        var pages = Records.Split(input).Take(MaxPages).ToList();
         var file = new byte[pages.Count * BoltPage.Bytes];
         foreach (var (index, page) in pages.Index())
         {
@@ -47,13 +51,13 @@ sealed class SnapshotPages : Parser
         }
         try
         {
-            using var snapshot = SnapshotArchive.Open(Scratch.Write("snapshot.db", file), HashCheck.IfThere);
+            using var snapshot = SnapshotArchive.Open(Scratch.Write("snapshot.db", file), HashCheck.IfPresent);
             _ = snapshot.Status();
             _ = StateRestore.Run(snapshot.Read, RestoreOptions.Default, new MemoryEngine(forgets: false));
         }
         catch (Exception exception) when (exception is StorageException or BackendFormatException)
         {
-            // Rejected.
+            // Rejecting the input is a valid outcome.
         }
     }
 

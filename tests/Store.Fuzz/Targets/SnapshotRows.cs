@@ -5,22 +5,22 @@ using Store.State.Tests;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: the rows of a well-formed bbolt file, each as bucket number, key length, key and value. A member must be
-/// able to run on whatever the restore accepts.
+/// Fuzzes snapshot restore with the rows of a well-formed bbolt file. Each record consists of a bucket number, a key
+/// length, a key and a value. A member must be able to run on any state that the restore accepts.
 /// </summary>
 sealed class SnapshotRows : Parser
 {
     static readonly string[] Buckets = ["alarm", "auth", "authRoles", "authUsers", "key", "lease", "meta"];
     static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
-    public override long AllocatedBytesMax(int inputBytes) => (16 << 20) + 4096L * inputBytes;
+    public override long MaxAllocatedBytes(int inputBytes) => (16 << 20) + 4096L * inputBytes;
 
     public override IEnumerable<byte[]> Seeds()
     {
         using var view = SampleState.Create(new MemoryEngine()).View.Pin();
         List<byte[]> rows =
         [
-            .. from bucket in EtcdBackend.Of(view)
+            .. from bucket in EtcdBackend.Buckets(view)
             where Buckets.Contains(bucket.Name)
             from pair in bucket.Pairs
             select (byte[])
@@ -40,9 +40,9 @@ sealed class SnapshotRows : Parser
         foreach (var options in new[] { RestoreOptions.Default, new(0, MarkCompacted: false) })
             if (Restore(Read, options) is { } engine)
                 SampleState.Exercise(SampleState.Open(engine));
-        // As the backup agent answers a history request.
+        // The backup agent uses this kind of partial restore to serve a history request.
         _ = Restore(
-            BackendRange.Of(Read, ByteString.CopyFromUtf8("a"), ByteString.Empty),
+            BackendRange.Filter(Read, ByteString.CopyFromUtf8("a"), ByteString.Empty),
             new(0, MarkCompacted: false) { IsPartial = true }
         );
     }

@@ -5,9 +5,10 @@ using Store.Storage;
 namespace Store.Fuzz;
 
 /// <summary>
-/// Records: a list of corruptions, then the payloads of WAL records, which get valid checksums. An empty payload starts
-/// a new segment. A corruption is a 16-bit offset into the last segment and a byte to XOR there; zero blanks the
-/// sector.
+/// Fuzzes WAL recovery. The first input record lists the corruptions to apply. The remaining input records are WAL
+/// record payloads, to which valid checksums are added. An empty payload starts a new segment. Each corruption consists
+/// of a 16-bit offset into the last segment and a byte to XOR at that offset. If that byte is zero, the entire sector
+/// is cleared instead.
 /// </summary>
 sealed class WalSegments : Parser
 {
@@ -73,7 +74,7 @@ sealed class WalSegments : Parser
         }
         catch (StorageException)
         {
-            // Rejected.
+            // Rejecting the input is a valid outcome.
         }
         finally
         {

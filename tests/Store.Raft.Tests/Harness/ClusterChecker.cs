@@ -1,7 +1,9 @@
 namespace Store.Raft.Tests;
 
-/// <summary>What Raft promises (figure 3), checked from outside while a cluster runs: tell it of every turn, ask it
-/// after every step.</summary>
+/// <summary>
+/// Checks Raft's safety properties (Figure 3 of the paper) while a cluster runs. The caller must report every Ready
+/// batch to the checker and run the checks after every step.
+/// </summary>
 sealed class ClusterChecker(TestCluster cluster)
 {
     readonly Dictionary<Term, NodeId> leaders = [];
@@ -12,36 +14,40 @@ sealed class ClusterChecker(TestCluster cluster)
 
     public int CommittedCount => committed.Count;
 
-    /// <summary>Asks for a read that must see all that anybody has applied up to now.</summary>
-    public void Read(TestMember member)
+    /// <summary>Requests a read that must observe every entry that any member has applied so far.</summary>
+    public void RequestRead(TestMember member)
     {
         reads[++nextRead] = new((ulong)committed.Count);
         member.Node.ReadIndex(nextRead);
     }
 
-    public void Turned(TestMember member, Ready ready)
+    public void OnReady(TestMember member, Ready ready)
     {
         if (ready.Persist is { } persist)
-            LogMatching(member, persist);
+            CheckLogMatching(member, persist);
         foreach (var entry in ready.Committed)
-            StateMachineSafety(member, entry);
+            CheckStateMachineSafety(member, entry);
         Check(
             ready.Committed.Count == 0 || ready.Committed[^1].Index <= member.Disk.LastIndex,
-            $"{member.Id} applies what is not on its disk"
+            $"{member.Id} applied an entry that is not on its disk"
         );
         foreach (var read in ready.Reads)
             Check(
                 read.Index >= reads[read.Context],
-                $"read {read} at {member.Id} is stale: {reads[read.Context]} was applied before"
+                $"read {read} on {member.Id} is stale: index {reads[read.Context]} was applied before the read started"
             );
-        Leaders();
+        CheckLeaders();
     }
 
-    /// <summary>Nothing leaves a member that its disk would not bear out after a crash in the next moment.</summary>
-    public void Sent(Message message)
+    /// <summary>
+    /// Checks that a message is sent only after the state that it depends on is durable. This keeps the message valid
+    /// even if the sender crashes.
+    /// </summary>
+    public void OnMessageSent(Message message)
     {
         var disk = cluster.Members[message.From].Disk;
-        // A later term on disk may have cut what this message of an earlier one rightly said.
+        // The sender has since persisted a later term, so entries that existed when the message was created may have
+        // been truncated.
         if (disk.HardState.Term > message.Term)
             return;
         var durable = message switch
@@ -53,11 +59,11 @@ sealed class ClusterChecker(TestCluster cluster)
                 && disk.HardState.VotedFor == request.From,
             _ => true,
         };
-        Check(durable, $"{message} is sent, but the disk has {disk.HardState} and entries through {disk.LastIndex}");
+        Check(durable, $"{message} was sent, but the disk has {disk.HardState} and entries through {disk.LastIndex}");
     }
 
-    /// <summary>Election safety and leader completeness.</summary>
-    public void Leaders()
+    /// <summary>Checks the Election Safety and Leader Completeness properties.</summary>
+    public void CheckLeaders()
     {
         foreach (var member in cluster.Members.Values)
         {
@@ -65,7 +71,7 @@ sealed class ClusterChecker(TestCluster cluster)
             if (status.Role != RaftRole.Leader)
                 continue;
             if (leaders.TryAdd(status.Term, status.Id))
-                LeaderCompleteness(member);
+                CheckLeaderCompleteness(member);
             Check(
                 leaders[status.Term] == status.Id,
                 $"two leaders in term {status.Term}: {leaders[status.Term]} and {status.Id}"
@@ -73,8 +79,8 @@ sealed class ClusterChecker(TestCluster cluster)
         }
     }
 
-    /// <summary>All members of the newest configuration have applied the same.</summary>
-    public void Converged()
+    /// <summary>Checks that all members of the latest configuration have applied the same entries.</summary>
+    public void CheckConverged()
     {
         var leader = cluster.Leader!;
         foreach (var id in leader.Node.Status.Config.Voters.Union(leader.Node.Status.Config.Learners))
@@ -82,16 +88,21 @@ sealed class ClusterChecker(TestCluster cluster)
             var member = cluster.Members[id];
             Check(
                 member.AppliedIndex == leader.AppliedIndex,
-                $"{id} has applied {member.AppliedIndex}, the leader {leader.AppliedIndex}"
+                $"{id} has applied index {member.AppliedIndex}, but the leader has applied index {leader.AppliedIndex}"
             );
-            Check(member.Applied.SequenceEqual(committed), $"{id} has applied something else");
+            Check(member.Applied.SequenceEqual(committed), $"{id} applied entries that differ from the committed log");
             Check(member.Node.Recovery == RecoveryPhase.None, $"{id} is still recovering");
-            Check(member.Node.Status.Config.Equals(leader.Node.Status.Config), $"{id} has another configuration");
+            Check(
+                member.Node.Status.Config.Equals(leader.Node.Status.Config),
+                $"{id} and the leader have different configurations"
+            );
         }
     }
 
-    /// <summary>An index and a term name one entry, and with it everything before it.</summary>
-    void LogMatching(TestMember member, PersistRequest persist)
+    /// <summary>
+    /// Checks the Log Matching property: an index and a term identify one entry and all entries before it.
+    /// </summary>
+    void CheckLogMatching(TestMember member, PersistRequest persist)
     {
         foreach (var entry in persist.Entries)
         {
@@ -101,12 +112,12 @@ sealed class ClusterChecker(TestCluster cluster)
             var (seenPrevious, seen) = appended[(entry.Index, entry.Term)];
             Check(
                 seenPrevious == previous && seen == entry,
-                $"{member.Id} has another entry {entry.Index} of term {entry.Term} than others"
+                $"entry {entry.Index} of term {entry.Term} on {member.Id} differs from the same entry on other members"
             );
         }
     }
 
-    void StateMachineSafety(TestMember member, Entry entry)
+    void CheckStateMachineSafety(TestMember member, Entry entry)
     {
         var index = (int)entry.Index.Value;
         if (index == committed.Count + 1)
@@ -117,33 +128,33 @@ sealed class ClusterChecker(TestCluster cluster)
                     m.Node.Status is { Role: RaftRole.Leader } s && s.Term >= member.Node.Status.Term
                 )
             )
-                Has(leader, entry);
+                CheckLeaderHasEntry(leader, entry);
         }
         Check(
             index <= committed.Count && committed[index - 1] == entry,
-            $"{member.Id} applies another entry {entry.Index} than others did"
+            $"{member.Id} applied a different entry at index {entry.Index} than other members"
         );
     }
 
-    void LeaderCompleteness(TestMember leader)
+    void CheckLeaderCompleteness(TestMember leader)
     {
         foreach (var entry in committed)
-            Has(leader, entry);
+            CheckLeaderHasEntry(leader, entry);
     }
 
-    static void Has(TestMember leader, Entry entry)
+    static void CheckLeaderHasEntry(TestMember leader, Entry entry)
     {
         if (entry.Index < leader.Node.Status.FirstIndex)
             return;
         Check(
             leader.Node.TermAt(entry.Index) == entry.Term,
-            $"the leader {leader.Id} lacks the committed entry {entry.Index} of term {entry.Term}"
+            $"leader {leader.Id} is missing committed entry {entry.Index} of term {entry.Term}"
         );
     }
 
-    static void Check(bool holds, string otherwise)
+    static void Check(bool condition, string message)
     {
-        if (!holds)
-            throw new InvariantException(otherwise);
+        if (!condition)
+            throw new InvariantException(message);
     }
 }

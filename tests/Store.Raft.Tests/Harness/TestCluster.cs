@@ -3,8 +3,9 @@ using System.Text;
 namespace Store.Raft.Tests;
 
 /// <summary>
-/// Members and the wires between them, driven by hand: nothing happens between calls. Wires keep order and lose only
-/// what a test cuts; the randomized test takes messages from <see cref="Wire"/> as it pleases.
+/// Simulates a Raft cluster and its network. The cluster makes progress only when the test calls a method. Links
+/// preserve message order and drop messages only after the test disconnects them. The randomized test takes messages
+/// from <see cref="InFlight"/> in any order.
 /// </summary>
 sealed class TestCluster
 {
@@ -15,7 +16,7 @@ sealed class TestCluster
     public TestCluster(int voters = 0, int seed = 1, Func<RaftOptions, RaftOptions>? options = null)
     {
         (this.seed, Random) = (seed, new Random(seed));
-        OptionsOf = options ?? (o => o);
+        ConfigureOptions = options ?? (o => o);
         var config = MembershipConfig.Of(Enumerable.Range(1, voters).Select(i => new NodeId((ulong)i)));
         foreach (var id in config.Voters)
             Add(id, config);
@@ -23,39 +24,45 @@ sealed class TestCluster
 
     public Random Random { get; }
 
-    public Func<RaftOptions, RaftOptions> OptionsOf { get; set; }
+    public Func<RaftOptions, RaftOptions> ConfigureOptions { get; set; }
 
     public IReadOnlyDictionary<NodeId, TestMember> Members => members;
 
     public TestMember this[int id] => members[new((ulong)id)];
 
-    /// <summary>Messages on their way, in the order of sending.</summary>
-    public List<Message> Wire { get; } = [];
+    /// <summary>The messages in flight, in the order they were sent.</summary>
+    public List<Message> InFlight { get; } = [];
 
-    /// <summary>Members whose disks wait for <see cref="TestMember.Sync"/>; all others are durable at once.</summary>
+    /// <summary>
+    /// The members whose writes become durable only when <see cref="TestMember.Sync"/> is called. Writes on all other
+    /// members are durable immediately.
+    /// </summary>
     public HashSet<NodeId> SlowDisks { get; } = [];
 
-    /// <summary>Called for each message that is sent, and whether it got on the wire.</summary>
-    public Action<Message, bool>? Sent { get; set; }
+    /// <summary>
+    /// A callback that is invoked for each sent message. The second argument is <c>false</c> if the message was dropped
+    /// because its link is disconnected.
+    /// </summary>
+    public Action<Message, bool>? MessageSent { get; set; }
 
-    public Action<TestMember, Ready>? Turned { get; set; }
+    public Action<TestMember, Ready>? ReadyProcessed { get; set; }
 
     public TestMember? Leader =>
         members.Values.Where(m => m.Node.Status.Role == RaftRole.Leader).MaxBy(m => m.Node.Status.Term);
 
     public TestMember Add(NodeId id, MembershipConfig config)
     {
-        var member = new TestMember(OptionsOf(new() { Id = id }), config, RandomOf(id), StateAt);
+        var member = new TestMember(ConfigureOptions(new() { Id = id }), config, CreateRandom(id), StateAt);
         members.Add(id, member);
         return member;
     }
 
-    public void Restart(NodeId id, int written = 0) => members[id].Restart(RandomOf(id), written);
+    public void Restart(NodeId id, int written = 0) => members[id].Restart(CreateRandom(id), written);
 
-    /// <summary>Restarts the member without its log and its vote.</summary>
-    public void LoseLog(int id, bool isNoticed = true)
+    /// <summary>Restarts the member after discarding its Raft log and its persisted vote.</summary>
+    public void LoseLog(int id, bool isDetected = true)
     {
-        this[id].Disk.Lose(this[id].AppliedPoint, isNoticed);
+        this[id].Disk.Lose(this[id].AppliedPoint, isDetected);
         Restart(this[id].Id);
     }
 
@@ -72,13 +79,13 @@ sealed class TestCluster
         }
     }
 
-    /// <summary>Takes one Ready of the member, if there is one.</summary>
-    public bool Turn(TestMember member)
+    /// <summary>Processes one Ready batch for the member. Returns <c>false</c> if no batch is pending.</summary>
+    public bool ProcessReady(TestMember member)
     {
         if (!member.Node.HasReady)
             return false;
-        var ready = member.Turn();
-        Turned?.Invoke(member, ready);
+        var ready = member.ProcessReady();
+        ReadyProcessed?.Invoke(member, ready);
         foreach (var message in ready.Messages)
             Send(message);
         if (!SlowDisks.Contains(member.Id))
@@ -86,30 +93,30 @@ sealed class TestCluster
         return true;
     }
 
-    /// <summary>Takes Readies until nobody has one; delivers nothing.</summary>
+    /// <summary>Processes the pending Ready batches of all members without delivering any messages.</summary>
     public void Settle()
     {
-        while (members.Values.Aggregate(false, (any, member) => Turn(member) || any)) { }
+        while (members.Values.Aggregate(false, (any, member) => ProcessReady(member) || any)) { }
     }
 
     /// <summary>Delivers the oldest message.</summary>
     public bool DeliverOne()
     {
-        if (Wire.Count == 0)
+        if (InFlight.Count == 0)
             return false;
-        var message = Wire[0];
-        Wire.RemoveAt(0);
+        var message = InFlight[0];
+        InFlight.RemoveAt(0);
         if (members.TryGetValue(message.To, out var member))
             member.Node.Step(message);
         return true;
     }
 
-    /// <summary>Runs until all is said and done: no Ready and no message is left.</summary>
+    /// <summary>Runs the cluster until all Ready batches are processed and all messages are delivered.</summary>
     public void Stabilize()
     {
         for (var steps = 0; ; steps++)
         {
-            Invariant.Require(steps < 100_000, "the cluster comes to rest");
+            Invariant.Require(steps < 100_000, "the cluster must stabilize");
             Settle();
             ServeSnapshots();
             if (!DeliverOne())
@@ -131,7 +138,7 @@ sealed class TestCluster
     {
         this[id].Node.Campaign();
         Stabilize();
-        Invariant.Require(this[id].Node.Status.Role == RaftRole.Leader, "the election is won");
+        Invariant.Require(this[id].Node.Status.Role == RaftRole.Leader, "the member must win the election");
     }
 
     public static ProposedEntry Command(string text) => new(EntryKind.Normal, Encoding.UTF8.GetBytes(text));
@@ -142,11 +149,13 @@ sealed class TestCluster
     public ProposeError Propose(int id, params string[] commands) =>
         this[id].Node.Propose([.. commands.Select(Command)]);
 
-    /// <summary>Delivers what is on the wire now, and nothing that comes of it.</summary>
-    public void Deliver(Func<Message, bool> which)
+    /// <summary>
+    /// Delivers the matching messages that are currently in flight, but not the messages that they trigger.
+    /// </summary>
+    public void Deliver(Func<Message, bool> filter)
     {
-        var due = Wire.FindAll(m => which(m));
-        Wire.RemoveAll(m => which(m));
+        var due = InFlight.FindAll(m => filter(m));
+        InFlight.RemoveAll(m => filter(m));
         foreach (var message in due)
         {
             if (members.TryGetValue(message.To, out var member))
@@ -154,8 +163,9 @@ sealed class TestCluster
         }
     }
 
-    /// <summary>Streams the snapshots that leaders have asked for: the state of the leader at its applied
-    /// index.</summary>
+    /// <summary>
+    /// Sends the snapshots that leaders have requested. Each snapshot contains the leader's state at its applied index.
+    /// </summary>
     public void ServeSnapshots()
     {
         foreach (var member in members.Values)
@@ -175,16 +185,16 @@ sealed class TestCluster
 
     bool Send(Message message)
     {
-        var passes = !cut.Contains((message.From, message.To));
-        Sent?.Invoke(message, passes);
-        if (passes)
-            Wire.Add(message);
-        return passes;
+        var isDelivered = !cut.Contains((message.From, message.To));
+        MessageSent?.Invoke(message, isDelivered);
+        if (isDelivered)
+            InFlight.Add(message);
+        return isDelivered;
     }
 
-    /// <summary>What was applied up to the index, by whoever got there.</summary>
+    /// <summary>Returns the entries applied up to the index, taken from any member that has reached it.</summary>
     IReadOnlyList<Entry> StateAt(LogIndex index) =>
         [.. members.Values.First(m => m.AppliedIndex >= index).Applied.TakeWhile(e => e.Index <= index)];
 
-    Random RandomOf(NodeId id) => new(unchecked((seed * 7919) + (int)id.Value + Random.Next(1 << 20)));
+    Random CreateRandom(NodeId id) => new(unchecked((seed * 7919) + (int)id.Value + Random.Next(1 << 20)));
 }

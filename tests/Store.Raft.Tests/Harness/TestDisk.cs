@@ -1,7 +1,8 @@
 namespace Store.Raft.Tests;
 
-/// <summary>A disk that can be slow: writes queue up and become durable in order. A crash loses what is still
-/// queued.</summary>
+/// <summary>
+/// A simulated disk that queues writes and makes them durable in order. A crash loses the queued writes.
+/// </summary>
 sealed class TestDisk
 {
     readonly Queue<PersistRequest> queue = new();
@@ -11,7 +12,7 @@ sealed class TestDisk
 
     public HardState HardState { get; private set; }
 
-    /// <summary>What the log starts behind.</summary>
+    /// <summary>The snapshot that precedes the first log entry.</summary>
     public SnapshotMetadata Snapshot { get; private set; }
 
     public IReadOnlyList<Entry> Entries => entries;
@@ -22,8 +23,10 @@ sealed class TestDisk
 
     public void Enqueue(PersistRequest request) => queue.Enqueue(request);
 
-    /// <summary>Makes up to <paramref name="count"/> queued writes durable; the sequence of the last one, or
-    /// zero.</summary>
+    /// <summary>
+    /// Makes up to <paramref name="count"/> queued writes durable. Returns the sequence number of the last completed
+    /// write, or zero if no write was completed.
+    /// </summary>
     public ulong Sync(int count = int.MaxValue)
     {
         var last = 0UL;
@@ -35,8 +38,10 @@ sealed class TestDisk
         return last;
     }
 
-    /// <summary>Power is lost while the first <paramref name="written"/> queued writes had reached the disk, though
-    /// nobody was told yet.</summary>
+    /// <summary>
+    /// Simulates a power loss. The number of queued writes given by <paramref name="written"/> reach the disk, but
+    /// their completion is never reported.
+    /// </summary>
     public void Crash(int written)
     {
         while (written-- > 0 && queue.TryDequeue(out var request))
@@ -44,15 +49,17 @@ sealed class TestDisk
         queue.Clear();
     }
 
-    /// <summary>Replaces the log and the vote by an empty log after the state machine's point.</summary>
-    public void Lose(SnapshotMetadata applied, bool isNoticed)
+    /// <summary>Discards the log and the vote, leaving an empty log that starts after the applied index.</summary>
+    public void Lose(SnapshotMetadata applied, bool isDetected)
     {
         queue.Clear();
         entries.Clear();
-        (Snapshot, HardState) = (applied, new(applied.Term, NodeId.None, applied.Index, isNoticed));
+        (Snapshot, HardState) = (applied, new(applied.Term, NodeId.None, applied.Index, isDetected));
     }
 
-    /// <summary>Forgets the entries up to the index, which the state machine on the same disk stands for.</summary>
+    /// <summary>
+    /// Discards the entries up to the index. The state machine on the same disk already reflects them.
+    /// </summary>
     public void Compact(LogIndex index, MembershipConfig config)
     {
         var at = entries.FindIndex(entry => entry.Index == index);
@@ -62,9 +69,11 @@ sealed class TestDisk
         entries.RemoveRange(0, at + 1);
     }
 
-    /// <summary>A crash between replacing the state machine by a snapshot and writing that to the log: the log starts
-    /// anew after the state machine.</summary>
-    public void StartBehind(SnapshotMetadata applied)
+    /// <summary>
+    /// Resets the log so that it starts after the applied index. This is necessary if the member crashed after
+    /// installing a snapshot in the state machine but before recording the snapshot in the log.
+    /// </summary>
+    public void AlignWithApplied(SnapshotMetadata applied)
     {
         var term =
             applied.Index == Snapshot.Index ? Snapshot.Term : entries.Find(entry => entry.Index == applied.Index)?.Term;
@@ -87,7 +96,7 @@ sealed class TestDisk
             return;
         var first = request.Entries[0].Index;
         entries.RemoveAll(entry => entry.Index >= first);
-        Invariant.Require(first == LastIndex.Next, "no holes on disk");
+        Invariant.Require(first == LastIndex.Next, "the log on disk must have no gaps");
         entries.AddRange(request.Entries);
     }
 }

@@ -2,8 +2,9 @@ using System.Text;
 
 namespace Store.Raft.Tests;
 
-/// <summary>A member with its disk and a state machine that remembers what was applied: the shell around a
-/// <see cref="RaftNode"/>, in small.</summary>
+/// <summary>
+/// A minimal host for a <see cref="RaftNode"/>, with a disk and a state machine that records the applied entries.
+/// </summary>
 sealed class TestMember
 {
     readonly RaftOptions options;
@@ -30,7 +31,7 @@ sealed class TestMember
 
     public TestDisk Disk { get; }
 
-    /// <summary>Everything applied since the beginning of the log, snapshots included.</summary>
+    /// <summary>All entries applied since the beginning of the log, including those restored from snapshots.</summary>
     public IReadOnlyList<Entry> Applied => applied;
 
     public LogIndex AppliedIndex => appliedPoint.Index;
@@ -48,8 +49,11 @@ sealed class TestMember
 
     public List<NodeId> SnapshotsNeeded { get; } = [];
 
-    /// <summary>Takes one Ready: queues the write, applies what is committed, gives back what is to be sent.</summary>
-    public Ready Turn()
+    /// <summary>
+    /// Processes one Ready batch by queuing its disk write and applying its committed entries. The caller must send the
+    /// messages in the returned batch.
+    /// </summary>
+    public Ready ProcessReady()
     {
         var ready = Node.TakeReady();
         if (ready.Persist is { } persist)
@@ -70,8 +74,10 @@ sealed class TestMember
             Node.Persisted(sequence);
     }
 
-    /// <summary>Stops without warning and starts again from disk. The state machine's engine keeps what it applied, as
-    /// it is made durable by itself.</summary>
+    /// <summary>
+    /// Crashes the member and restarts it from disk. The state machine keeps the applied entries, because its engine
+    /// persists them independently of the log.
+    /// </summary>
     public void Restart(Random random, int written = 0)
     {
         Disk.Crash(written);
@@ -89,7 +95,7 @@ sealed class TestMember
 
     RaftNode Start(Random random)
     {
-        Disk.StartBehind(appliedPoint);
+        Disk.AlignWithApplied(appliedPoint);
         return new(options, new(Disk.HardState, Disk.Snapshot, [.. Disk.Entries], appliedPoint.Index), random);
     }
 
@@ -106,11 +112,11 @@ sealed class TestMember
 
     void Restore(SnapshotMetadata snapshot)
     {
-        Restored(snapshot);
+        LoadSnapshot(snapshot);
         Node.Applied(snapshot.Index);
     }
 
-    void Restored(SnapshotMetadata snapshot)
+    void LoadSnapshot(SnapshotMetadata snapshot)
     {
         applied = [.. snapshotState(snapshot.Index)];
         appliedPoint = snapshot;

@@ -1,6 +1,8 @@
 namespace Store.Raft.Tests;
 
-/// <summary>Raft §5.1, §5.2, §5.4.1, and the dissertation's additions to elections (§4.2.3, §9.6).</summary>
+/// <summary>
+/// Tests leader election: Raft §5.1, §5.2 and §5.4.1, and the extensions in the dissertation (§4.2.3, §9.6).
+/// </summary>
 public sealed class ElectionTests
 {
     static readonly NodeId One = new(1),
@@ -13,22 +15,22 @@ public sealed class ElectionTests
     [InlineData(RaftRole.Follower)]
     [InlineData(RaftRole.Candidate)]
     [InlineData(RaftRole.Leader)]
-    public void Whoever_hears_of_a_later_term_takes_it_over_and_follows(RaftRole role)
+    public void A_member_that_sees_a_higher_term_adopts_it_and_becomes_a_follower(RaftRole role)
     {
-        var member = MemberIn(role);
+        var member = CreateMemberInRole(role);
         member.Node.Step(new Message.HeartbeatReply(Two, One, new(9), 0));
         Assert.Equal((RaftRole.Follower, new Term(9)), (member.Node.Status.Role, member.Node.Status.Term));
     }
 
     /// <summary>§5.1: "If a server receives a request with a stale term number, it rejects the request."</summary>
     [Fact]
-    public void A_request_of_an_old_term_changes_nothing_and_is_told_the_present_one()
+    public void A_request_with_a_stale_term_is_ignored_and_gets_the_current_term_in_response()
     {
-        var member = Alone(term: 5);
+        var member = CreateFollower(term: 5);
         member.Node.Step(
             new Message.AppendEntries(Two, One, new(4), LogIndex.Zero, Term.Zero, LogIndex.Zero, [EntryAt(1, 4)])
         );
-        var ready = member.Turn();
+        var ready = member.ProcessReady();
         Assert.Null(ready.Persist);
         Assert.Equal([new Message.HeartbeatReply(One, Two, new(5), 0)], ready.Messages);
     }
@@ -37,22 +39,26 @@ public sealed class ElectionTests
     [Fact]
     public void Election_timeouts_are_spread_over_the_whole_interval()
     {
-        var seen = TicksUntilItStands(voters: 3, node =>
+        var seen = TicksUntilCampaign(voters: 3, node =>
             node.Step(new Message.Heartbeat(Two, One, new(5), default, 0))
         );
         Assert.Equal(Enumerable.Range(10, 10), seen);
     }
 
-    /// <summary>When a whole cluster starts, nobody leads, and an election timeout would be lost time.</summary>
+    /// <summary>
+    /// When a whole cluster starts there is no leader, so waiting a full election timeout would waste time.
+    /// </summary>
     [Fact]
-    public void Before_it_has_heard_of_a_leader_a_member_stands_sooner() =>
-        Assert.Equal(Enumerable.Range(1, 9), TicksUntilItStands(voters: 3, _ => { }));
+    public void A_member_that_has_not_yet_seen_a_leader_campaigns_sooner() =>
+        Assert.Equal(Enumerable.Range(1, 9), TicksUntilCampaign(voters: 3, _ => { }));
 
-    /// <summary>The system closes the connections of a process that ends. What it had sent may be read after
-    /// that.</summary>
+    /// <summary>
+    /// The operating system closes the connections of a process that exits. Messages that the process sent earlier can
+    /// still be read afterward.
+    /// </summary>
     [Fact]
-    public void A_member_stands_sooner_once_the_connection_to_the_leader_broke() =>
-        Assert.Equal(Enumerable.Range(2, 8), TicksUntilItStands(voters: 3, node =>
+    public void A_member_campaigns_sooner_after_losing_its_connection_to_the_leader() =>
+        Assert.Equal(Enumerable.Range(2, 8), TicksUntilCampaign(voters: 3, node =>
             {
                 node.Step(new Message.Heartbeat(Two, One, new(5), default, 0));
                 node.ReportUnreachable(Two);
@@ -60,8 +66,8 @@ public sealed class ElectionTests
             }));
 
     [Fact]
-    public void A_leader_that_is_heard_after_its_connection_broke_is_followed_as_before() =>
-        Assert.Equal(Enumerable.Range(10, 10), TicksUntilItStands(voters: 3, node =>
+    public void A_heartbeat_after_a_lost_connection_restores_the_normal_election_timeout() =>
+        Assert.Equal(Enumerable.Range(10, 10), TicksUntilCampaign(voters: 3, node =>
             {
                 node.Step(new Message.Heartbeat(Two, One, new(5), default, 0));
                 node.ReportUnreachable(Two);
@@ -69,26 +75,28 @@ public sealed class ElectionTests
                 node.Step(new Message.Heartbeat(Two, One, new(5), default, 0));
             }));
 
-    /// <summary>Else the one who stands first would wait for the vote of one who still believes in the
-    /// leader.</summary>
+    /// <summary>
+    /// If the member rejected the pre-vote because it still considered the leader alive, the first candidate would have
+    /// to wait and the election would be delayed.
+    /// </summary>
     [Fact]
-    public void The_others_give_their_votes_once_their_connections_to_the_leader_broke()
+    public void A_member_grants_a_pre_vote_after_losing_its_connection_to_the_leader()
     {
-        var member = Alone(term: 5);
+        var member = CreateFollower(term: 5);
         member.Node.Step(new Message.Heartbeat(Two, One, new(5), default, 0));
-        var question = new Message.PreVote(Three, One, new(6), new(9), new(5));
-        member.Node.Step(question);
-        Assert.Empty(member.Turn().Messages.OfType<Message.PreVoteReply>());
+        var preVote = new Message.PreVote(Three, One, new(6), new(9), new(5));
+        member.Node.Step(preVote);
+        Assert.Empty(member.ProcessReady().Messages.OfType<Message.PreVoteReply>());
         member.Node.ReportUnreachable(Two);
-        member.Node.Step(question);
-        Assert.True(Assert.Single(member.Turn().Messages.OfType<Message.PreVoteReply>()).Granted);
+        member.Node.Step(preVote);
+        Assert.True(Assert.Single(member.ProcessReady().Messages.OfType<Message.PreVoteReply>()).Granted);
     }
 
-    /// <summary>Three members on one machine, and something else writes a lot.</summary>
+    /// <summary>Models three members on one machine whose disk is saturated by another process.</summary>
     [Theory]
     [InlineData(1, 2, 3)]
     [InlineData(3, 2, 1)]
-    public void Nobody_else_leads_when_all_disks_hang_and_work_again_one_after_the_other(params int[] order)
+    public void The_leader_does_not_change_when_all_disks_hang_and_then_recover_one_at_a_time(params int[] order)
     {
         var cluster = new TestCluster(voters: 3);
         cluster.Elect(1);
@@ -108,12 +116,12 @@ public sealed class ElectionTests
         Assert.Equal(["a"], cluster[3].AppliedCommands);
     }
 
-    /// <summary>The heir's own vote has to reach its disk first.</summary>
+    /// <summary>The transfer target must persist its own vote before it can win.</summary>
     [Theory]
     [InlineData(5)]
     [InlineData(12)]
     [InlineData(25)]
-    public void A_leader_hands_over_to_a_member_with_a_slow_disk_and_there_is_one_change(int ticks)
+    public void A_leadership_transfer_to_a_member_with_a_slow_disk_causes_only_one_leader_change(int ticks)
     {
         var cluster = new TestCluster(voters: 3);
         cluster.Elect(1);
@@ -128,10 +136,12 @@ public sealed class ElectionTests
         Assert.Equal((RaftRole.Leader, term.Next), (cluster[2].Node.Status.Role, cluster[2].Node.Status.Term));
     }
 
-    /// <summary>A rolling update on a busy machine: followers restart first, and the leader hands over before its turn.
-    /// Each time all disks hang for two and a half election timeouts.</summary>
+    /// <summary>
+    /// Models a rolling update on a busy machine: the followers restart first, and the leader transfers leadership
+    /// before it restarts. At each step, all disks hang for 2.5 election timeouts.
+    /// </summary>
     [Fact]
-    public void Members_restart_one_after_the_other_and_the_leader_changes_once()
+    public void A_rolling_restart_changes_the_leader_only_once()
     {
         for (var seed = 1; seed <= 100; seed++)
         {
@@ -151,7 +161,10 @@ public sealed class ElectionTests
         }
     }
 
-    /// <summary>The system closes the connections of a process that ends.</summary>
+    /// <summary>
+    /// Restarts a member. The others see it as unreachable, because the operating system closes the connections of a
+    /// process that exits.
+    /// </summary>
     static void Restart(TestCluster cluster, int id)
     {
         cluster.Isolate(id);
@@ -181,22 +194,25 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void The_only_voter_leads_after_one_tick() => Assert.Equal([1], TicksUntilItStands(voters: 1, _ => { }));
+    public void A_single_voter_becomes_leader_after_one_tick() =>
+        Assert.Equal([1], TicksUntilCampaign(voters: 1, _ => { }));
 
-    /// <summary>A new member finds itself in the log's first entry, after its timeout has begun.</summary>
+    /// <summary>
+    /// A new member learns that it is a voter from the first log entry, after its election timer has started.
+    /// </summary>
     [Fact]
-    public void The_only_voter_of_a_new_cluster_leads_after_one_tick_too() =>
+    public void The_single_voter_of_a_new_cluster_becomes_leader_after_one_tick() =>
         Assert.Equal(
             [1],
-            TicksUntilItStands(voters: 0, node => node.ApplyConfigChange(new(ConfigChangeKind.AddVoter, One, default)))
+            TicksUntilCampaign(voters: 0, node => node.ApplyConfigChange(new(ConfigChangeKind.AddVoter, One, default)))
         );
 
-    static SortedSet<int> TicksUntilItStands(int voters, Action<RaftNode> before)
+    static SortedSet<int> TicksUntilCampaign(int voters, Action<RaftNode> before)
     {
         var seen = new SortedSet<int>();
         for (var seed = 0; seed < 300; seed++)
         {
-            var node = new RaftNode(new() { Id = One }, StartOf(voters, default), new Random(seed));
+            var node = new RaftNode(new() { Id = One }, CreateStartState(voters, default), new Random(seed));
             before(node);
             var ticks = 0;
             while (node.Status.Role == RaftRole.Follower)
@@ -209,8 +225,10 @@ public sealed class ElectionTests
         return seen;
     }
 
-    /// <summary>§5.2: a candidate wins with the votes of a majority of the full cluster, loses with a majority against
-    /// it, and else goes on.</summary>
+    /// <summary>
+    /// §5.2: a candidate wins with the votes of a majority of the full cluster, loses if a majority rejects it, and
+    /// otherwise remains a candidate.
+    /// </summary>
     [Theory]
     [InlineData(1, "", RaftRole.Leader)]
     [InlineData(3, "y", RaftRole.Leader)]
@@ -220,7 +238,7 @@ public sealed class ElectionTests
     [InlineData(5, "yn", RaftRole.Candidate)]
     [InlineData(5, "nny", RaftRole.Candidate)]
     [InlineData(5, "nnn", RaftRole.Follower)]
-    public void A_candidate_wins_with_a_majority(int voters, string votes, RaftRole becomes)
+    public void A_candidate_wins_with_a_majority(int voters, string votes, RaftRole expectedRole)
     {
         var member = new TestCluster(voters)[1];
         member.Node.Campaign();
@@ -229,24 +247,25 @@ public sealed class ElectionTests
         Run(member);
         for (var i = 0; i < votes.Length; i++)
             member.Node.Step(new Message.VoteReply(new((ulong)i + 2), One, new(1), votes[i] == 'y'));
-        Assert.Equal(becomes, member.Node.Status.Role);
+        Assert.Equal(expectedRole, member.Node.Status.Role);
     }
 
-    /// <summary>A voter that answers twice has one vote.</summary>
     [Fact]
-    public void Repeated_votes_count_once()
+    public void Duplicate_votes_from_one_voter_count_once()
     {
         var member = new TestCluster(5)[1];
-        Stand(member, voters: 5);
+        BecomeCandidate(member, voters: 5);
         for (var i = 0; i < 5; i++)
             member.Node.Step(new Message.VoteReply(Two, One, new(1), true));
         Assert.Equal(RaftRole.Candidate, member.Node.Status.Role);
     }
 
-    /// <summary>§5.2: "Each server will vote for at most one candidate in a given term, on a first-come-first-served
-    /// basis", also across a crash.</summary>
+    /// <summary>
+    /// §5.2: "Each server will vote for at most one candidate in a given term, on a first-come-first-served basis".
+    /// This rule must also hold across a crash.
+    /// </summary>
     [Fact]
-    public void One_vote_a_term_is_given_even_across_a_crash()
+    public void A_member_grants_one_vote_per_term_even_across_a_crash()
     {
         var member = new TestCluster(3)[1];
         Assert.True(Vote(member, Two, term: 3));
@@ -257,18 +276,19 @@ public sealed class ElectionTests
         Assert.True(Vote(member, Three, term: 4));
     }
 
-    /// <summary>Figure 2: the vote is on disk before the answer leaves; a vote in a term that is on disk already
-    /// included.</summary>
+    /// <summary>
+    /// Figure 2: the vote is persisted before the response is sent, even if the term is already on disk.
+    /// </summary>
     [Fact]
-    public void A_vote_waits_for_the_disk()
+    public void A_vote_is_sent_only_after_it_is_persisted()
     {
-        var member = Alone(term: 3);
+        var member = CreateFollower(term: 3);
         member.Node.Step(new Message.RequestVote(Two, One, new(3), LogIndex.Zero, Term.Zero, false));
-        var ready = member.Turn();
+        var ready = member.ProcessReady();
         Assert.Empty(ready.Messages);
         Assert.Equal(new HardState(new(3), Two, LogIndex.Zero), ready.Persist!.HardState);
         member.Sync();
-        Assert.Equal([new Message.VoteReply(One, Two, new(3), true)], member.Turn().Messages);
+        Assert.Equal([new Message.VoteReply(One, Two, new(3), true)], member.ProcessReady().Messages);
     }
 
     /// <summary>§5.4.1: the voter denies its vote if its own log is more up-to-date than that of the
@@ -279,11 +299,15 @@ public sealed class ElectionTests
     [InlineData(3, 2, true)]
     [InlineData(1, 2, false)]
     [InlineData(9, 1, false)]
-    public void Votes_go_only_to_logs_that_are_not_behind(ulong lastIndex, ulong lastTerm, bool granted)
+    public void A_member_votes_only_for_a_candidate_whose_log_is_up_to_date(
+        ulong lastIndex,
+        ulong lastTerm,
+        bool granted
+    )
     {
         var node = new RaftNode(
             new() { Id = One },
-            StartOf(3, new(new(3), default, default), EntryAt(1, 1), EntryAt(2, 2)),
+            CreateStartState(3, new(new(3), default, default), EntryAt(1, 1), EntryAt(2, 2)),
             new Random(1)
         );
         node.Step(new Message.RequestVote(Two, One, new(4), new(lastIndex), new(lastTerm), false));
@@ -293,27 +317,31 @@ public sealed class ElectionTests
         Assert.Equal(granted ? Two : default, node.VotedFor);
     }
 
-    /// <summary>§4.2.3 of the dissertation: a server that hears a leader grants no votes, unless the leader hands over
-    /// (§3.10).</summary>
+    /// <summary>
+    /// Dissertation §4.2.3: a server with an active leader grants no votes, except during a leadership transfer
+    /// (§3.10).
+    /// </summary>
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 7)]
-    public void Who_hears_a_leader_votes_only_when_that_leader_hands_over(bool transfer, ulong term)
+    public void A_member_with_an_active_leader_votes_only_during_a_leadership_transfer(bool transfer, ulong term)
     {
-        var member = Alone(term: 1);
+        var member = CreateFollower(term: 1);
         member.Node.Step(new Message.Heartbeat(Two, One, new(1), LogIndex.Zero, 0));
         member.Node.Step(new Message.RequestVote(Three, One, new(7), new(9), new(6), transfer));
         Assert.Equal(new Term(term), member.Node.Status.Term);
     }
 
-    /// <summary>§9.6 of the dissertation: a pre-vote raises nobody's term and promises nothing.</summary>
+    /// <summary>
+    /// Dissertation §9.6: a pre-vote does not change any member's term and does not restrict how the voter votes later.
+    /// </summary>
     [Fact]
-    public void A_pre_vote_raises_no_term_and_needs_no_disk()
+    public void A_pre_vote_does_not_increase_the_term_or_write_to_disk()
     {
-        var member = Alone(term: 1);
+        var member = CreateFollower(term: 1);
         member.Node.Step(new Message.PreVote(Two, One, new(2), LogIndex.Zero, Term.Zero));
         member.Node.Step(new Message.PreVote(Three, One, new(2), LogIndex.Zero, Term.Zero));
-        var ready = member.Turn();
+        var ready = member.ProcessReady();
         Assert.Null(ready.Persist);
         Assert.Equal(
             [new Message.PreVoteReply(One, Two, new(2), true), new Message.PreVoteReply(One, Three, new(2), true)],
@@ -322,10 +350,12 @@ public sealed class ElectionTests
         Assert.Equal(new Term(1), member.Node.Status.Term);
     }
 
-    /// <summary>Membership counts from apply: standing with a committed but unapplied change would count votes in a
-    /// configuration that others have left.</summary>
+    /// <summary>
+    /// A membership change takes effect when it is applied. A member that campaigned with a committed but unapplied
+    /// change would count votes in an outdated configuration.
+    /// </summary>
     [Fact]
-    public void A_member_with_an_unapplied_change_of_membership_does_not_stand()
+    public void A_member_with_an_unapplied_membership_change_does_not_campaign()
     {
         var change = new Entry(
             new(1),
@@ -333,7 +363,11 @@ public sealed class ElectionTests
             EntryKind.ConfigChange,
             new ConfigChange(ConfigChangeKind.Remove, Three, default).Encode()
         );
-        var node = new RaftNode(new() { Id = One }, StartOf(3, new(new(1), default, new(1)), change), new Random(1));
+        var node = new RaftNode(
+            new() { Id = One },
+            CreateStartState(3, new(new(1), default, new(1)), change),
+            new Random(1)
+        );
         node.Campaign();
         Assert.Equal(RaftRole.Follower, node.Status.Role);
         foreach (var entry in node.TakeReady().Committed)
@@ -354,13 +388,13 @@ public sealed class ElectionTests
         var messages = new List<Message>();
         while (member.Node.HasReady)
         {
-            messages.AddRange(member.Turn().Messages);
+            messages.AddRange(member.ProcessReady().Messages);
             member.Sync();
         }
         return messages;
     }
 
-    static void Stand(TestMember member, int voters)
+    static void BecomeCandidate(TestMember member, int voters)
     {
         member.Node.Campaign();
         for (var i = 2; i <= Quorum.Size(voters); i++)
@@ -368,19 +402,19 @@ public sealed class ElectionTests
         Run(member);
     }
 
-    static TestMember MemberIn(RaftRole role)
+    static TestMember CreateMemberInRole(RaftRole role)
     {
         var member = new TestCluster(3)[1];
         if (role == RaftRole.Follower)
             return member;
-        Stand(member, voters: 3);
+        BecomeCandidate(member, voters: 3);
         if (role == RaftRole.Leader)
             member.Node.Step(new Message.VoteReply(Two, One, new(1), true));
         Assert.Equal(role, member.Node.Status.Role);
         return member;
     }
 
-    static TestMember Alone(ulong term)
+    static TestMember CreateFollower(ulong term)
     {
         var member = new TestCluster(3)[1];
         member.Node.Step(new Message.HeartbeatReply(Two, One, new(term), 0));
@@ -390,7 +424,7 @@ public sealed class ElectionTests
 
     static Entry EntryAt(ulong index, ulong term) => new(new(term), new(index), EntryKind.Normal, new byte[] { 1 });
 
-    static RaftStart StartOf(int voters, HardState hardState, params Entry[] entries) =>
+    static RaftStart CreateStartState(int voters, HardState hardState, params Entry[] entries) =>
         new(
             hardState,
             new(

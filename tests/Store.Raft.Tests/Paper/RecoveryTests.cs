@@ -1,6 +1,6 @@
 namespace Store.Raft.Tests;
 
-/// <summary>A member that has lost its log and its vote.</summary>
+/// <summary>Tests the recovery of a member that has lost its Raft log and its persisted vote.</summary>
 public sealed class RecoveryTests
 {
     [Theory]
@@ -10,18 +10,18 @@ public sealed class RecoveryTests
     [InlineData(3, 2)]
     [InlineData(4, 2)]
     [InlineData(5, 1)]
-    public void A_leader_or_a_follower_recovers(int voters, int victim)
+    public void A_leader_or_a_follower_recovers_from_a_lost_log(int voters, int victim)
     {
-        var cluster = Started(voters);
+        var cluster = StartCluster(voters);
         cluster.LoseLog(victim);
         cluster.Tick(60);
         AssertRecovered(cluster, victim);
     }
 
     [Fact]
-    public void The_leader_is_elected_again_without_waiting_for_a_timeout()
+    public void The_leader_is_reelected_without_waiting_for_a_timeout()
     {
-        var cluster = Started(3);
+        var cluster = StartCluster(3);
         cluster.LoseLog(2);
         cluster.Stabilize();
         Assert.Same(cluster[1], cluster.Leader);
@@ -29,12 +29,12 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_does_not_elect_a_member_that_lacks_what_it_acknowledged()
+    public void A_recovering_member_does_not_elect_a_candidate_that_lacks_acknowledged_entries()
     {
         var cluster = new TestCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
-        CommitWithoutTelling(cluster);
+        CommitWithoutNotifying(cluster);
         cluster.LoseLog(2);
         cluster.Heal();
         cluster.Isolate(1);
@@ -48,16 +48,16 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void While_catching_up_it_votes_only_for_a_log_that_covers_the_lost_entries()
+    public void A_member_that_is_catching_up_votes_only_for_a_log_that_covers_the_lost_entries()
     {
         var cluster = new TestCluster(3);
         cluster.Elect(1);
         cluster.Isolate(3);
-        CommitWithoutTelling(cluster);
+        CommitWithoutNotifying(cluster);
         cluster.Heal();
         cluster.LoseLog(2);
         Exchange(cluster, message => message is Message.RecoveryRequest or Message.RecoveryReply);
-        cluster.Wire.Clear();
+        cluster.InFlight.Clear();
         cluster.Isolate(1);
         cluster.Tick(100);
         Assert.Null(cluster.Leader);
@@ -68,16 +68,16 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_skips_a_term_that_only_the_candidate_knows()
+    public void A_recovering_member_skips_a_term_that_only_the_candidate_knows()
     {
         var cluster = new TestCluster(5);
-        // Member 5 is several terms ahead of the others, and only member 4 receives its request for a vote.
+        // Member 5 is several terms ahead of the others, and only member 4 receives its vote request.
         cluster[5].Node.Step(new Message.HeartbeatReply(cluster[1].Id, cluster[5].Id, new(7), 0));
         cluster[5].Node.Campaign();
         Exchange(cluster, message => message is not Message.RequestVote { To.Value: < 4 });
         Assert.Equal(new(new(8), cluster[5].Id, LogIndex.Zero), cluster[4].Disk.HardState);
 
-        cluster.Wire.Clear();
+        cluster.InFlight.Clear();
         cluster.Isolate(5);
         cluster.LoseLog(4);
         cluster.Stabilize();
@@ -86,13 +86,13 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void It_does_not_respond_to_a_leader_or_a_candidate_before_a_quorum_has_responded()
+    public void A_recovering_member_ignores_leaders_and_candidates_until_a_quorum_has_responded()
     {
-        var cluster = Started(3);
+        var cluster = StartCluster(3);
         cluster.Isolate(3);
         cluster.LoseLog(2);
         var sent = new List<Message>();
-        cluster.Sent = (message, _) => sent.Add(message);
+        cluster.MessageSent = (message, _) => sent.Add(message);
         cluster[1].Node.ReadIndex(1);
         cluster.Propose(1, "more");
         cluster.Tick(60);
@@ -101,11 +101,11 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Responses_to_an_earlier_process_are_ignored()
+    public void Recovery_responses_addressed_to_an_earlier_process_are_ignored()
     {
-        var cluster = Started(3);
+        var cluster = StartCluster(3);
         var replies = new List<Message>();
-        cluster.Sent = (message, _) => replies.Add(message);
+        cluster.MessageSent = (message, _) => replies.Add(message);
         cluster.LoseLog(2);
         cluster.Stabilize();
         cluster.LoseLog(2);
@@ -115,9 +115,9 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Two_of_five_recover_at_once()
+    public void Two_of_five_members_recover_concurrently()
     {
-        var cluster = Started(5);
+        var cluster = StartCluster(5);
         cluster.LoseLog(1);
         cluster.LoseLog(2);
         cluster.Tick(60);
@@ -126,9 +126,9 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Two_of_three_do_not_recover()
+    public void Two_of_three_members_cannot_recover_concurrently()
     {
-        var cluster = Started(3);
+        var cluster = StartCluster(3);
         cluster.LoseLog(1);
         cluster.LoseLog(2);
         cluster.Tick(100);
@@ -137,9 +137,9 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void The_quorum_is_counted_in_the_current_configuration()
+    public void The_recovery_quorum_is_based_on_the_current_configuration()
     {
-        var cluster = Started(3);
+        var cluster = StartCluster(3);
         cluster.Isolate(3);
         foreach (var id in new[] { 4, 5 })
         {
@@ -161,17 +161,17 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_loss_that_only_the_leader_can_notice_starts_a_recovery()
+    public void A_log_loss_that_only_the_leader_can_detect_starts_a_recovery()
     {
         var cluster = new TestCluster(3);
         cluster.Elect(1);
-        CommitWithoutTelling(cluster);
-        cluster.LoseLog(2, isNoticed: false);
+        CommitWithoutNotifying(cluster);
+        cluster.LoseLog(2, isDetected: false);
         cluster.Tick(60);
         AssertRecovered(cluster, 2);
     }
 
-    static TestCluster Started(int voters)
+    static TestCluster StartCluster(int voters)
     {
         var cluster = new TestCluster(voters);
         cluster.Elect(1);
@@ -180,20 +180,22 @@ public sealed class RecoveryTests
         return cluster;
     }
 
-    /// <summary>Only the leader applies the entry, so the followers have it in their logs alone.</summary>
-    static void CommitWithoutTelling(TestCluster cluster)
+    /// <summary>
+    /// Commits an entry without sending the new commit index, so the followers store the entry but do not apply it.
+    /// </summary>
+    static void CommitWithoutNotifying(TestCluster cluster)
     {
         cluster.Propose(1, "acknowledged");
         Exchange(cluster, message => message is not Message.AppendEntries { Entries.Count: 0 });
-        cluster.Wire.Clear();
+        cluster.InFlight.Clear();
         Assert.Equal(["acknowledged"], cluster[1].AppliedCommands);
         Assert.Empty(cluster[2].AppliedCommands);
     }
 
-    static void Exchange(TestCluster cluster, Func<Message, bool> which)
+    static void Exchange(TestCluster cluster, Func<Message, bool> filter)
     {
-        for (cluster.Settle(); cluster.Wire.Any(which); cluster.Settle())
-            cluster.Deliver(which);
+        for (cluster.Settle(); cluster.InFlight.Any(filter); cluster.Settle())
+            cluster.Deliver(filter);
     }
 
     static void AssertRecovered(TestCluster cluster, int id)

@@ -1,15 +1,14 @@
 namespace Store.Raft.Tests;
 
-/// <summary>Raft §5.3, log replication.</summary>
+/// <summary>Tests log replication (Raft §5.3).</summary>
 public sealed class ReplicationTests
 {
-    /// <summary>§5.3</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(5)]
-    public void A_command_is_applied_everywhere_once_a_majority_has_it(int members)
+    public void All_members_apply_a_command_once_a_majority_has_stored_it(int members)
     {
         var cluster = new TestCluster(members);
         cluster.Elect(1);
@@ -20,13 +19,14 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void The_news_of_a_commit_gets_no_answer_and_a_lost_acceptance_is_repeated_after_a_heartbeat()
+    public void A_commit_update_gets_no_response_and_a_lost_acknowledgment_is_resent_after_a_heartbeat()
     {
         var cluster = new TestCluster(3);
         cluster.Elect(1);
         cluster.Cut(3, 1);
         var accepted = new List<NodeId>();
-        cluster.Sent = (message, _) => accepted.AddRange(message is Message.AppendAccepted ? [message.From] : []);
+        cluster.MessageSent = (message, _) =>
+            accepted.AddRange(message is Message.AppendAccepted ? [message.From] : []);
         cluster.Propose(1, "a");
         cluster.Stabilize();
         Assert.Equal([new(2), new(3)], accepted);
@@ -37,11 +37,11 @@ public sealed class ReplicationTests
         Assert.All(cluster[1].Node.Status.Followers, follower => Assert.Equal(new(2), follower.Match));
     }
 
-    /// <summary>§6.4 of the dissertation</summary>
+    /// <summary>Dissertation §6.4: the leader confirms its leadership before it serves a read.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_read_is_answered_with_the_commit_index_of_a_confirmed_leader(int members)
+    public void A_read_returns_the_commit_index_of_a_confirmed_leader(int members)
     {
         var cluster = new TestCluster(members);
         cluster.Elect(1);

@@ -1,13 +1,13 @@
 namespace Store.Raft.Tests;
 
 /// <summary>
-/// A cluster that is treated badly: messages are lost, repeated and reordered, disks are slow and crash with writes
-/// under way, wires are cut, logs compacted, members added and removed. After every step the checker looks; in the end
-/// everything heals and must converge.
+/// Runs a cluster under random faults: lost, duplicated and reordered messages, slow disks, crashes with pending
+/// writes, network partitions, log compaction and membership changes. The checker runs after every step. At the end,
+/// all faults are healed and the cluster must converge.
 /// </summary>
 sealed class RandomWalk
 {
-    const int MembersMax = 7;
+    const int MaxMembers = 7;
 
     readonly TestCluster cluster;
     readonly ClusterChecker checker;
@@ -22,36 +22,37 @@ sealed class RandomWalk
         cluster = new(voters: seed % 4 == 0 ? 5 : 3, seed, o =>
             o with
             {
-                AppendBytesMax = 100,
-                InflightAppendsMax = 3,
-                CommittedBytesMax = 150,
+                MaxAppendBytes = 100,
+                MaxInflightAppends = 3,
+                MaxCommittedBytes = 150,
             }
         );
         random = cluster.Random;
         checker = new(cluster);
-        cluster.Turned = checker.Turned;
-        cluster.Sent = (message, _) => checker.Sent(message);
+        cluster.ReadyProcessed = checker.OnReady;
+        cluster.MessageSent = (message, _) => checker.OnMessageSent(message);
         foreach (var id in cluster.Members.Keys)
             cluster.SlowDisks.Add(id);
         actions =
         [
             (300, Deliver),
-            (150, () => cluster.Turn(Any())),
-            (120, () => Any().Sync(random.Next(1, 4))),
-            (60, () => Any().Node.Tick()),
+            (150, () => cluster.ProcessReady(RandomMember())),
+            (120, () => RandomMember().Sync(random.Next(1, 4))),
+            (60, () => RandomMember().Node.Tick()),
             (25, Propose),
             (8, cluster.ServeSnapshots),
             (2, cluster.Heal),
-            // Each seed has its own mix of these: a little of everything at once seldom gets deep into anything.
-            (Mixed(10), () => checker.Read(Any())),
-            (Mixed(4), Crash),
-            (Mixed(1), LoseLog),
-            (Mixed(3), Cut),
-            (Mixed(3), Compact),
-            (Mixed(3), ChangeMembership),
-            (Mixed(2), () => Any().Node.TransferLeadership(Any().Id)),
-            (Mixed(2), () => Any().Node.ReportUnreachable(Any().Id)),
-            (Mixed(2), () => Any().Node.Campaign()),
+            // Each seed assigns different weights to these actions, because equal weights rarely reach states that
+            // require a long sequence of specific actions.
+            (RandomWeight(10), () => checker.RequestRead(RandomMember())),
+            (RandomWeight(4), Crash),
+            (RandomWeight(1), LoseLog),
+            (RandomWeight(3), Cut),
+            (RandomWeight(3), Compact),
+            (RandomWeight(3), ChangeMembership),
+            (RandomWeight(2), () => RandomMember().Node.TransferLeadership(RandomMember().Id)),
+            (RandomWeight(2), () => RandomMember().Node.ReportUnreachable(RandomMember().Id)),
+            (RandomWeight(2), () => RandomMember().Node.Campaign()),
         ];
         weights = actions.Sum(a => a.Weight);
     }
@@ -64,28 +65,28 @@ sealed class RandomWalk
         {
             var roll = random.Next(weights);
             actions.First(a => (roll -= a.Weight) < 0).Act();
-            checker.Leaders();
+            checker.CheckLeaders();
         }
         HealAndConverge();
     }
 
-    int Mixed(int weight) => weight * random.Next(4);
+    int RandomWeight(int weight) => weight * random.Next(4);
 
-    TestMember Any() => cluster.Members.Values.ElementAt(random.Next(cluster.Members.Count));
+    TestMember RandomMember() => cluster.Members.Values.ElementAt(random.Next(cluster.Members.Count));
 
-    TestMember LeaderOrAny() => random.Next(4) > 0 ? cluster.Leader ?? Any() : Any();
+    TestMember LeaderOrRandomMember() => random.Next(4) > 0 ? cluster.Leader ?? RandomMember() : RandomMember();
 
     void Deliver()
     {
-        if (cluster.Wire.Count == 0)
+        if (cluster.InFlight.Count == 0)
             return;
-        // Mostly old messages, so that most conversations get somewhere.
-        var at = random.Next(random.Next(5) > 0 ? Math.Min(4, cluster.Wire.Count) : cluster.Wire.Count);
-        var message = cluster.Wire[at];
-        var fate = random.Next(40);
-        if (fate != 0)
-            cluster.Wire.RemoveAt(at);
-        if (fate != 1 && cluster.Members.TryGetValue(message.To, out var member))
+        // Prefer old messages so that most exchanges make progress.
+        var at = random.Next(random.Next(5) > 0 ? Math.Min(4, cluster.InFlight.Count) : cluster.InFlight.Count);
+        var message = cluster.InFlight[at];
+        var outcome = random.Next(40);
+        if (outcome != 0)
+            cluster.InFlight.RemoveAt(at);
+        if (outcome != 1 && cluster.Members.TryGetValue(message.To, out var member))
             member.Node.Step(message);
     }
 
@@ -94,30 +95,33 @@ sealed class RandomWalk
         var commands = Enumerable
             .Range(0, random.Next(1, 4))
             .Select(_ => TestCluster.Command($"command {++this.commands}"));
-        LeaderOrAny().Node.Propose([.. commands]);
+        LeaderOrRandomMember().Node.Propose([.. commands]);
     }
 
-    void Crash() => cluster.Restart(Any().Id, written: random.Next(3));
+    void Crash() => cluster.Restart(RandomMember().Id, written: random.Next(3));
 
-    /// <summary>One member at a time, and only while the others are a quorum of every configuration so far.</summary>
+    /// <summary>
+    /// Discards a random member's log if the remaining members still form a quorum in every configuration so far. Only
+    /// one member recovers from log loss at a time.
+    /// </summary>
     void LoseLog()
     {
         var members = cluster.Members.Values;
         if (!hasRemoved && !members.Any(m => m.Disk.HardState.Recovering || m.Node.Recovery != RecoveryPhase.None))
-            cluster.LoseLog((int)Any().Id.Value);
+            cluster.LoseLog((int)RandomMember().Id.Value);
     }
 
     void Cut()
     {
         if (random.Next(2) == 0)
-            cluster.Isolate((int)Any().Id.Value);
+            cluster.Isolate((int)RandomMember().Id.Value);
         else
-            cluster.Cut((int)Any().Id.Value, (int)Any().Id.Value);
+            cluster.Cut((int)RandomMember().Id.Value, (int)RandomMember().Id.Value);
     }
 
     void Compact()
     {
-        var member = Any();
+        var member = RandomMember();
         var first = member.Node.Status.FirstIndex.Value;
         if (member.AppliedIndex.Value > first)
             member.Compact(new((ulong)random.NextInt64((long)first, (long)member.AppliedIndex.Value + 1)));
@@ -130,7 +134,7 @@ sealed class RandomWalk
         var config = leader.Node.Status.Config;
         switch (random.Next(4))
         {
-            case 0 when cluster.Members.Count < MembersMax:
+            case 0 when cluster.Members.Count < MaxMembers:
                 var id = cluster.Members.Count + 1;
                 if (
                     leader.Node.Propose([
@@ -179,6 +183,6 @@ sealed class RandomWalk
         Invariant.Require(leader.Node.Propose([TestCluster.Command("the last")]) == ProposeError.None);
         cluster.Tick(30);
         Invariant.Require(cluster.Leader!.AppliedCommands[^1] == "the last");
-        checker.Converged();
+        checker.CheckConverged();
     }
 }

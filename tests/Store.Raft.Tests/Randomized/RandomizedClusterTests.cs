@@ -1,11 +1,13 @@
 namespace Store.Raft.Tests;
 
-/// <summary>Figure 3 of the paper under random misfortune. STORE_RAFT_SEED=n replays one seed; STORE_RAFT_SEEDS=n runs
-/// that many.</summary>
+/// <summary>
+/// Tests the safety properties in Figure 3 of the Raft paper under random faults. Set STORE_RAFT_SEED=n to replay one
+/// seed, or STORE_RAFT_SEEDS=n to run n seeds.
+/// </summary>
 public sealed class RandomizedClusterTests
 {
     [Fact]
-    public void What_Raft_promises_holds_under_loss_reordering_crashes_and_changes_of_membership()
+    public void Raft_safety_holds_under_message_loss_reordering_crashes_and_membership_changes()
     {
         var only = Environment.GetEnvironmentVariable("STORE_RAFT_SEED");
         var count = int.Parse(Environment.GetEnvironmentVariable("STORE_RAFT_SEEDS") ?? "400");
@@ -28,7 +30,7 @@ public sealed class RandomizedClusterTests
         }
         Assert.True(
             only is not null || committed > count * 10,
-            $"the walks committed only {committed} entries: they test nothing"
+            $"the random walks committed only {committed} entries, too few for a meaningful test"
         );
     }
 }

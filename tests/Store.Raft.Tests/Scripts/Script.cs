@@ -1,50 +1,59 @@
 namespace Store.Raft.Tests;
 
 /// <summary>
-/// Runs a script: lines that start with "> " are commands, indented lines behind a command are what it is expected to
-/// show, all other lines are prose. "> quiet COMMAND" shows roles, applied entries and reads only. Commands:
+/// Runs a script. Lines that start with "> " are commands, the indented lines after a command are its expected output,
+/// and all other lines are comments. "> quiet COMMAND" omits messages and disk writes from the output.
 /// <code>
-/// options NAME=N ...          for members added later: election heartbeat append-bytes inflight inflight-bytes
-///                             uncommitted-bytes
-/// add-nodes N | add-blank I   a cluster of N voters | a member that knows of nobody, to be added by a change
-/// campaign I | tick I N | propose I TEXT ... | read I CONTEXT | transfer I TARGET | unreachable I J
-/// change I KIND J             AddVoter AddLearner Promote Remove Update
-/// turn I | settle             takes one Ready of I | takes all Readies there are; delivers nothing
-/// deliver [I->J] | drop I->J  what is on the wire now
-/// cut I->J | isolate I | heal
-/// stabilize | tick-all N      until nothing is left to do | N ticks everywhere, each stabilized
-/// slow-disk I | persist I N   I's writes wait | the next N of them are done
-/// crash I [N]                 I starts again from disk, where N more of the waiting writes had arrived
-/// compact I INDEX | snapshot I->J INDEX delivered|lost   (by hand; stabilize streams them by itself)
-/// status I | log I
+///   options NAME=N ...    Sets options for members added later: election, heartbeat, append-bytes, inflight,
+///                         inflight-bytes, uncommitted-bytes.
+///   add-nodes N           Creates a cluster of N voters.
+///   add-blank I           Creates a member with an empty configuration, to be added by a membership change.
+///   campaign I | tick I N | propose I TEXT ... | read I CONTEXT | transfer I TARGET | unreachable I J
+///                         Calls the corresponding method on member I.
+///   change I KIND J       Proposes a membership change: AddVoter, AddLearner, Promote, Remove or Update.
+///   turn I                Processes one Ready of member I.
+///   settle                Processes all Readies without delivering messages.
+///   deliver [I->J]        Delivers the messages that are currently in flight.
+///   drop I->J             Drops the messages that are currently in flight.
+///   cut I->J | isolate I | heal
+///                         Creates or heals a network partition.
+///   stabilize             Runs until no Ready and no message remains.
+///   tick-all N            Ticks all members N times and stabilizes after each tick.
+///   slow-disk I           Queues the writes of member I.
+///   persist I N           Completes the next N queued writes.
+///   crash I [N]           Restarts member I from disk after N more of its queued writes have completed.
+///   compact I INDEX       Compacts the log of member I up to INDEX.
+///   snapshot I->J INDEX delivered|lost
+///                         Sends a snapshot manually; stabilize sends snapshots automatically.
+///   status I | log I      Prints the status or the log of member I.
 /// </code>
 /// </summary>
 sealed class Script
 {
     readonly TestCluster cluster = new();
     readonly SortedDictionary<NodeId, (RaftRole, Term, NodeId)> roles = [];
-    readonly List<string> shown = [];
+    readonly List<string> output = [];
     bool quiet;
 
     public Script()
     {
-        cluster.Turned = (member, ready) =>
+        cluster.ReadyProcessed = (member, ready) =>
         {
-            foreach (var line in Description.Of(member.Id, ready))
+            foreach (var line in ScriptFormatter.Format(member.Id, ready))
             {
                 if (!quiet || !line.Contains(" writes #"))
-                    shown.Add(line);
+                    output.Add(line);
             }
             ShowRoles();
         };
-        cluster.Sent = (message, passes) =>
+        cluster.MessageSent = (message, isDelivered) =>
         {
             if (!quiet)
-                shown.Add(Description.Of(message) + (passes ? "" : " (lost)"));
+                output.Add(ScriptFormatter.Format(message) + (isDelivered ? "" : " (lost)"));
         };
     }
 
-    /// <summary>The script with what its commands really show.</summary>
+    /// <summary>Returns the script with the expected output of each command replaced by its actual output.</summary>
     public static string Run(string text)
     {
         var script = new Script();
@@ -59,7 +68,7 @@ sealed class Script
             result.AddRange(
                 script
                     .Execute(line[2..].Split(' ', StringSplitOptions.RemoveEmptyEntries))
-                    .Select(shown => "    " + shown)
+                    .Select(output => "    " + output)
             );
         }
         return string.Join('\n', result);
@@ -67,7 +76,7 @@ sealed class Script
 
     List<string> Execute(string[] words)
     {
-        shown.Clear();
+        output.Clear();
         quiet = words[0] == "quiet";
         if (quiet)
             words = words[1..];
@@ -78,9 +87,9 @@ sealed class Script
         }
         catch (InvariantException e)
         {
-            shown.Add($"STOPS: {e.Message[(e.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..]}");
+            output.Add($"INVARIANT VIOLATED: {e.Message[(e.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..]}");
         }
-        return shown;
+        return output;
     }
 
     void Dispatch(string command, string[] words)
@@ -100,7 +109,7 @@ sealed class Script
                 Node(words[0]).Campaign();
                 break;
             case "tick":
-                Times(words, 1, () => Node(words[0]).Tick());
+                Repeat(words, 1, () => Node(words[0]).Tick());
                 break;
             case "propose":
                 Show(Node(words[0]).Propose([.. words[1..].Select(TestCluster.Command)]));
@@ -121,19 +130,19 @@ sealed class Script
                 Node(words[0]).ReportUnreachable(Id(words[1]));
                 break;
             case "turn":
-                cluster.Turn(Member(words[0]));
+                cluster.ProcessReady(Member(words[0]));
                 break;
             case "settle":
                 cluster.Settle();
                 break;
             case "deliver":
-                cluster.Deliver(words.Length == 0 ? _ => true : Along(words[0]));
+                cluster.Deliver(words.Length == 0 ? _ => true : OnLink(words[0]));
                 break;
             case "drop":
-                cluster.Wire.RemoveAll(new Predicate<Message>(Along(words[0])));
+                cluster.InFlight.RemoveAll(new Predicate<Message>(OnLink(words[0])));
                 break;
             case "cut":
-                cluster.Cut(Wire(words[0]).From, Wire(words[0]).To);
+                cluster.Cut(ParseLink(words[0]).From, ParseLink(words[0]).To);
                 break;
             case "isolate":
                 cluster.Isolate(int.Parse(words[0]));
@@ -169,7 +178,7 @@ sealed class Script
                 ShowLog(Node(words[0]));
                 break;
             default:
-                throw new ArgumentException($"no such command: {command}", nameof(command));
+                throw new ArgumentException($"unknown command: {command}", nameof(command));
         }
     }
 
@@ -183,14 +192,14 @@ sealed class Script
             {
                 "election" => options with { ElectionTimeoutTicks = n },
                 "heartbeat" => options with { HeartbeatTicks = n },
-                "append-bytes" => options with { AppendBytesMax = n },
-                "inflight" => options with { InflightAppendsMax = n },
-                "inflight-bytes" => options with { InflightBytesMax = n },
-                "uncommitted-bytes" => options with { UncommittedBytesMax = n },
-                _ => throw new ArgumentException($"no such option: {setting[0]}", nameof(settings)),
+                "append-bytes" => options with { MaxAppendBytes = n },
+                "inflight" => options with { MaxInflightAppends = n },
+                "inflight-bytes" => options with { MaxInflightBytes = n },
+                "uncommitted-bytes" => options with { MaxUncommittedBytes = n },
+                _ => throw new ArgumentException($"unknown option: {setting[0]}", nameof(settings)),
             };
         }
-        cluster.OptionsOf = o => options with { Id = o.Id };
+        cluster.ConfigureOptions = o => options with { Id = o.Id };
     }
 
     void AddNodes(int count)
@@ -202,7 +211,7 @@ sealed class Script
 
     void ReportSnapshot(string[] words)
     {
-        var (from, to) = Wire(words[0]);
+        var (from, to) = ParseLink(words[0]);
         var member = cluster[from];
         member.SnapshotsNeeded.Clear();
         var index = new LogIndex(ulong.Parse(words[1]));
@@ -213,7 +222,9 @@ sealed class Script
                 member.Applied[(int)index.Value - 1].Term,
                 member.AppliedPoint.Config
             );
-            cluster.Wire.Add(new Message.InstallSnapshot(member.Id, new((ulong)to), member.Node.Status.Term, snapshot));
+            cluster.InFlight.Add(
+                new Message.InstallSnapshot(member.Id, new((ulong)to), member.Node.Status.Term, snapshot)
+            );
         }
         member.Node.ReportSnapshot(new((ulong)to), index, words[2] == "delivered");
     }
@@ -221,7 +232,7 @@ sealed class Script
     void Show(ProposeError error)
     {
         if (error != ProposeError.None)
-            shown.Add($"refused: {error}");
+            output.Add($"rejected: {error}");
     }
 
     void ShowRoles()
@@ -235,39 +246,39 @@ sealed class Script
             roles[id] = now;
             if (now == before)
                 continue;
-            var ofWhom =
+            var leaderSuffix =
                 status.Role != RaftRole.Follower ? ""
-                : status.Leader.IsNone ? ", of nobody"
-                : $", of {status.Leader}";
-            shown.Add($"{id} is {status.Role} in term {status.Term}{ofWhom}");
+                : status.Leader.IsNone ? ", no leader"
+                : $", leader {status.Leader}";
+            output.Add($"{id} is {status.Role} in term {status.Term}{leaderSuffix}");
         }
     }
 
     void ShowStatus(RaftStatus status)
     {
-        shown.Add(
+        output.Add(
             $"{status.Role} term {status.Term} commit {status.Commit} applied {status.Applied} log"
                 + $" {status.FirstIndex}..{status.LastIndex}"
-                + $" {status.Config}{(status.TransferTarget.IsNone ? "" : $" handing over to {status.TransferTarget}")}"
+                + $" {status.Config}{(status.TransferTarget.IsNone ? "" : $" transferring to {status.TransferTarget}")}"
         );
         foreach (var f in status.Followers)
-            shown.Add(
+            output.Add(
                 $"{f.Id}: {f.State} match {f.Match} next"
-                    + $" {f.Next}{(f.IsLearner ? " learner" : "")}{(f.Active ? "" : " silent")}"
+                    + $" {f.Next}{(f.IsLearner ? " learner" : "")}{(f.Active ? "" : " inactive")}"
             );
     }
 
     void ShowLog(RaftNode node)
     {
         for (var i = node.Status.FirstIndex; i <= node.Status.LastIndex; i = i.Next)
-            shown.Add(Description.Of(node.Log[i]));
+            output.Add(ScriptFormatter.Format(node.Log[i]));
     }
 
     TestMember Member(string id) => cluster.Members[Id(id)];
 
     RaftNode Node(string id) => Member(id).Node;
 
-    static void Times(string[] words, int at, Action act)
+    static void Repeat(string[] words, int at, Action act)
     {
         for (var i = words.Length > at ? int.Parse(words[at]) : 1; i > 0; i--)
             act();
@@ -275,11 +286,12 @@ sealed class Script
 
     static NodeId Id(string text) => new(ulong.Parse(text));
 
-    static (int From, int To) Wire(string text) => (int.Parse(text.Split("->")[0]), int.Parse(text.Split("->")[1]));
+    static (int From, int To) ParseLink(string text) =>
+        (int.Parse(text.Split("->")[0]), int.Parse(text.Split("->")[1]));
 
-    static Func<Message, bool> Along(string text)
+    static Func<Message, bool> OnLink(string text)
     {
-        var (from, to) = Wire(text);
+        var (from, to) = ParseLink(text);
         return message => message.From == new NodeId((ulong)from) && message.To == new NodeId((ulong)to);
     }
 }

@@ -2,8 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Store.Raft.Tests;
 
-/// <summary>Conversations between members, kept as text that can be reviewed (testdata/*.txt). STORE_RAFT_REWRITE=1
-/// writes what really happens into the files.</summary>
+/// <summary>
+/// Runs the data-driven Raft scenarios in testdata/*.txt. Set STORE_RAFT_REWRITE=1 to write the actual output to the
+/// files.
+/// </summary>
 public sealed class ScriptTests
 {
     static readonly bool Rewrite = Environment.GetEnvironmentVariable("STORE_RAFT_REWRITE") == "1";
@@ -16,17 +18,17 @@ public sealed class ScriptTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void A_conversation_goes_as_it_is_written(string script)
+    public void A_script_produces_its_expected_output(string script)
     {
         var path = Path.Combine(TestData(), script + ".txt");
-        var written = File.ReadAllText(path);
-        var happened = Script.Run(written);
+        var expected = File.ReadAllText(path);
+        var actual = Script.Run(expected);
         if (Rewrite)
-            File.WriteAllText(path, happened);
+            File.WriteAllText(path, actual);
         else
-            Assert.Equal(written, happened);
+            Assert.Equal(expected, actual);
     }
 
-    static string TestData([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "testdata");
+    static string TestData([CallerFilePath] string sourcePath = "") =>
+        Path.Combine(Path.GetDirectoryName(sourcePath)!, "..", "testdata");
 }

@@ -9,11 +9,13 @@ using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
 using Store.State;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>O16: somebody has taken over a backup agent, and tries everything that there is with its login.</summary>
+/// <summary>
+/// Calls every RPC to verify what an attacker can do with the credentials of a compromised backup agent.
+/// </summary>
 public sealed class BackupRoleTests : IAsyncLifetime
 {
     const string Agent = "bob";
@@ -22,7 +24,10 @@ public sealed class BackupRoleTests : IAsyncLifetime
 
     static readonly RequestOp Put = new() { RequestPut = new() { Key = Text("a") } };
 
-    /// <summary>Each succeeds for root, or fails for another reason than that it may not.</summary>
+    /// <summary>
+    /// One or more requests for every RPC. When the root user sends these requests, none of them fails with a
+    /// permission error.
+    /// </summary>
     static readonly (string Method, IMessage Request, bool Allowed)[] Calls =
     [
         ("storecluster.backup.Backup/Copy", new CopyRequest(), true),
@@ -30,7 +35,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.backup.Backup/ServeQueries", new AgentResponse(), true),
         ("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), true),
         ("storecluster.backup.Backup/Cluster", new ClusterRequest(), true),
-        // What everybody may who has logged in, and somebody who has not.
+        // Every authenticated user can make these calls. Some of the calls are also open to anonymous clients.
         ("etcdserverpb.Maintenance/Status", new StatusRequest(), true),
         ("etcdserverpb.Maintenance/Alarm", new AlarmRequest(), true),
         ("etcdserverpb.Cluster/MemberList", new MemberListRequest(), true),
@@ -46,7 +51,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("etcdserverpb.KV/Txn", new TxnRequest(), true),
         ("storecluster.history.HistoryService/Bounds", new BoundsRequest(), true),
         ("storecluster.history.HistoryService/Backups", new BackupsRequest(), true),
-        // All else.
+        // All other calls are denied.
         ("storecluster.history.HistoryService/Changes", new ChangesRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Difference", new DifferenceRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Content", new ContentRequest { Key = Text("a") }, false),
@@ -127,15 +132,17 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ),
     ];
 
-    GuardedStore store = null!;
+    AuthEnabledStore store = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Nobody has made the role: it is as on a cluster whose users came from etcd.</summary>
+    /// <summary>
+    /// Starts a member without creating the backup role, as in a cluster whose users were migrated from etcd.
+    /// </summary>
     public async ValueTask InitializeAsync()
     {
-        store = await GuardedStore.StartAsync();
-        // One with a key, and one that any other user could revoke.
+        store = await AuthEnabledStore.StartAsync();
+        // Lease 6 has a key attached. Lease 7 has no keys, so an ordinary user would be allowed to revoke it.
         foreach (var id in new[] { 6, 7 })
             await store.Leases.LeaseGrantAsync(new() { ID = id, TTL = 600 }, store.Root, cancellationToken: Token);
         await store.PutAsync("a", store.Root, lease: 6);
@@ -144,7 +151,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
     public ValueTask DisposeAsync() => store.DisposeAsync();
 
     [Fact]
-    public async Task Whoever_has_an_agents_login_can_take_copies_and_do_nothing_else()
+    public async Task The_credentials_of_a_backup_agent_allow_taking_backups_and_nothing_else()
     {
         await GrantAsync(Agent);
         var all = EtcdMethods
@@ -158,29 +165,32 @@ public sealed class BackupRoleTests : IAsyncLifetime
         var before = await DumpAsync();
         foreach (var (method, request, allowed) in Calls)
         {
-            var refusal = await RefusalAsync(method, request);
-            Assert.Equal((method, allowed ? null : "permission denied"), (method, refusal));
+            var rejection = await GetRejectionAsync(method, request);
+            Assert.Equal((method, allowed ? null : "permission denied"), (method, rejection));
         }
         Assert.Equal(before, await DumpAsync());
     }
 
-    /// <summary>Those before them are never read, so that the turn may come days later.</summary>
+    /// <summary>
+    /// A request can wait in the queue behind streams that are never read, so it could start days after it was
+    /// authorized.
+    /// </summary>
     [Fact]
-    public async Task Copies_that_wait_for_their_turn_are_refused_once_the_role_was_taken()
+    public async Task Queued_copy_and_snapshot_requests_are_rejected_after_the_backup_role_is_revoked()
     {
-        const int AtOnce = 4;
+        const int MaxConcurrentCopies = 4;
         await GrantAsync(Agent);
         var value = ByteString.CopyFrom(new byte[1_000_000]);
         await store.Keys.PutAsync(new() { Key = Text("a"), Value = value }, store.Root, cancellationToken: Token);
         List<AsyncServerStreamingCall<SnapshotResponse>> unread = [];
-        for (var i = 0; i < AtOnce; i++)
+        for (var i = 0; i < MaxConcurrentCopies; i++)
         {
             unread.Add(store.Maintenance.Snapshot(new(), store.Bob, cancellationToken: Token));
             await unread[^1].ResponseHeadersAsync;
         }
         using var snapshot = store.Maintenance.Snapshot(new(), store.Bob, cancellationToken: Token);
         using var copy = new Backup.BackupClient(store.Channel).Copy(new(), store.Bob, cancellationToken: Token);
-        while (await WaitedAsync() < 2)
+        while (await GetQueuedCountAsync() < 2)
             await Task.Delay(100, Token);
 
         await store.Users.UserRevokeRoleAsync(
@@ -190,37 +200,39 @@ public sealed class BackupRoleTests : IAsyncLifetime
         );
         unread.ForEach(call => call.Dispose());
         const string Revoked = "etcdserver: users or roles have changed; open the stream again";
-        await RefusedAsync(StatusCode.Unavailable, Revoked, () => snapshot.ResponseStream.MoveNext(Token));
-        await RefusedAsync(StatusCode.Unavailable, Revoked, () => copy.ResponseStream.MoveNext(Token));
+        await AssertRejectedAsync(StatusCode.Unavailable, Revoked, () => snapshot.ResponseStream.MoveNext(Token));
+        await AssertRejectedAsync(StatusCode.Unavailable, Revoked, () => copy.ResponseStream.MoveNext(Token));
     }
 
     [Fact]
-    public async Task The_role_takes_nothing_from_who_has_others()
+    public async Task The_backup_role_does_not_restrict_a_user_who_also_has_other_roles()
     {
         await GrantAsync("alice");
-        Assert.Null(await RefusalAsync("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), store.Alice));
+        Assert.Null(await GetRejectionAsync("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest(), store.Alice));
         await store.PutAsync("a", store.Alice);
         await store.Leases.LeaseGrantAsync(new() { ID = 8, TTL = 600 }, store.Alice, cancellationToken: Token);
     }
 
     [Fact]
-    public async Task Nobody_has_it_without_a_grant_and_nobody_gets_a_role_that_is_not_there()
+    public async Task The_backup_role_requires_a_grant_and_unknown_users_or_roles_are_rejected()
     {
         foreach (var method in new[] { "Backup/Copy", "Backup/ServeQueries" })
             Assert.Equal(
                 "permission denied",
-                await RefusalAsync(
+                await GetRejectionAsync(
                     $"storecluster.backup.{method}",
                     method == "Backup/Copy" ? new CopyRequest() : new AgentResponse()
                 )
             );
         Assert.Equal(
             "permission denied",
-            await RefusalAsync("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest())
+            await GetRejectionAsync("etcdserverpb.Maintenance/Snapshot", new SnapshotRequest())
         );
 
-        await RefusedAsync(StatusCode.FailedPrecondition, "etcdserver: user name not found", () => GrantAsync("eve"));
-        await RefusedAsync(StatusCode.FailedPrecondition, "etcdserver: role name not found", () =>
+        await AssertRejectedAsync(StatusCode.FailedPrecondition, "etcdserver: user name not found", () =>
+            GrantAsync("eve")
+        );
+        await AssertRejectedAsync(StatusCode.FailedPrecondition, "etcdserver: role name not found", () =>
             GrantAsync(Agent, "backup")
         );
         Assert.DoesNotContain(
@@ -232,18 +244,18 @@ public sealed class BackupRoleTests : IAsyncLifetime
     async Task GrantAsync(string user, string role = AuthView.Backup) =>
         await store.Users.UserGrantRoleAsync(new() { User = user, Role = role }, store.Root, cancellationToken: Token);
 
-    async Task<long> WaitedAsync()
+    async Task<long> GetQueuedCountAsync()
     {
-        const string Name = "storecluster_requests_waited_total ";
+        const string Name = "storecluster_requests_queued_total ";
         using var http = new HttpClient();
         var page = await http.GetStringAsync(store.Process.Url + "/metrics", Token);
         var line = page.Split('\n').Single(line => line.StartsWith(Name, StringComparison.Ordinal));
         return long.Parse(line.AsSpan(Name.Length), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Sends one message, whatever kind of call it is, and waits for the first answer.</summary>
-    /// <returns>Null unless it is refused.</returns>
-    async Task<string?> RefusalAsync(string method, IMessage request, Metadata? who = null)
+    /// <summary>Sends one message to an RPC of any streaming type and waits for the first response.</summary>
+    /// <returns>The reason for the rejection, or <c>null</c> if the call was accepted.</returns>
+    async Task<string?> GetRejectionAsync(string method, IMessage request, Metadata? credentials = null)
     {
         var names = method.Split('/');
         using var call = store
@@ -251,12 +263,12 @@ public sealed class BackupRoleTests : IAsyncLifetime
             .AsyncDuplexStreamingCall(
                 new Method<byte[], byte[]>(MethodType.DuplexStreaming, names[0], names[1], Bytes, Bytes),
                 null,
-                new(who ?? store.Bob, cancellationToken: Token)
+                new(credentials ?? store.Bob, cancellationToken: Token)
             );
         try
         {
             await SendAsync(call.RequestStream, request);
-            // An agent that answers what nobody has asked is sent away.
+            // If an agent sends a response without having received a query, the member closes the stream.
             Assert.True(await call.ResponseStream.MoveNext(Token) || request is AgentResponse, method);
             return
                 request is WatchRequest
@@ -264,13 +276,16 @@ public sealed class BackupRoleTests : IAsyncLifetime
                 ? watch.CancelReason.Split(": ")[^1]
                 : null;
         }
-        catch (RpcException refused)
+        catch (RpcException rejected)
         {
-            return refused.Status.Detail.Split(": ")[^1];
+            return rejected.Status.Detail.Split(": ")[^1];
         }
     }
 
-    /// <summary>Who is refused at once may have no time to write. The answer says why.</summary>
+    /// <summary>
+    /// Sends the request and ignores write errors. If the call is rejected immediately, it may close before the request
+    /// is written. The response then contains the reason.
+    /// </summary>
     static async Task SendAsync(IClientStreamWriter<byte[]> stream, IMessage request)
     {
         try
@@ -282,7 +297,7 @@ public sealed class BackupRoleTests : IAsyncLifetime
         catch (Exception failure) when (failure is RpcException or InvalidOperationException) { }
     }
 
-    /// <summary>Everything that somebody could have changed.</summary>
+    /// <summary>Returns a dump of all state that the calls could have changed.</summary>
     async Task<string> DumpAsync()
     {
         var keys = await store.GetAsync("\0", store.Root, "\0");

@@ -6,7 +6,7 @@ namespace Store.Server.Tests;
 
 public sealed class BrowserGuardTests
 {
-    /// <param name="site">Sec-Fetch-Site: browsers send it to https and to localhost.</param>
+    /// <param name="site">The Sec-Fetch-Site header, which browsers send to HTTPS origins and to localhost.</param>
     [Theory]
     [InlineData("localhost:2379", "", "", true)]
     [InlineData("anything.example:2379", "", "", true)]
@@ -21,24 +21,24 @@ public sealed class BrowserGuardTests
     [InlineData("10.0.0.7:2379", "", "http://evil.example", false)]
     [InlineData("10.0.0.7:2379", "", "null", false)]
     [InlineData("evil.example:2379", "same-origin", "http://evil.example:2379", false)]
-    public void A_page_of_another_site_is_kept_out_whatever_name_leads_it_here(
+    public void Cross_site_browser_requests_are_rejected_regardless_of_the_host_name(
         string host,
         string site,
         string origin,
         bool passes
-    ) => Assert.Equal(passes, Refusal(new(), host, site, origin) is null);
+    ) => Assert.Equal(passes, Rejection(new(), host, site, origin) is null);
 
     [Fact]
-    public void Who_is_named_in_a_flag_may_come()
+    public void Origins_and_hosts_that_are_configured_explicitly_are_allowed()
     {
-        var origins = new HttpOptions { Origins = ["http://shop.example"], OriginsAreGiven = true };
-        Assert.Null(Refusal(origins, "localhost", "cross-site", "http://shop.example"));
-        Assert.NotNull(Refusal(origins, "localhost", "cross-site", "http://evil.example"));
-        Assert.Null(Refusal(new() { OriginsAreGiven = true }, "localhost", "cross-site", "http://evil.example"));
-        Assert.Null(Refusal(new() { HostsAreGiven = true }, "db.example", "same-origin", "http://db.example"));
+        var origins = new HttpOptions { Origins = ["http://shop.example"], HasExplicitOrigins = true };
+        Assert.Null(Rejection(origins, "localhost", "cross-site", "http://shop.example"));
+        Assert.NotNull(Rejection(origins, "localhost", "cross-site", "http://evil.example"));
+        Assert.Null(Rejection(new() { HasExplicitOrigins = true }, "localhost", "cross-site", "http://evil.example"));
+        Assert.Null(Rejection(new() { HasExplicitHosts = true }, "db.example", "same-origin", "http://db.example"));
     }
 
-    static string? Refusal(HttpOptions options, string host, string site, string origin)
+    static string? Rejection(HttpOptions options, string host, string site, string origin)
     {
         var http = new DefaultHttpContext();
         http.Request.Host = new(host);
@@ -46,6 +46,6 @@ public sealed class BrowserGuardTests
             http.Request.Headers["Sec-Fetch-Site"] = site;
         if (origin.Length > 0)
             http.Request.Headers.Origin = origin;
-        return new CrossSiteGuard(options, [new("http://store.example:2379")]).Refusal(http);
+        return new CrossSiteGuard(options, [new("http://store.example:2379")]).GetRejectionReason(http);
     }
 }

@@ -11,11 +11,13 @@ using static Store.Server.Tests.NodeCluster;
 
 namespace Store.Server.Tests;
 
-/// <summary>Where members are says the log.</summary>
+/// <summary>
+/// Verifies that member addresses come from the Raft log and not from the addresses that callers claim.
+/// </summary>
 public sealed class ClaimedAddressTests
 {
     [Fact]
-    public async Task A_handshake_in_a_members_name_does_not_lead_the_others_to_the_callers_address()
+    public async Task A_handshake_that_impersonates_a_member_does_not_redirect_peers_to_the_attacker()
     {
         await using var cluster = await StartAsync(3);
         var (leader, absent) = await cluster.RolesAsync();
@@ -31,78 +33,83 @@ public sealed class ClaimedAddressTests
         );
         foreach (var channel in new[] { PeerChannel.Messages, PeerChannel.Requests })
         {
-            var (stream, answer) = await attacker.DialAsync(
+            var (stream, response) = await attacker.DialAsync(
                 cluster.Url(leader),
                 cluster[leader].Identity.MemberId,
                 channel,
                 Cancellation
             );
-            Assert.Equal(HandshakeResult.Accepted, answer.Result);
+            Assert.Equal(HandshakeResult.Accepted, response.Result);
             await stream!.DisposeAsync();
         }
 
-        // The leader dials the absent member all the while.
+        // The leader keeps trying to connect to the stopped member until that member restarts.
         await cluster.StartAsync(absent);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "k", "v")).Error);
-        await UntilAsync(() => Count(cluster[absent]) == 1, "the member is found where it was");
+        await UntilAsync(() => Count(cluster[absent]) == 1, "the member catches up at its original address");
         Assert.False(trap.Pending());
     }
 
-    /// <summary>The member ended with 0, as one that was removed does.</summary>
+    /// <summary>
+    /// Regression test. The member used to exit with code 0, as if it had been removed from the cluster.
+    /// </summary>
     [Fact]
-    public async Task A_stranger_who_is_dialled_where_he_says_ends_nobody_with_the_word_of_a_removal()
+    public async Task A_removal_response_from_an_unknown_peer_does_not_stop_the_member()
     {
         await using var cluster = await StartAsync(2);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[0], "k", "v")).Error);
-        var (self, stranger) = (cluster[0].Identity, new NodeId(4712));
+        var (self, unknownId) = (cluster[0].Identity, new NodeId(4712));
         using var trap = new TcpListener(IPAddress.Loopback, 0);
         trap.Start();
         var dialer = new PeerDialer(
             self.ClusterId,
-            stranger,
+            unknownId,
             [$"http://{trap.LocalEndpoint}"],
             new(null, from: null, NullLogger.Instance)
         );
         var (stream, _) = await dialer.DialAsync(cluster.Url(0), self.MemberId, PeerChannel.Messages, Cancellation);
         await using var connection = stream!;
-        // It calls again only when it has dealt with the answer.
+        // The member dials again only after it has processed the previous response.
         for (var call = 0; call < 2; call++)
         {
             using var caller = await trap.AcceptTcpClientAsync(Cancellation);
             var wire = caller.GetStream();
             using var request = new StreamReader(wire);
             while (await request.ReadLineAsync(Cancellation) is { Length: > 0 }) { }
-            var headers = new HandshakeResponse(HandshakeResult.RemovedMember, self.ClusterId, stranger, 0)
+            var headers = new HandshakeResponse(HandshakeResult.RemovedMember, self.ClusterId, unknownId, 0)
                 .Headers("")
                 .Select(header => $"{header.Name}: {header.Value}\r\n");
             var response = $"HTTP/1.1 412 Precondition Failed\r\nContent-Length: 0\r\n{string.Concat(headers)}\r\n";
-            await wire.WriteAsync(GuardedStore.Text(response).Memory, Cancellation);
+            await wire.WriteAsync(AuthEnabledStore.Text(response).Memory, Cancellation);
         }
 
         Assert.False(cluster[0].Ended.IsCompleted);
     }
 
     [Fact]
-    public async Task Nobody_speaks_to_a_member_in_its_own_name()
+    public async Task A_member_rejects_a_handshake_that_uses_its_own_ID()
     {
         await using var cluster = await StartAsync(1);
         var self = cluster[0].Identity;
         var attacker = new PeerDialer(self.ClusterId, self.MemberId, [], new(null, from: null, NullLogger.Instance));
-        var (stream, answer) = await attacker.DialAsync(
+        var (stream, response) = await attacker.DialAsync(
             cluster.Url(0),
             self.MemberId,
             PeerChannel.Messages,
             Cancellation
         );
         Assert.Null(stream);
-        Assert.Equal(HandshakeResult.UnknownMember, answer.Result);
+        Assert.Equal(HandshakeResult.UnknownMember, response.Result);
     }
 
-    /// <summary>As after a move that it has not heard of. It is what the callers' claims were believed for.</summary>
+    /// <summary>
+    /// Simulates a member that has missed a change of the leader's address. Members originally trusted the addresses
+    /// that callers claimed in order to handle this case.
+    /// </summary>
     [Fact]
-    public async Task A_member_that_has_an_old_address_of_the_leader_answers_it_all_the_same()
+    public async Task A_member_with_a_stale_address_for_the_leader_still_responds_to_the_leader()
     {
-        // Member 0 has member 1 at the port of the wire.
+        // Member 0 reaches member 1 through the port of the proxy.
         await using var cluster = await StartAsync(0, spare: 3);
         await using var wire = new TcpProxy(new Uri(cluster.Url(2)).Port, new Uri(cluster.Url(1)).Port);
         InitialMember[] members = [new("m0", [cluster.Url(0)]), new("m1", [cluster.Url(2)])];
@@ -116,12 +123,16 @@ public sealed class ClaimedAddressTests
         }
 
         Assert.Equal(StoreError.None, (await PutAsync(cluster[0], "before", "v")).Error);
-        // The other way round nobody might lead: who cannot be heard may have the longer log.
+        // Make member 1 the leader. Otherwise, the election could stall, because the member whose messages are not
+        // delivered may have the longer log.
         if (cluster[0].Loop.IsLeader)
             await cluster[0].Loop.TransferLeadershipAsync(cluster[1].Identity.MemberId, Cancellation);
-        await UntilAsync(() => cluster[1].Loop.Status.Role == RaftRole.Leader, "who can dial the other leads");
-        wire.Cut();
+        await UntilAsync(
+            () => cluster[1].Loop.Status.Role == RaftRole.Leader,
+            "the member that can dial its peer is the leader"
+        );
+        wire.Partition();
         Assert.Equal(StoreError.None, (await PutAsync(cluster[1], "after", "v")).Error);
-        await UntilAsync(() => Count(cluster[0]) == 2, "the other has it");
+        await UntilAsync(() => Count(cluster[0]) == 2, "the follower has applied the write");
     }
 }

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Another user of the machine looks at the files.</summary>
+/// <summary>Verifies that other users of the machine cannot access the member's files.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 public sealed class FileModeTests : IDisposable
 {
@@ -17,21 +17,21 @@ public sealed class FileModeTests : IDisposable
         | UnixFileMode.OtherWrite
         | UnixFileMode.OtherExecute;
 
-    readonly string folder = Directory.CreateTempSubdirectory("file-modes-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("file-modes-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Another_user_can_open_neither_data_nor_log_nor_what_was_restored()
+    public async Task Other_users_cannot_open_the_data_directory_the_WAL_or_restored_files()
     {
-        // A folder that others may enter.
-        var wal = Path.Combine(folder, "wal");
+        // Start with a WAL directory that other users can access.
+        var wal = Path.Combine(directory, "wal");
         Directory.CreateDirectory(wal);
         File.SetUnixFileMode(wal, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | Others);
         var (data, snapshot, restored) = (
-            Path.Combine(folder, "data"),
-            Path.Combine(folder, "snapshot"),
-            Path.Combine(folder, "restored")
+            Path.Combine(directory, "data"),
+            Path.Combine(directory, "snapshot"),
+            Path.Combine(directory, "restored")
         );
         await using (
             var store = await StoreUnderTest.StartAsync(Token, $"--data-dir={data}", $"--wal-dir={wal}", "--auto-tls")
@@ -42,7 +42,7 @@ public sealed class FileModeTests : IDisposable
                 new() { HttpClient = TlsClientTests.Http(null), DisposeHttpClient = true }
             );
             await new KV.KVClient(channel).PutAsync(
-                new() { Key = GuardedStore.Text("k"), Value = GuardedStore.Text("v") },
+                new() { Key = AuthEnabledStore.Text("k"), Value = AuthEnabledStore.Text("v") },
                 cancellationToken: Token
             );
             using var call = new Maintenance.MaintenanceClient(channel).Snapshot(new(), cancellationToken: Token);
@@ -69,5 +69,5 @@ public sealed class FileModeTests : IDisposable
         Assert.Empty(open);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 }

@@ -6,19 +6,21 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>An authority of one's own with the real one's name, and a certificate with the real one's serial number: on
-/// both ports, and for everybody who judges.</summary>
+/// <summary>
+/// Verifies that the chain validator, the client port and the peer port reject forged certificates. The forgeries copy
+/// the name or the serial number of the real CA.
+/// </summary>
 public sealed class ForgedCertificateTests : IDisposable
 {
-    readonly TestAuthority authority = new("authority");
-    readonly CertificateFolder files = new();
+    readonly TestCA ca = new("test-ca");
+    readonly CertificateDirectory files = new();
     readonly Forger forger;
 
     public ForgedCertificateTests()
     {
-        forger = new(authority.Certificate);
-        files.Write("server", authority.Sign("server"));
-        files.Write("ca.crt", authority.Pem);
+        forger = new(ca.Certificate);
+        files.Write("server", ca.Sign("server"));
+        files.Write("ca.crt", ca.Pem);
     }
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -40,19 +42,22 @@ public sealed class ForgedCertificateTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Forgeries))]
-    public void A_certificate_that_copies_the_authoritys_name_and_serial_is_not_trusted(ForgedIssuer by, bool sent)
+    public void A_certificate_that_copies_the_name_and_serial_number_of_the_CA_is_not_trusted(
+        ForgedIssuer by,
+        bool includesCA
+    )
     {
-        X509Certificate2Collection trusted = [authority.Certificate];
+        X509Certificate2Collection trusted = [ca.Certificate];
         var policy = ChainValidator.Policy(trusted, ChainValidator.ClientAuth);
-        if (sent)
-            policy.ExtraStore.Add(forger.Authority());
+        if (includesCA)
+            policy.ExtraStore.Add(forger.CreateCA());
         Assert.Equal(ChainError.Untrusted, ChainValidator.Validate(forger.Sign("root", by), policy, trusted).Error);
     }
 
     [Fact]
-    public async Task A_forged_certificate_opens_neither_the_client_port_nor_the_peer_port()
+    public async Task A_forged_certificate_is_rejected_on_the_client_port_and_on_the_peer_port()
     {
-        var peers = $"https://127.0.0.1:{Ports.Take()}";
+        var peers = $"https://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [
@@ -66,29 +71,33 @@ public sealed class ForgedCertificateTests : IDisposable
                 $"--initial-advertise-peer-urls={peers}",
             ]
         );
-        using var known = authority.Sign("known");
+        using var known = ca.Sign("known");
         foreach (var url in new[] { store.Url, peers })
         {
             Assert.Contains("etcdserver", await VersionAsync(url, known, null), StringComparison.Ordinal);
-            foreach (var (by, sent) in Forgeries.Select(row => row.Data))
+            foreach (var (by, includesCA) in Forgeries.Select(row => row.Data))
             {
                 using var forged = forger.Sign("known", by);
                 await Assert.ThrowsAsync<HttpRequestException>(() =>
-                    VersionAsync(url, forged, sent ? forger.Authority() : null)
+                    VersionAsync(url, forged, includesCA ? forger.CreateCA() : null)
                 );
             }
         }
     }
 
-    static async Task<string> VersionAsync(string url, X509Certificate2 shown, X509Certificate2? along)
+    static async Task<string> VersionAsync(
+        string url,
+        X509Certificate2 clientCertificate,
+        X509Certificate2? intermediate
+    )
     {
         using var handler = new SocketsHttpHandler
         {
             SslOptions = new()
             {
                 ClientCertificateContext = SslStreamCertificateContext.Create(
-                    shown,
-                    along is null ? null : [along],
+                    clientCertificate,
+                    intermediate is null ? null : [intermediate],
                     offline: true
                 ),
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
@@ -102,6 +111,6 @@ public sealed class ForgedCertificateTests : IDisposable
     {
         forger.Dispose();
         files.Dispose();
-        authority.Dispose();
+        ca.Dispose();
     }
 }

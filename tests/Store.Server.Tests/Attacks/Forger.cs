@@ -4,22 +4,26 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Store.Server.Tests;
 
-/// <summary>How a forged certificate points to the authority that has not signed it.</summary>
+/// <summary>
+/// Specifies how a forged certificate identifies its issuer in the authority key identifier extension.
+/// </summary>
 public enum ForgedIssuer
 {
-    ByNothing,
+    Unspecified,
     ByKey,
     ByNameAndSerial,
     ByOwnKey,
 }
 
-/// <summary>Somebody whose authority has the real one's name, and the real one's serial number wherever it may
-/// stand.</summary>
+/// <summary>
+/// Creates a forged CA and forged certificates that copy the real CA's name and use its serial number wherever
+/// possible.
+/// </summary>
 sealed class Forger(X509Certificate2 real) : IDisposable
 {
     readonly ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-    public X509Certificate2 Authority()
+    public X509Certificate2 CreateCA()
     {
         var request = new CertificateRequest(real.SubjectName, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
@@ -40,8 +44,8 @@ sealed class Forger(X509Certificate2 real) : IDisposable
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        if (Pointer(issuer) is { } pointer)
-            request.CertificateExtensions.Add(pointer);
+        if (CreateIssuerExtension(issuer) is { } extension)
+            request.CertificateExtensions.Add(extension);
         using var signed = request.Create(
             real.SubjectName,
             X509SignatureGenerator.CreateForECDsa(key),
@@ -52,7 +56,7 @@ sealed class Forger(X509Certificate2 real) : IDisposable
         return signed.CopyWithPrivateKey(pair);
     }
 
-    X509AuthorityKeyIdentifierExtension? Pointer(ForgedIssuer issuer) =>
+    X509AuthorityKeyIdentifierExtension? CreateIssuerExtension(ForgedIssuer issuer) =>
         issuer switch
         {
             ForgedIssuer.ByKey => X509AuthorityKeyIdentifierExtension.CreateFromCertificate(real, true, false),
@@ -61,11 +65,7 @@ sealed class Forger(X509Certificate2 real) : IDisposable
                 false,
                 true
             ),
-            ForgedIssuer.ByOwnKey => X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-                Authority(),
-                true,
-                false
-            ),
+            ForgedIssuer.ByOwnKey => X509AuthorityKeyIdentifierExtension.CreateFromCertificate(CreateCA(), true, false),
             _ => null,
         };
 

@@ -10,7 +10,9 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>JSON that comes in however it likes, before anybody has logged in (row S4).</summary>
+/// <summary>
+/// Tests the reader with malformed and arbitrarily fragmented JSON, which unauthenticated clients can send.
+/// </summary>
 public class JsonValueReaderTests
 {
     static readonly JsonLimits Limits = new(8 << 20, TimeSpan.FromSeconds(30));
@@ -18,13 +20,14 @@ public class JsonValueReaderTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Sends_4_MB_and_then_one_byte_at_a_time()
+    public async Task A_4_MB_value_that_continues_one_byte_at_a_time_is_not_parsed_repeatedly()
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         var next = new JsonValueReader(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token);
         await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes("{\"key\":\"" + new string('a', 4_000_000)), Token);
         var started = Stopwatch.GetTimestamp();
-        // Parsed anew from its beginning, each of these bytes would take milliseconds.
+        // If the reader parsed the input from the beginning after every fragment, each of these bytes would take
+        // milliseconds to process.
         for (var i = 0; i < 5_000; i++)
         {
             await pipe.Writer.WriteAsync("a"u8.ToArray(), Token);
@@ -37,23 +40,23 @@ public class JsonValueReaderTests
     }
 
     [Fact]
-    public async Task Sends_a_string_that_is_no_text()
+    public async Task A_string_with_invalid_UTF8_is_rejected()
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync((byte[])[.. "{\"key\":\""u8, 0xff, 0xfe, .. "\"}"u8], Token);
         await pipe.Writer.CompleteAsync();
-        var refusal = await Assert.ThrowsAsync<FormatException>(async () =>
+        var rejection = await Assert.ThrowsAsync<FormatException>(async () =>
             await new JsonValueReader(pipe.Reader, Limits, TimeProvider.System).NextAsync(Token)
         );
-        Assert.Contains("invalid UTF-8", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("invalid UTF-8", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Names_a_field_with_half_of_a_surrogate_pair()
+    public void A_field_name_with_an_unpaired_surrogate_is_rejected()
     {
         using var json = JsonDocument.Parse("""{"\ud800":1}""");
         Assert.Throws<FormatException>(() =>
-            MessageReader.Read(RangeRequest.Descriptor, json.RootElement, partsMax: 9)
+            MessageReader.Read(RangeRequest.Descriptor, json.RootElement, maxElements: 9)
         );
     }
 
@@ -62,7 +65,7 @@ public class JsonValueReaderTests
     [InlineData(" \n", 0)]
     [InlineData("""{"a":1}""", 1)]
     [InlineData("17", 1)]
-    public async Task Values_are_the_same_in_whatever_pieces_they_come(string text, int count)
+    public async Task Values_are_parsed_the_same_way_regardless_of_fragmentation(string text, int count)
     {
         foreach (var size in new[] { 1, 2, 7, text.Length })
         {
@@ -83,7 +86,7 @@ public class JsonValueReaderTests
     [InlineData("nonsense")]
     [InlineData("}")]
     [InlineData("""{"a":]""")]
-    public async Task Nonsense_without_an_end_is_refused_at_once(string text)
+    public async Task Invalid_JSON_is_rejected_without_waiting_for_the_end_of_the_input(string text)
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(Encoding.ASCII.GetBytes(text), Token);
@@ -92,7 +95,7 @@ public class JsonValueReaderTests
     }
 
     [Fact]
-    public async Task Never_finishes_a_request()
+    public async Task An_unfinished_request_times_out()
     {
         var time = new FakeTimeProvider();
         var pipe = new Pipe();
@@ -101,7 +104,7 @@ public class JsonValueReaderTests
         await pipe.Writer.WriteAsync("{}"u8.ToArray(), Token);
         (await first)!.Dispose();
 
-        // Between requests a stream may be silent for as long as it likes.
+        // A stream may stay idle between requests indefinitely.
         var second = values.NextAsync(Token).AsTask();
         time.Advance(TimeSpan.FromHours(1));
         Assert.False(second.IsCompleted);

@@ -6,41 +6,41 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Any client may hang as many keys on a lease as the quota holds.</summary>
+/// <summary>Tests leases with many keys. Any client can attach as many keys to a lease as the quota allows.</summary>
 public sealed class LargeLeaseTests
 {
-    const int KeysOfTxn = 100;
+    const int KeysPerTxn = 100;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_keys_of_a_lease_are_told_as_long_as_they_fit_into_the_memory_for_answers()
+    public async Task The_keys_of_a_lease_are_returned_only_if_they_fit_in_the_response_memory_limit()
     {
-        await using var store = await StoreUnderTest.StartAsync(Token, "--read-response-bytes-max=1048576");
+        await using var store = await StoreUnderTest.StartAsync(Token, "--max-read-response-bytes=1048576");
         using var channel = GrpcChannel.ForAddress(store.Url);
         var leases = new Lease.LeaseClient(channel);
         await leases.LeaseGrantAsync(new() { ID = 7, TTL = 1_000 }, cancellationToken: Token);
 
-        await HangAsync(channel, from: 0, to: 2_500);
+        await AttachKeysAsync(channel, from: 0, to: 2_500);
         var lease = await leases.LeaseTimeToLiveAsync(new() { ID = 7, Keys = true }, cancellationToken: Token);
         Assert.Equal(Enumerable.Range(0, 2_500).Select(Key), lease.Keys);
         Assert.Equal(1_000, lease.GrantedTTL);
 
-        await HangAsync(channel, from: 2_500, to: 10_000);
-        var refused = await Assert.ThrowsAsync<RpcException>(async () =>
+        await AttachKeysAsync(channel, from: 2_500, to: 10_000);
+        var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
             await leases.LeaseTimeToLiveAsync(new() { ID = 7, Keys = true }, cancellationToken: Token)
         );
-        Assert.Equal(StatusCode.ResourceExhausted, refused.StatusCode);
+        Assert.Equal(StatusCode.ResourceExhausted, rejected.StatusCode);
         Assert.Empty((await leases.LeaseTimeToLiveAsync(new() { ID = 7 }, cancellationToken: Token)).Keys);
     }
 
-    static async Task HangAsync(GrpcChannel channel, int from, int to)
+    static async Task AttachKeysAsync(GrpcChannel channel, int from, int to)
     {
         var kv = new KV.KVClient(channel);
-        for (var first = from; first < to; first += KeysOfTxn)
+        for (var first = from; first < to; first += KeysPerTxn)
         {
             var puts = Enumerable
-                .Range(first, KeysOfTxn)
+                .Range(first, KeysPerTxn)
                 .Select(i => new RequestOp
                 {
                     RequestPut = new() { Key = Key(i), Lease = 7 },

@@ -5,20 +5,24 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Every route and every RPC there is, on every listener, in every way to ask: what answers is what stands in
-/// the listener's list.</summary>
+/// <summary>
+/// Sends a request for every route and RPC to every listener, using every protocol. Verifies that each listener serves
+/// only the routes and RPCs on its allowlist.
+/// </summary>
 public sealed class ListenerTests : IDisposable
 {
-    /// <summary>Written a second time: whoever opens something on these two ports, which ask nobody who they are, has
-    /// to say so here, too.</summary>
-    static readonly string[] OnMetrics = ["/health", "/livez", "/readyz", "/version", "/metrics"],
-        OnPeers = ["/raft/connect", "/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"];
+    /// <summary>
+    /// The routes of the two unauthenticated ports. They are duplicated here on purpose, so that exposing a new route
+    /// on these ports also requires a change to this test.
+    /// </summary>
+    static readonly string[] MetricsRoutes = ["/health", "/livez", "/readyz", "/version", "/metrics"],
+        PeerRoutes = ["/raft/connect", "/members", "/version", "/health", "/raft/probing", "/downgrade/enabled"];
 
-    static readonly Served Metrics = new(OnMetrics),
-        Peers = new(OnPeers),
-        HttpClients = new([.. OnMetrics, "/debug/vars"], HasGateway: true);
+    static readonly Allowlist Metrics = new(MetricsRoutes),
+        Peers = new(PeerRoutes),
+        HttpClients = new([.. MetricsRoutes, "/debug/vars"], HasGateway: true);
 
-    static readonly string[] Elsewhere =
+    static readonly string[] OtherRoutes =
     [
         "/",
         "/METRICS",
@@ -44,78 +48,85 @@ public sealed class ListenerTests : IDisposable
         "/full",
     ];
 
-    /// <summary>A stream that says nothing is served all the same; what must be refused is waited for longer.</summary>
-    static readonly TimeSpan SilenceMax = TimeSpan.FromMilliseconds(100),
-        RefusalMax = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The response timeouts. A stream that sends nothing before the timeout is treated as accepted, so requests that
+    /// are expected to be rejected use the longer timeout.
+    /// </summary>
+    static readonly TimeSpan SilenceTimeout = TimeSpan.FromMilliseconds(100),
+        RejectionTimeout = TimeSpan.FromSeconds(5);
 
-    readonly TestAuthority authority = new("authority");
-    readonly CertificateFolder files = new();
-    readonly X509Certificate2 known;
+    readonly TestCA ca = new("test-ca");
+    readonly CertificateDirectory files = new();
+    readonly X509Certificate2 clientCertificate;
 
     public ListenerTests()
     {
-        files.Write("server", authority.Sign("server"));
-        files.Write("ca.crt", authority.Pem);
-        known = authority.Sign("root");
+        files.Write("server", ca.Sign("server"));
+        files.Write("ca.crt", ca.Pem);
+        clientCertificate = ca.Sign("root");
     }
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whoever_tries_everything_on_the_metrics_port_and_the_peer_port_gets_what_is_meant_for_everybody()
+    public async Task The_metrics_port_and_the_peer_port_serve_only_their_public_routes()
     {
-        var (clear, secured, peers) = (Url("http"), Url("https"), Url("http"));
+        var (plaintext, secured, peers) = (Url("http"), Url("https"), Url("http"));
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [
                 .. files.Flags("server"),
                 "--client-cert-auth",
                 "--trusted-ca-file=" + files["ca.crt"],
-                $"--listen-metrics-urls={clear},{secured}",
+                $"--listen-metrics-urls={plaintext},{secured}",
                 $"--listen-peer-urls={peers}",
                 $"--initial-advertise-peer-urls={peers}",
             ]
         );
-        await CompareAsync(clear, Metrics);
-        await CompareAsync(secured, Metrics);
-        await CompareAsync(peers, Peers);
-        await CompareAsync(store.Url, HttpClients with { HasGrpc = true });
+        await AssertServesOnlyAsync(plaintext, Metrics);
+        await AssertServesOnlyAsync(secured, Metrics);
+        await AssertServesOnlyAsync(peers, Peers);
+        await AssertServesOnlyAsync(store.Url, HttpClients with { HasGrpc = true });
         foreach (var url in new[] { store.Url, secured })
         {
-            using var stranger = TlsClientTests.Http(null);
-            await Assert.ThrowsAsync<HttpRequestException>(() => stranger.GetAsync(url + "/health", Token));
+            using var anonymous = TlsClientTests.Http(null);
+            await Assert.ThrowsAsync<HttpRequestException>(() => anonymous.GetAsync(url + "/health", Token));
         }
     }
 
     [Fact]
-    public async Task Whoever_tries_everything_on_the_ports_for_gRPC_alone_and_for_HTTP_alone_gets_each_on_its_own()
+    public async Task The_gRPC_only_port_and_the_HTTP_only_port_each_serve_only_their_own_protocol()
     {
         var plain = Url("http");
         await using var store = await StoreUnderTest.StartAsync(Token, $"--listen-client-http-urls={plain}");
-        await CompareAsync(plain, HttpClients);
-        await CompareAsync(store.Url, new([], HasGrpc: true));
+        await AssertServesOnlyAsync(plain, HttpClients);
+        await AssertServesOnlyAsync(store.Url, new([], HasGrpc: true));
     }
 
-    async Task CompareAsync(string url, Served list)
+    async Task AssertServesOnlyAsync(string url, Allowlist list)
     {
-        using var bare = TlsClientTests.Http(url.StartsWith("https", StringComparison.Ordinal) ? known : null);
-        using var named = TlsClientTests.Http(known);
+        using var bare = TlsClientTests.Http(
+            url.StartsWith("https", StringComparison.Ordinal) ? clientCertificate : null
+        );
+        using var named = TlsClientTests.Http(clientCertificate);
         named.DefaultRequestHeaders.Add("token", "root.1");
-        var wrong = new List<string>();
+        var mismatches = new List<string>();
         foreach (var http in new[] { bare, named })
         {
             foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
             {
                 async Task TryAsync(HttpMethod method, string path, string? type, bool expected)
                 {
-                    // Members speak HTTP/1.1 alone.
+                    // The peer port supports only HTTP/1.1.
                     expected &= list != Peers || version == HttpVersion.Version11;
-                    var patience = expected ? SilenceMax : RefusalMax;
-                    if (await IsServedAsync(http, method, url + path, type, version, patience) != expected)
-                        wrong.Add($"{method} {path} {type} HTTP/{version}: {(expected ? "not served" : "served")}");
+                    var timeout = expected ? SilenceTimeout : RejectionTimeout;
+                    if (await IsServedAsync(http, method, url + path, type, version, timeout) != expected)
+                        mismatches.Add(
+                            $"{method} {path} {type} HTTP/{version}: {(expected ? "not served" : "served")}"
+                        );
                 }
 
-                foreach (var path in OnMetrics.Union(OnPeers).Concat(Elsewhere))
+                foreach (var path in MetricsRoutes.Union(PeerRoutes).Concat(OtherRoutes))
                     await TryAsync(HttpMethod.Get, path, null, list.Paths.Contains(path));
                 foreach (var path in MethodRows.GatewayPaths)
                     await TryAsync(HttpMethod.Post, path, "application/json", list.HasGateway);
@@ -134,7 +145,7 @@ public sealed class ListenerTests : IDisposable
             }
         }
 
-        Assert.True(wrong.Count == 0, $"{url}:\n{string.Join('\n', wrong)}");
+        Assert.True(mismatches.Count == 0, $"{url}:\n{string.Join('\n', mismatches)}");
     }
 
     static async Task<bool> IsServedAsync(
@@ -143,7 +154,7 @@ public sealed class ListenerTests : IDisposable
         string url,
         string? type,
         Version version,
-        TimeSpan patience
+        TimeSpan timeout
     )
     {
         using var request = new HttpRequestMessage(method, url)
@@ -153,7 +164,7 @@ public sealed class ListenerTests : IDisposable
         };
         if (type is not null)
         {
-            // One empty message.
+            // The body is one empty message.
             request.Content = new ByteArrayContent(
                 type.EndsWith("json", StringComparison.Ordinal) ? "{}"u8.ToArray() : new byte[5]
             );
@@ -161,22 +172,22 @@ public sealed class ListenerTests : IDisposable
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
-            using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            if (answer.Headers.TryGetValues("grpc-status", out var status) && status.Single() == "12")
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
+            if (response.Headers.TryGetValues("grpc-status", out var status) && status.Single() == "12")
                 return false;
-            // The gateway says so, too, of a lease or a member that is not there.
-            return answer.StatusCode != HttpStatusCode.NotFound
-                || (await answer.Content.ReadAsStringAsync(limit.Token)).Contains(
+            // The gateway also returns 404 for a lease or a member that does not exist.
+            return response.StatusCode != HttpStatusCode.NotFound
+                || (await response.Content.ReadAsStringAsync(limit.Token)).Contains(
                     "etcdserver:",
                     StringComparison.Ordinal
                 );
         }
         catch (HttpRequestException)
         {
-            // The port does not speak this version.
+            // The port does not support this HTTP version.
             return false;
         }
         catch (OperationCanceledException) when (!Token.IsCancellationRequested)
@@ -185,14 +196,14 @@ public sealed class ListenerTests : IDisposable
         }
     }
 
-    static string Url(string scheme) => $"{scheme}://127.0.0.1:{Ports.Take()}";
+    static string Url(string scheme) => $"{scheme}://127.0.0.1:{Ports.Allocate()}";
 
-    sealed record Served(string[] Paths, bool HasGateway = false, bool HasGrpc = false);
+    sealed record Allowlist(string[] Paths, bool HasGateway = false, bool HasGrpc = false);
 
     public void Dispose()
     {
-        known.Dispose();
+        clientCertificate.Dispose();
         files.Dispose();
-        authority.Dispose();
+        ca.Dispose();
     }
 }

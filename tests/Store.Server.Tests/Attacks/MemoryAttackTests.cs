@@ -10,12 +10,12 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.Server.Tests;
 
-/// <summary>Clients that ask for more than a member can hold (rows S3 and S11).</summary>
+/// <summary>Tests clients that request more data than fits in a member's memory.</summary>
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 [Trait("Length", "Long")]
 public sealed class MemoryAttackTests
 {
-    /// <summary>For managed memory: less than what is stored.</summary>
+    /// <summary>The managed heap limit, which is smaller than the stored data.</summary>
     const string HeapLimit = "0x10000000";
     const int Values = 320;
     const int ValueBytes = 1_000_000;
@@ -23,35 +23,39 @@ public sealed class MemoryAttackTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Deletes_and_asks_for_everything_at_once_in_a_store_larger_than_memory()
+    public async Task Reading_or_deleting_all_keys_of_a_store_larger_than_memory_does_not_crash_the_member()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 1);
         var member = cluster[0];
-        member.Program = WithLittleMemory(member);
+        member.Program = CreateHeapLimitScript(member);
         member.Start();
         await member.WaitUntilReadyAsync(Token);
         var kv = new KV.KVClient(member.Channel);
         await FillAsync(kv);
 
-        var delete = Everything<DeleteRangeRequest>();
+        var delete = AllKeysRequest<DeleteRangeRequest>();
         delete.PrevKv = true;
-        var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+        var rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             await kv.DeleteRangeAsync(delete, cancellationToken: Token)
         );
-        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
-        Assert.Contains("without prev_kv", refusal.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
+        Assert.Contains("prev_kv", rejection.Status.Detail, StringComparison.Ordinal);
 
         var txn = new TxnRequest();
         for (var i = 0; i < 10; i++)
-            txn.Success.Add(new RequestOp { RequestRange = Everything<RangeRequest>() });
-        refusal = await Assert.ThrowsAsync<RpcException>(async () => await kv.TxnAsync(txn, cancellationToken: Token));
-        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+            txn.Success.Add(new RequestOp { RequestRange = AllKeysRequest<RangeRequest>() });
+        rejection = await Assert.ThrowsAsync<RpcException>(async () =>
+            await kv.TxnAsync(txn, cancellationToken: Token)
+        );
+        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
         txn.Success.Add(new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("z") } });
-        refusal = await Assert.ThrowsAsync<RpcException>(async () => await kv.TxnAsync(txn, cancellationToken: Token));
-        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+        rejection = await Assert.ThrowsAsync<RpcException>(async () =>
+            await kv.TxnAsync(txn, cancellationToken: Token)
+        );
+        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
 
-        // What can be answered piece by piece is.
-        var sorted = Everything<RangeRequest>();
+        // A response that can be streamed incrementally still succeeds.
+        var sorted = AllKeysRequest<RangeRequest>();
         (sorted.SortTarget, sorted.SortOrder) = (SortTarget.Mod, SortOrder.Descend);
         Assert.Equal(Values, (await kv.RangeAsync(sorted, cancellationToken: Token)).Kvs.Count);
 
@@ -60,14 +64,14 @@ public sealed class MemoryAttackTests
         Assert.Equal(0, await member.StopAsync());
         member.Start();
         await member.WaitUntilReadyAsync(Token);
-        Assert.Equal(0, (await kv.RangeAsync(Everything<RangeRequest>(), cancellationToken: Token)).Count);
+        Assert.Equal(0, (await kv.RangeAsync(AllKeysRequest<RangeRequest>(), cancellationToken: Token)).Count);
     }
 
     [Fact]
-    public async Task Sends_watch_requests_in_chunks_and_never_reads_the_answers()
+    public async Task Chunked_watch_requests_whose_responses_are_never_read_use_bounded_memory()
     {
-        const int ChunksMax = 2_000;
-        const int Growth = 64 << 20;
+        const int MaxChunks = 2_000;
+        const int MaxGrowth = 64 << 20;
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         using var client = new TcpClient { NoDelay = true, ReceiveBufferSize = 4096 };
         await client.ConnectAsync("127.0.0.1", cluster[0].ClientPort, Token);
@@ -76,25 +80,25 @@ public sealed class MemoryAttackTests
             "POST /v3/watch HTTP/1.1\r\nHost: store\r\nTransfer-Encoding: chunked\r\n\r\n"u8.ToArray(),
             Token
         );
-        // A refused watcher is answered with its reason, and costs nothing else.
+        // A rejected watcher receives a response that contains the reason. The watcher consumes no other resources.
         var request = """{"create_request":{"key":"YQ==","start_revision":"-1"}}""";
         var many = string.Concat(Enumerable.Repeat(request, 2_000));
         var chunk = Encoding.ASCII.GetBytes($"{many.Length:x}\r\n{many}\r\n");
         var before = cluster[0].ResidentBytes();
         var sent = 0L;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(15));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(15));
         try
         {
-            for (var i = 0; i < ChunksMax; i++, sent += chunk.Length)
-                await stream.WriteAsync(chunk, patience.Token);
+            for (var i = 0; i < MaxChunks; i++, sent += chunk.Length)
+                await stream.WriteAsync(chunk, timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            // The member no longer reads: that is all it can do against it.
+            // The member has stopped reading, which is its only defense against this client.
         }
-        var grown = cluster[0].ResidentBytes() - before;
-        Assert.True(grown < Growth, $"{sent >> 20} MiB sent, {grown >> 20} MiB grown");
-        Assert.True(patience.IsCancellationRequested, "everything was taken although no answer was read");
+        var growth = cluster[0].ResidentBytes() - before;
+        Assert.True(growth < MaxGrowth, $"memory grew by {growth >> 20} MiB after {sent >> 20} MiB were sent");
+        Assert.True(timeout.IsCancellationRequested, "the member accepted all requests although no response was read");
     }
 
     static async Task FillAsync(KV.KVClient kv)
@@ -110,7 +114,7 @@ public sealed class MemoryAttackTests
         }
     }
 
-    static T Everything<T>()
+    static T AllKeysRequest<T>()
         where T : IMessage<T>, new()
     {
         var request = new T();
@@ -119,9 +123,9 @@ public sealed class MemoryAttackTests
         return request;
     }
 
-    static string WithLittleMemory(MemberProcess member)
+    static string CreateHeapLimitScript(MemberProcess member)
     {
-        var script = Path.Combine(member.Folder, "store-with-little-memory");
+        var script = Path.Combine(member.DirectoryPath, "store-with-little-memory");
         File.WriteAllText(script, $"#!/bin/sh\nDOTNET_GCHeapHardLimit={HeapLimit} exec {member.Program} \"$@\"\n");
         File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         return script;

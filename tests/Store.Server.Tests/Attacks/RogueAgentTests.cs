@@ -1,25 +1,28 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using Store.History.Backups;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
 using Store.Protocol.Mvccpb;
 using Store.State;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>Somebody has taken over a backup agent, and waits until root asks it for old values.</summary>
+/// <summary>Tests a compromised backup agent that waits for the root user to request historical values.</summary>
 public sealed class RogueAgentTests : IAsyncLifetime
 {
-    GuardedStore store = null!;
+    AuthEnabledStore store = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>What was there before the last revision is known to backups alone.</summary>
+    /// <summary>
+    /// Starts a member and compacts its history, so that earlier revisions are available only from backups.
+    /// </summary>
     public async ValueTask InitializeAsync()
     {
-        store = await GuardedStore.StartAsync();
+        store = await AuthEnabledStore.StartAsync();
         await store.Users.UserGrantRoleAsync(
             new() { User = "bob", Role = AuthView.Backup },
             store.Root,
@@ -37,34 +40,30 @@ public sealed class RogueAgentTests : IAsyncLifetime
     [InlineData("A1", "a1")]
     [InlineData("a2", "a1")]
     [InlineData("a1", "a1")]
-    public async Task Answers_with_keys_that_nobody_has_asked_for(params string[] keys)
+    public async Task An_agent_response_with_unrequested_unsorted_or_duplicate_keys_is_rejected(params string[] keys)
     {
         var content = new ContentResponse { At = new() { Revision = 2 } };
         content.Kvs.Add(keys.Select(key => Forged(key)));
-        var answer = AnswerAsync(new AgentResponse { Content = content });
+        var response = RespondAsync(new AgentResponse { Content = content });
         var request = new RestoreRequest
         {
             Key = Text("a"),
             RangeEnd = Text("b"),
             To = new() { Revision = 2 },
         };
-        var refused = await Assert.ThrowsAsync<RpcException>(() =>
-            AskAsync(history => history.Restore(request, store.Root))
+        var rejected = await Assert.ThrowsAsync<RpcException>(() =>
+            QueryAsync(history => history.Restore(request, store.Root))
         );
-        Assert.Contains(
-            "the backup agent has answered something else",
-            refused.Status.Detail,
-            StringComparison.Ordinal
-        );
-        await answer;
-        await AssertUnharmedAsync();
+        Assert.Contains(AgentErrors.InvalidResponse.Status.Detail, rejected.Status.Detail, StringComparison.Ordinal);
+        await response;
+        await AssertKeysUnchangedAsync();
     }
 
     [Fact]
-    public async Task Says_that_the_revision_to_undo_has_changed_keys_that_it_has_not()
+    public async Task An_agent_response_with_changes_from_a_different_revision_is_rejected()
     {
         var changes = new ChangesResponse { Since = new() { Revision = 1 } };
-        // "z1" is as it was written in revision 4.
+        // "z1" is unchanged since it was written in revision 4.
         changes.Changes.Add(
             new Change
             {
@@ -74,40 +73,40 @@ public sealed class RogueAgentTests : IAsyncLifetime
                 After = new() { Key = Text("z1"), ModRevision = 4 },
             }
         );
-        var answer = AnswerAsync(new AgentResponse { Changes = changes });
+        var response = RespondAsync(new AgentResponse { Changes = changes });
         await Assert.ThrowsAsync<RpcException>(() =>
-            AskAsync(history => history.Revert(new() { Revision = 2 }, store.Root))
+            QueryAsync(history => history.Revert(new() { Revision = 2 }, store.Root))
         );
-        await answer;
-        await AssertUnharmedAsync();
+        await response;
+        await AssertKeysUnchangedAsync();
     }
 
-    /// <summary>It has two calls open, and never answers.</summary>
+    /// <summary>The agent keeps two streams open but never responds to a query on either stream.</summary>
     [Fact]
-    public async Task Is_asked_one_thing_at_a_time_by_each_client()
+    public async Task Each_client_has_at_most_one_outstanding_query_to_the_agent()
     {
         await store.Users.UserGrantRoleAsync(
             new() { User = "alice", Role = AuthView.History },
             store.Root,
             cancellationToken: Token
         );
-        // A user is known by the last login of a connection.
-        using var agents = GrpcChannel.ForAddress(store.Process.Url);
-        using var alices = GrpcChannel.ForAddress(store.Process.Url);
-        var agent = new Backup.BackupClient(agents);
-        List<Task<long>> asked = [NextAsync(), NextAsync()];
+        // A connection is attributed to the user that last authenticated on it, so each user gets its own channel.
+        using var agentChannel = GrpcChannel.ForAddress(store.Process.Url);
+        using var aliceChannel = GrpcChannel.ForAddress(store.Process.Url);
+        var agent = new Backup.BackupClient(agentChannel);
+        List<Task<long>> queries = [NextAsync(), NextAsync()];
         for (var i = 0; i < 10; i++)
-            _ = AskAsync(_ =>
-                new HistoryService.HistoryServiceClient(alices).Revert(
+            _ = QueryAsync(_ =>
+                new HistoryService.HistoryServiceClient(aliceChannel).Revert(
                     new() { Revision = 2, DryRun = true },
                     store.Alice
                 )
             );
-        var first = await Task.WhenAny(asked);
+        var first = await Task.WhenAny(queries);
         Assert.Equal(2, await first);
-        asked.Remove(first);
-        _ = AskAsync(history => history.Revert(new() { Revision = 3, DryRun = true }, store.Root));
-        Assert.Equal(3, await asked[0]);
+        queries.Remove(first);
+        _ = QueryAsync(history => history.Revert(new() { Revision = 3, DryRun = true }, store.Root));
+        Assert.Equal(3, await queries[0]);
 
         async Task<long> NextAsync()
         {
@@ -117,20 +116,20 @@ public sealed class RogueAgentTests : IAsyncLifetime
         }
     }
 
-    /// <summary>Its calls are open since before.</summary>
+    /// <summary>The agent opened its calls before the role was revoked.</summary>
     [Fact]
-    public async Task Is_asked_nothing_any_more_once_its_role_was_taken()
+    public async Task An_agent_receives_no_queries_after_its_role_is_revoked()
     {
         var agent = new Backup.BackupClient(store.Channel);
         using var one = agent.ServeQueries(store.Bob, cancellationToken: Token);
         using var other = agent.ServeQueries(store.Bob, cancellationToken: Token);
-        Task<bool>[] asked = [one.ResponseStream.MoveNext(Token), other.ResponseStream.MoveNext(Token)];
-        var answered = AskAsync(history => history.Revert(new() { Revision = 2, DryRun = true }, store.Root));
-        var isOne = await Task.WhenAny(asked) == asked[0];
+        Task<bool>[] queries = [one.ResponseStream.MoveNext(Token), other.ResponseStream.MoveNext(Token)];
+        var revert = QueryAsync(history => history.Revert(new() { Revision = 2, DryRun = true }, store.Root));
+        var isOne = await Task.WhenAny(queries) == queries[0];
         var first = isOne ? one : other;
         await first.RequestStream.WriteAsync(new() { Error = "not now" }, Token);
         await first.RequestStream.CompleteAsync();
-        await Assert.ThrowsAsync<RpcException>(() => answered);
+        await Assert.ThrowsAsync<RpcException>(() => revert);
 
         await store.Users.UserRevokeRoleAsync(
             new() { Name = "bob", Role = AuthView.Backup },
@@ -142,14 +141,14 @@ public sealed class RogueAgentTests : IAsyncLifetime
             store.Root,
             cancellationToken: Token
         );
-        var refused = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token));
-        Assert.Contains("no backup agent is connected", refused.Status.Detail, StringComparison.Ordinal);
-        Assert.False(await IsAskedAsync(asked[isOne ? 1 : 0]));
+        var rejected = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token));
+        Assert.Contains(AgentErrors.NoAgent.Status.Detail, rejected.Status.Detail, StringComparison.Ordinal);
+        Assert.False(await ReceivedQueryAsync(queries[isOne ? 1 : 0]));
     }
 
     [Fact]
-    public Task Is_asked_nothing_by_who_may_read_no_key() =>
-        DeniedAsync(async () =>
+    public Task A_user_who_cannot_read_any_key_cannot_query_the_agent() =>
+        AssertDeniedAsync(async () =>
         {
             using var call = new HistoryService.HistoryServiceClient(store.Channel).Revert(
                 new() { Revision = 2, DryRun = true },
@@ -159,11 +158,11 @@ public sealed class RogueAgentTests : IAsyncLifetime
             await call.ResponseStream.MoveNext(Token);
         });
 
-    static async Task<bool> IsAskedAsync(Task<bool> question)
+    static async Task<bool> ReceivedQueryAsync(Task<bool> query)
     {
         try
         {
-            return await question;
+            return await query;
         }
         catch (RpcException)
         {
@@ -181,19 +180,19 @@ public sealed class RogueAgentTests : IAsyncLifetime
             Version = 1,
         };
 
-    async Task AnswerAsync(AgentResponse piece)
+    async Task RespondAsync(AgentResponse response)
     {
         var agent = new Backup.BackupClient(store.Channel).ServeQueries(store.Bob, cancellationToken: Token);
         Assert.True(await agent.ResponseStream.MoveNext(Token));
-        await agent.RequestStream.WriteAsync(piece, Token);
+        await agent.RequestStream.WriteAsync(response, Token);
         await agent.RequestStream.CompleteAsync();
     }
 
-    async Task AskAsync(Func<HistoryService.HistoryServiceClient, AsyncServerStreamingCall<RestoreResponse>> ask)
+    async Task QueryAsync(Func<HistoryService.HistoryServiceClient, AsyncServerStreamingCall<RestoreResponse>> query)
     {
         while (true)
         {
-            using var call = ask(new(store.Channel));
+            using var call = query(new(store.Channel));
             try
             {
                 while (await call.ResponseStream.MoveNext(Token)) { }
@@ -201,12 +200,12 @@ public sealed class RogueAgentTests : IAsyncLifetime
             }
             catch (RpcException e) when (e.Status.Detail.Contains("no backup agent", StringComparison.Ordinal))
             {
-                // Its call has yet to arrive.
+                // The agent's call has not reached the member yet, so retry.
             }
         }
     }
 
-    async Task AssertUnharmedAsync()
+    async Task AssertKeysUnchangedAsync()
     {
         var all = await store.GetAsync("\0", store.Root, "\0");
         Assert.Equal(["a1", "b1", "z1"], all.Kvs.Select(one => one.Key.ToStringUtf8()));

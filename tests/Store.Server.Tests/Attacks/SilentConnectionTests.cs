@@ -11,26 +11,26 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Opens connections and says nothing (CVE-2026-73500).</summary>
+/// <summary>Tests clients that open connections and send nothing (CVE-2026-73500).</summary>
 [Trait("Length", "Long")]
 public sealed class SilentConnectionTests : IDisposable
 {
-    /// <summary>The smallest budget that a member accepts.</summary>
-    static readonly MemoryBudget Memory = new(MemoryBudget.LeastBytes);
+    /// <summary>The smallest memory budget that a member accepts.</summary>
+    static readonly MemoryBudget Memory = new(MemoryBudget.MinBytes);
     static readonly string Budget = $"--memory-budget={Memory.Bytes}";
 
-    readonly TestAuthority authority = new("authority");
-    readonly CertificateFolder files = new();
+    readonly TestCA ca = new("test-ca");
+    readonly CertificateDirectory files = new();
     readonly List<TcpClient> open = [];
 
-    public SilentConnectionTests() => files.Write("server", authority.Sign("server"));
+    public SilentConnectionTests() => files.Write("server", ca.Sign("server"));
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Whoever_opens_connections_without_end_and_says_nothing_keeps_no_client_out(bool secured)
+    public async Task A_flood_of_silent_connections_does_not_block_other_clients(bool secured)
     {
         await using var store = await StoreUnderTest.StartAsync(
             Token,
@@ -40,8 +40,8 @@ public sealed class SilentConnectionTests : IDisposable
             open.Add(await ConnectAsync(store.ClientPort));
         using var http = TlsClientTests.Http(null);
         Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
-        // Closed long before their time is up, the oldest first.
-        Assert.Equal(0, await EndAsync(open[0]).WaitAsync(TimeSpan.FromSeconds(5), Token));
+        // Connections are evicted long before their timeout, oldest first.
+        Assert.Equal(0, await ReadOrCloseAsync(open[0]).WaitAsync(TimeSpan.FromSeconds(5), Token));
         Assert.DoesNotContain(
             "storecluster_connections_evicted_total 0",
             await http.GetStringAsync(store.Url + "/metrics", Token),
@@ -50,26 +50,32 @@ public sealed class SilentConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_asks_once_on_each_and_is_silent_then_keeps_no_thousands_open_but_watchers_do()
+    public async Task Connections_that_go_idle_after_one_request_are_evicted_but_watch_connections_are_kept()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, Budget);
         using var channel = GrpcChannel.ForAddress(store.Url);
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
-        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GuardedStore.Text("a") } }, Token);
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = AuthEnabledStore.Text("a") } },
+            Token
+        );
         Assert.True(await watch.ResponseStream.MoveNext(Token));
         await OpenUntilOneIsClosedAsync(store.ClientPort, "GET /version HTTP/1.1\r\nHost: store\r\n\r\n");
-        await new KV.KVClient(channel).PutAsync(new() { Key = GuardedStore.Text("a") }, cancellationToken: Token);
+        await new KV.KVClient(channel).PutAsync(new() { Key = AuthEnabledStore.Text("a") }, cancellationToken: Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));
     }
 
-    /// <summary>A watch that is denied stays open, as in etcd. Members tell anybody whether they are well.</summary>
+    /// <summary>
+    /// As in etcd, a watch stream stays open after a watch is denied. Connections to the peer port need no
+    /// authentication either, because that port serves health checks.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Whoever_is_not_let_in_keeps_no_thousands_open_either_nor_does_who_asks_as_a_member(bool asMember)
+    public async Task Unauthorized_connections_and_idle_connections_to_the_peer_port_are_also_evicted(bool asMember)
     {
-        var peers = $"http://127.0.0.1:{Ports.Take()}";
-        await using var store = await GuardedStore.StartAsync(
+        var peers = $"http://127.0.0.1:{Ports.Allocate()}";
+        await using var store = await AuthEnabledStore.StartAsync(
             Budget,
             "--listen-peer-urls=" + peers,
             "--initial-advertise-peer-urls=" + peers
@@ -84,19 +90,24 @@ public sealed class SilentConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_shakes_hands_and_then_asks_for_nothing_is_not_waited_for()
+    public async Task A_connection_that_sends_no_request_after_the_TLS_handshake_is_closed()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
         using var client = await ConnectAsync(store.ClientPort);
-        await using var tls = new SslStream(client.GetStream(), false, (_, shown, _, _) => shown is not null);
+        await using var tls = new SslStream(client.GetStream(), false, (_, certificate, _, _) =>
+            certificate is not null
+        );
         await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "127.0.0.1" }, Token);
         Assert.Equal(
             0,
-            await tls.ReadAsync(new byte[1], Token).AsTask().WaitAsync(2 * SharedPort.RecognitionTimeMax, Token)
+            await tls.ReadAsync(new byte[1], Token).AsTask().WaitAsync(2 * SharedPort.ProtocolDetectionTimeout, Token)
         );
     }
 
-    /// <summary>Every connection is served, the last ones in place of idle ones.</summary>
+    /// <summary>
+    /// Opens connections until the member closes one. Every new connection is served, because the member evicts idle
+    /// ones to make room.
+    /// </summary>
     async Task OpenUntilOneIsClosedAsync(int port, string request)
     {
         var closed = new TaskCompletionSource();
@@ -105,8 +116,8 @@ public sealed class SilentConnectionTests : IDisposable
             Assert.InRange(open.Count, 0, Memory.Connections / ConnectionLimit.PlaintextBytes);
             var client = await ConnectAsync(port);
             open.Add(client);
-            await AskAsync(client, request);
-            _ = ClosedAsync(client).ContinueWith(_ => closed.TrySetResult(), TaskScheduler.Default);
+            await SendRequestAsync(client, request);
+            _ = WaitForCloseAsync(client).ContinueWith(_ => closed.TrySetResult(), TaskScheduler.Default);
         }
     }
 
@@ -117,14 +128,14 @@ public sealed class SilentConnectionTests : IDisposable
         return client;
     }
 
-    static async Task AskAsync(TcpClient client, string request)
+    static async Task SendRequestAsync(TcpClient client, string request)
     {
-        await client.GetStream().WriteAsync(GuardedStore.Text(request).Memory, Token);
+        await client.GetStream().WriteAsync(AuthEnabledStore.Text(request).Memory, Token);
         Assert.NotEqual(0, await client.GetStream().ReadAsync(new byte[4096], Token));
     }
 
-    /// <summary>Zero, however the connection is ended.</summary>
-    static async Task<int> EndAsync(TcpClient client)
+    /// <summary>Reads one byte. Returns zero if the connection is closed or reset.</summary>
+    static async Task<int> ReadOrCloseAsync(TcpClient client)
     {
         try
         {
@@ -136,8 +147,8 @@ public sealed class SilentConnectionTests : IDisposable
         }
     }
 
-    /// <summary>However it is ended, and whatever comes before.</summary>
-    internal static async Task ClosedAsync(TcpClient client)
+    /// <summary>Discards incoming data until the connection is closed or reset.</summary>
+    internal static async Task WaitForCloseAsync(TcpClient client)
     {
         try
         {
@@ -145,7 +156,7 @@ public sealed class SilentConnectionTests : IDisposable
         }
         catch (IOException)
         {
-            // Reset.
+            // The connection was reset.
         }
     }
 
@@ -154,6 +165,6 @@ public sealed class SilentConnectionTests : IDisposable
         foreach (var client in open)
             client.Dispose();
         files.Dispose();
-        authority.Dispose();
+        ca.Dispose();
     }
 }

@@ -7,32 +7,32 @@ using Store.Protocol.Etcdserverpb;
 using Store.Rpc.Audit;
 using Store.Telemetry.Logging;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
 public sealed class AuditLogTests : IDisposable
 {
-    const string Secret = "for-nobodys-eyes";
+    const string Secret = "confidential-value";
 
-    readonly string folder = Directory.CreateTempSubdirectory("audit-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("audit-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    string LogPath => Path.Combine(folder, "audit.log");
+    string LogPath => Path.Combine(directory, "audit.log");
 
     [Theory]
     [InlineData("Metadata")]
     [InlineData("Request")]
-    public async Task Whatever_somebody_tries_stands_in_the_audit_log_with_its_result_and_without_values(string level)
+    public async Task The_audit_log_records_every_request_with_its_result_and_without_values(string level)
     {
-        var metrics = $"http://127.0.0.1:{Ports.Take()}";
-        await using var store = await GuardedStore.StartAsync(
+        var metrics = $"http://127.0.0.1:{Ports.Allocate()}";
+        await using var store = await AuthEnabledStore.StartAsync(
             $"--audit-log-path={LogPath}",
             $"--audit-log-level={level}",
             $"--listen-metrics-urls={metrics}"
         );
-        await TryEverythingAsync(store, metrics);
+        await SendSampleRequestsAsync(store, metrics);
         await store.Process.StopAsync(Token);
 
         var text = await File.ReadAllTextAsync(LogPath, Token);
@@ -47,7 +47,7 @@ public sealed class AuditLogTests : IDisposable
             Assert.Equal(level, line.GetProperty("level").GetString());
         });
 
-        void Has(string user, string method, string code, string? key = null, string? via = null) =>
+        void AssertLogged(string user, string method, string code, string? key = null, string? via = null) =>
             Assert.Contains(lines, line =>
                 line.GetProperty("user").GetString() == user
                 && line.GetProperty("method").GetString() == method
@@ -59,16 +59,16 @@ public sealed class AuditLogTests : IDisposable
                 )
             );
 
-        Has("alice", "/etcdserverpb.KV/Put", "OK", "a");
-        Has("alice", "/etcdserverpb.KV/Txn", "OK", "b");
-        Has("alice", "/etcdserverpb.KV/Range", "PermissionDenied", "x");
-        Has("", "/etcdserverpb.KV/Range", "InvalidArgument", "a");
-        Has("", "/etcdserverpb.Auth/Authenticate", "InvalidArgument");
-        Has("alice", "/etcdserverpb.KV/Put", "OK", "a", "gateway");
-        Has("alice", "/etcdserverpb.Watch/Watch", "PermissionDenied", "x");
-        Has("alice", "/etcdserverpb.Maintenance/Snapshot", "PermissionDenied");
-        Has("", "/etcdserverpb.KV/Range", "Unimplemented");
-        Has("", "/v3/kv/range", "HTTP 404");
+        AssertLogged("alice", "/etcdserverpb.KV/Put", "OK", "a");
+        AssertLogged("alice", "/etcdserverpb.KV/Txn", "OK", "b");
+        AssertLogged("alice", "/etcdserverpb.KV/Range", "PermissionDenied", "x");
+        AssertLogged("", "/etcdserverpb.KV/Range", "InvalidArgument", "a");
+        AssertLogged("", "/etcdserverpb.Auth/Authenticate", "InvalidArgument");
+        AssertLogged("alice", "/etcdserverpb.KV/Put", "OK", "a", "gateway");
+        AssertLogged("alice", "/etcdserverpb.Watch/Watch", "PermissionDenied", "x");
+        AssertLogged("alice", "/etcdserverpb.Maintenance/Snapshot", "PermissionDenied");
+        AssertLogged("", "/etcdserverpb.KV/Range", "Unimplemented");
+        AssertLogged("", "/v3/kv/range", "HTTP 404");
         Assert.Contains(lines, line => line.TryGetProperty("name", out var name) && name.GetString() == "mallory");
         Assert.Equal(level == "Request", lines.Exists(line => line.TryGetProperty("request", out _)));
         Assert.DoesNotContain("/health", text, StringComparison.Ordinal);
@@ -83,11 +83,14 @@ public sealed class AuditLogTests : IDisposable
                 .Select(line => JsonDocument.Parse(line).RootElement),
         ];
 
-    /// <summary>The header would have the call taken for plain HTTP, which is told of only where it fails.</summary>
+    /// <summary>
+    /// A forged content type header could disguise the call as a plain HTTP request. Plain HTTP requests are logged
+    /// only when they fail.
+    /// </summary>
     [Fact]
-    public async Task A_stream_stands_in_the_log_when_it_begins_and_ends_whatever_headers_come_with_it()
+    public async Task The_start_and_end_of_a_stream_are_logged_regardless_of_the_request_headers()
     {
-        await using var store = await GuardedStore.StartAsync($"--audit-log-path={LogPath}");
+        await using var store = await AuthEnabledStore.StartAsync($"--audit-log-path={LogPath}");
         using var http = new HttpClient();
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", store.Root.GetValue("token"));
         http.DefaultRequestHeaders.Add("Grpc-Metadata-Content-Type", "Application/grpc");
@@ -104,9 +107,9 @@ public sealed class AuditLogTests : IDisposable
         );
     }
 
-    /// <summary>Nor does the copy of the request show it, which is left out when it is long.</summary>
+    /// <summary>The audit log omits the body of a long request, so the key cannot be found there either.</summary>
     [Fact]
-    public void Other_keys_do_not_hide_the_one_that_is_written()
+    public void Decoy_keys_do_not_hide_a_written_key_from_the_audit_log()
     {
         static string Decoy(int number) => $"{number}".PadRight(1_000, 'x');
         static RequestOp Put(string key) => new() { RequestPut = new() { Key = Text(key) } };
@@ -124,18 +127,18 @@ public sealed class AuditLogTests : IDisposable
             json.WriteEndObject();
         }
 
-        var told = Assert.Single(Lines(Encoding.UTF8.GetString(line.ToArray())));
-        Assert.Contains(told.GetProperty("keys").EnumerateArray(), key =>
+        var entry = Assert.Single(Lines(Encoding.UTF8.GetString(line.ToArray())));
+        Assert.Contains(entry.GetProperty("keys").EnumerateArray(), key =>
             key.GetProperty("access").GetString() == "write" && key.GetProperty("key").GetString() == "secret"
         );
         Assert.InRange(line.Length, 1, 80_000);
     }
 
-    /// <summary>It names no key.</summary>
+    /// <summary>A revert request contains no key, so the audit event records the revision instead.</summary>
     [Theory]
     [InlineData(false, """{"revision":7}""")]
     [InlineData(true, """{"revision":7,"dryRun":true}""")]
-    public void A_revert_is_told_with_the_revision_that_it_undoes(bool dryRun, string expected)
+    public void A_revert_is_logged_with_the_revision_that_it_undoes(bool dryRun, string expected)
     {
         using var line = new MemoryStream();
         using (var json = new Utf8JsonWriter(line))
@@ -148,7 +151,7 @@ public sealed class AuditLogTests : IDisposable
         Assert.Equal(expected, Encoding.UTF8.GetString(line.ToArray()));
     }
 
-    static async Task TryEverythingAsync(GuardedStore store, string metrics)
+    static async Task SendSampleRequestsAsync(AuthEnabledStore store, string metrics)
     {
         var put = new PutRequest { Key = Text("a"), Value = Text(Secret) };
         await store.Keys.PutAsync(put, store.Alice, cancellationToken: Token);
@@ -172,20 +175,20 @@ public sealed class AuditLogTests : IDisposable
             },
         };
         await store.Keys.TxnAsync(txn, store.Alice, cancellationToken: Token);
-        await DeniedAsync(() => store.GetAsync("x", store.Alice));
-        await NamelessAsync(() => store.GetAsync("a", []));
-        await Assert.ThrowsAsync<RpcException>(() => store.LogInAsync("mallory", Secret));
+        await AssertDeniedAsync(() => store.GetAsync("x", store.Alice));
+        await AssertUserNameEmptyAsync(() => store.GetAsync("a", []));
+        await Assert.ThrowsAsync<RpcException>(() => store.AuthenticateAsync("mallory", Secret));
         using var watch = new Watch.WatchClient(store.Channel).Watch(store.Alice, cancellationToken: Token);
         await watch.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Text("x") } }, Token);
         Assert.True(await watch.ResponseStream.MoveNext(Token));
         using var snapshot = store.Maintenance.Snapshot(new(), store.Alice, cancellationToken: Token);
-        await DeniedAsync(() => snapshot.ResponseStream.MoveNext(Token));
+        await AssertDeniedAsync(() => snapshot.ResponseStream.MoveNext(Token));
 
         using var http = new HttpClient();
         http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", store.Alice.GetValue("token"));
         var body = $$"""{"key":"YQ==","value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret))}}"}""";
-        using var answer = await http.PostAsync(store.Process.Url + "/v3/kv/put", new StringContent(body), Token);
-        Assert.True(answer.IsSuccessStatusCode);
+        using var response = await http.PostAsync(store.Process.Url + "/v3/kv/put", new StringContent(body), Token);
+        Assert.True(response.IsSuccessStatusCode);
         await http.GetStringAsync(metrics + "/health", Token);
         using var elsewhere = await http.PostAsync(metrics + "/v3/kv/range", new StringContent(body), Token);
         using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(metrics);
@@ -195,44 +198,44 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_hangs_costs_lines_and_no_time_and_the_next_line_says_how_many()
+    public async Task A_blocked_output_drops_lines_without_delaying_callers_and_reports_the_dropped_count()
     {
-        using var output = new HangingOutput();
+        using var output = new BlockingOutput();
         var line = Encoding.UTF8.GetBytes(new string('x', (1 << 20) - 1) + "\n");
         using (var log = new AuditLog(AuditLevel.Metadata, output, TimeProvider.System, MemoryBudget.Default))
         {
             log.Add("first\n"u8);
-            await output.Hanging.Task.WaitAsync(Token);
+            await output.Blocked.Task.WaitAsync(Token);
             for (var i = 0; i < 20; i++)
                 log.Add(line);
-            output.Go.Set();
+            output.Unblock.Set();
             await TlsClientTests.Until(() => output.Lines >= 17);
             log.Add("last\n"u8);
         }
 
-        Assert.Contains("\"dropped\":4}\nlast\n", output.End, StringComparison.Ordinal);
+        Assert.Contains("\"dropped\":4}\nlast\n", output.Tail, StringComparison.Ordinal);
     }
 
-    sealed class HangingOutput : LogOutput
+    sealed class BlockingOutput : LogOutput
     {
-        public TaskCompletionSource Hanging { get; } = new();
+        public TaskCompletionSource Blocked { get; } = new();
 
-        public ManualResetEventSlim Go { get; } = new();
+        public ManualResetEventSlim Unblock { get; } = new();
 
         public int Lines { get; private set; }
 
-        public string End { get; private set; } = "";
+        public string Tail { get; private set; } = "";
 
         public override void Write(ReadOnlySpan<byte> line)
         {
-            Hanging.TrySetResult();
-            Go.Wait();
+            Blocked.TrySetResult();
+            Unblock.Wait();
             Lines += line.Count((byte)'\n');
-            End += Encoding.UTF8.GetString(line[^Math.Min(line.Length, 200)..]);
+            Tail += Encoding.UTF8.GetString(line[^Math.Min(line.Length, 200)..]);
         }
 
-        public override void Dispose() => Go.Dispose();
+        public override void Dispose() => Unblock.Dispose();
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 }

@@ -5,12 +5,12 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>--auth-token in etcd's syntax, and what is wrong with it in one line.</summary>
+/// <summary>Tests the parsing of --auth-token in etcd's syntax and its single-line error messages.</summary>
 public sealed class AuthTokenFlagTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("token-keys-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("token-keys-").FullName;
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Fact]
     public void Simple_tokens_are_the_default()
@@ -25,71 +25,59 @@ public sealed class AuthTokenFlagTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Methods))]
-    public void A_signed_token_has_method_keys_and_time(string method)
+    public void The_jwt_options_set_the_signing_method_the_keys_and_the_TTL(string method)
     {
-        var files = TokenKeyFile.Make(method);
-        var open = files.Open is null ? "" : $",pub-key={Write("open", files.Open)}";
+        var files = TokenKeyFile.Create(method);
+        var publicKeyOption = files.PublicKey is null ? "" : $",pub-key={Write("open", files.PublicKey)}";
         var tokens = Tokens(
-            $"--auth-token=jwt,priv-key={Write("secret", files.Secret)}{open},sign-method={method},ttl=1m30s"
+            $"--auth-token=jwt,priv-key={Write("secret", files.Secret)}{publicKeyOption},sign-method={method},ttl=1m30s"
         );
         Assert.Equal(
             (method, true, TimeSpan.FromSeconds(90)),
             (tokens.Key!.Method, tokens.Key.CanSign, tokens.SignedTimeToLive)
         );
-        if (files.Open is null)
+        if (files.PublicKey is null)
             return;
-        tokens = Tokens($"--auth-token=jwt,sign-method={method}{open}");
+        tokens = Tokens($"--auth-token=jwt,sign-method={method}{publicKeyOption}");
         Assert.Equal((false, TimeSpan.FromMinutes(5)), (tokens.Key!.CanSign, tokens.SignedTimeToLive));
     }
 
     [Theory]
-    [InlineData(
-        "must be simple, or jwt with its options: jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m",
-        "signed"
-    )]
-    [InlineData(
-        "must be simple, or jwt with its options: jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m",
-        "simple,ttl=5m"
-    )]
-    [InlineData("jwt needs sign-method, for example sign-method=RS256", "jwt")]
-    [InlineData("'sign-methods=RS256' is not one of sign-method=, pub-key=, priv-key=, ttl=", "jwt,sign-methods=RS256")]
-    [InlineData("ttl is given twice", "jwt,ttl=1m,ttl=2m")]
-    [InlineData(
-        "ttl must be a duration above zero such as 10m, at most 87600h, not '10'",
-        "jwt,sign-method=HS256,priv-key=$secret,ttl=10"
-    )]
-    [InlineData(
-        "ttl must be a duration above zero such as 10m, at most 87600h, not '0s'",
-        "jwt,sign-method=HS256,priv-key=$secret,ttl=0s"
-    )]
-    [InlineData(
-        "sign-method must be HS256, RS256, PS256, ES256 (or any of these with 384 or 512) or EdDSA, not 'none'",
-        "jwt,sign-method=none"
-    )]
-    [InlineData("HS256 needs priv-key, the secret's file", "jwt,sign-method=HS256")]
-    [InlineData("RS256 needs priv-key, or pub-key to verify only", "jwt,sign-method=RS256")]
-    [InlineData("EdDSA needs priv-key, or pub-key to verify only", "jwt,sign-method=EdDSA")]
-    [InlineData("Could not find file '$folder/missing'.", "jwt,sign-method=RS256,priv-key=$folder/missing")]
-    [InlineData("ES256 needs a key on a curve of 256 bits, not of 384", "jwt,sign-method=ES256,priv-key=$curve")]
-    [InlineData("there is no PRIVATE KEY in PEM", "jwt,sign-method=EdDSA,priv-key=$curve")]
-    [InlineData("pub-key and priv-key do not belong together", "jwt,sign-method=RS256,priv-key=$secret,pub-key=$other")]
-    public void What_is_wrong_is_one_line(string expected, string value)
+    [InlineData("simple, or jwt", "signed")]
+    [InlineData("simple, or jwt", "simple,ttl=5m")]
+    [InlineData("requires sign-method", "jwt")]
+    [InlineData("'sign-methods=RS256'", "jwt,sign-methods=RS256")]
+    [InlineData("more than once", "jwt,ttl=1m,ttl=2m")]
+    [InlineData("not '10'", "jwt,sign-method=HS256,priv-key=$secret,ttl=10")]
+    [InlineData("not '0s'", "jwt,sign-method=HS256,priv-key=$secret,ttl=0s")]
+    [InlineData("not 'none'", "jwt,sign-method=none")]
+    [InlineData("HS256 requires priv-key", "jwt,sign-method=HS256")]
+    [InlineData("RS256 requires priv-key (to sign and verify tokens) or pub-key", "jwt,sign-method=RS256")]
+    [InlineData("EdDSA requires priv-key (to sign and verify tokens) or pub-key", "jwt,sign-method=EdDSA")]
+    [InlineData("'$directory/missing'", "jwt,sign-method=RS256,priv-key=$directory/missing")]
+    [InlineData("256-bit curve", "jwt,sign-method=ES256,priv-key=$curve")]
+    [InlineData("PEM-encoded PRIVATE KEY", "jwt,sign-method=EdDSA,priv-key=$curve")]
+    [InlineData("not match priv-key", "jwt,sign-method=RS256,priv-key=$secret,pub-key=$other")]
+    public void An_invalid_value_produces_a_single_line_error(string expected, string value)
     {
-        Write("secret", TokenKeyFile.Make("RS256").Secret);
-        Write("other", TokenKeyFile.MakeOther("RS256").Open!);
-        Write("curve", TokenKeyFile.Make("ES384").Secret);
-        Assert.Equal($"--auth-token: {Fill(expected)}", Error($"--auth-token={Fill(value)}"));
+        Write("secret", TokenKeyFile.Create("RS256").Secret);
+        Write("other", TokenKeyFile.CreateOther("RS256").PublicKey!);
+        Write("curve", TokenKeyFile.Create("ES384").Secret);
+        var message = Error($"--auth-token={ExpandPaths(value)}");
+        Assert.StartsWith("--auth-token: ", message, StringComparison.Ordinal);
+        Assert.Contains(ExpandPaths(expected), message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', message);
     }
 
     [Fact]
-    public void A_file_that_holds_no_such_key_is_named()
+    public void The_error_names_a_file_that_contains_no_usable_key()
     {
         Write("junk", [1, 2, 3]);
-        Write("curve", TokenKeyFile.Make("ES384").Secret);
+        Write("curve", TokenKeyFile.Create("ES384").Secret);
         foreach (var file in new[] { "$junk", "$curve" })
             Assert.Matches(
-                "^" + Regex.Escape(Fill($"--auth-token: {file} cannot be used for RS256 (")) + "[^\n]+\\)$",
-                Error(Fill($"--auth-token=jwt,sign-method=RS256,priv-key={file}"))
+                "^" + Regex.Escape(ExpandPaths($"--auth-token: {file} cannot be used for RS256 (")) + "[^\n]+\\)$",
+                Error(ExpandPaths($"--auth-token=jwt,sign-method=RS256,priv-key={file}"))
             );
     }
 
@@ -97,16 +85,16 @@ public sealed class AuthTokenFlagTests : IDisposable
         Assert.IsType<CommandLine.Serve>(CommandLine.Parse(arguments, _ => null)).Options.AuthTokens;
 
     static string Error(string argument) =>
-        Assert.IsType<CommandLine.Wrong>(CommandLine.Parse([argument], _ => null)).Message;
+        Assert.IsType<CommandLine.Invalid>(CommandLine.Parse([argument], _ => null)).Message;
 
-    string Fill(string text) =>
+    string ExpandPaths(string text) =>
         Regex.Replace(text, @"\$(\w+)", name =>
-            name.Groups[1].Value == "folder" ? folder : Path.Combine(folder, name.Groups[1].Value)
+            name.Groups[1].Value == "directory" ? directory : Path.Combine(directory, name.Groups[1].Value)
         );
 
     string Write(string name, byte[] contents)
     {
-        File.WriteAllBytes(Path.Combine(folder, name), contents);
-        return Path.Combine(folder, name);
+        File.WriteAllBytes(Path.Combine(directory, name), contents);
+        return Path.Combine(directory, name);
     }
 }

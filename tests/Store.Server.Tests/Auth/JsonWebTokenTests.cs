@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Signed tokens as text (RFC 7519).</summary>
+/// <summary>Tests the encoding and verification of JSON Web Tokens (RFC 7519).</summary>
 public class JsonWebTokenTests
 {
     static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
@@ -16,24 +16,24 @@ public class JsonWebTokenTests
 
     [Theory]
     [MemberData(nameof(Methods))]
-    public void A_token_says_what_was_signed_to_whoever_has_the_other_half_of_the_key(string method)
+    public void A_signed_token_yields_its_claims_when_verified_with_the_matching_key(string method)
     {
-        var files = TokenKeyFile.Make(method);
+        var files = TokenKeyFile.Create(method);
         var token = JwtCodec.Write(Claims, files.Load(method));
         Assert.Equal(Claims, JwtCodec.Read(token, files.Load(method), Now));
-        if (files.Open is null)
+        if (files.PublicKey is null)
             return;
-        var verifier = new TokenKeyFiles(null, files.Open).Load(method);
+        var verifier = new TokenKeyFiles(null, files.PublicKey).Load(method);
         Assert.False(verifier.CanSign);
         Assert.Equal(Claims, JwtCodec.Read(token, verifier, Now));
-        Assert.Null(JwtCodec.Read(token, TokenKeyFile.MakeOther(method).Load(method), Now));
+        Assert.Null(JwtCodec.Read(token, TokenKeyFile.CreateOther(method).Load(method), Now));
     }
 
     [Theory]
     [MemberData(nameof(Methods))]
-    public void A_token_with_any_part_changed_is_none(string method)
+    public void A_token_with_any_modified_part_is_rejected(string method)
     {
-        var key = TokenKeyFile.Make(method).Load(method);
+        var key = TokenKeyFile.Create(method).Load(method);
         var parts = JwtCodec.Write(Claims, key).Split('.');
         var other = JwtCodec.Write(Claims with { User = "root" }, key).Split('.');
         Assert.Null(JwtCodec.Read($"{parts[0]}.{other[1]}.{parts[2]}", key, Now));
@@ -43,22 +43,26 @@ public class JsonWebTokenTests
         Assert.Null(JwtCodec.Read($"{parts[0]}.{parts[1]}", key, Now));
     }
 
-    /// <summary>Two old attacks: "none", and an HMAC with the public key as its secret.</summary>
+    /// <summary>
+    /// Covers two well-known attacks: the algorithm "none", and an HMAC that uses the public key as its secret.
+    /// </summary>
     [Fact]
-    public void A_token_does_not_get_to_choose_its_method()
+    public void A_token_cannot_choose_its_own_signing_algorithm()
     {
-        var files = TokenKeyFile.Make("RS256");
+        var files = TokenKeyFile.Create("RS256");
         var key = files.Load("RS256");
         var body = JwtCodec.Write(Claims, key).Split('.')[1];
         foreach (var method in new[] { "none", "None", "HS256", "RS384" })
             Assert.Null(JwtCodec.Read($"{Encode($$"""{"alg":"{{method}}","typ":"JWT"}""")}.{body}.", key, Now));
-        Assert.Null(JwtCodec.Read(JwtCodec.Write(Claims, new TokenKeyFiles(files.Open, null).Load("HS256")), key, Now));
+        Assert.Null(
+            JwtCodec.Read(JwtCodec.Write(Claims, new TokenKeyFiles(files.PublicKey, null).Load("HS256")), key, Now)
+        );
     }
 
     [Theory]
     [InlineData("""{"username":"alice","revision":7}""", true)]
     [InlineData("""{"username":"alice","revision":7,"exp":1767323046}""", true)]
-    [InlineData("""{"username":"alice","revision":7,"exp":1767323046.5,"nbf":1767323045,"iss":"somebody"}""", true)]
+    [InlineData("""{"username":"alice","revision":7,"exp":1767323046.5,"nbf":1767323045,"iss":"issuer"}""", true)]
     [InlineData("""{"username":"alice","revision":7,"nbf":1767323046}""", false)]
     [InlineData("""{"username":"alice","revision":7,"exp":"soon"}""", false)]
     [InlineData("""{"username":"alice","revision":7,"exp":null}""", false)]
@@ -72,16 +76,19 @@ public class JsonWebTokenTests
     [InlineData("7", false)]
     [InlineData("{", false)]
     [InlineData("", false)]
-    public void What_others_sign_is_taken_when_it_names_user_and_revision(string body, bool taken)
+    public void An_externally_signed_token_is_accepted_if_it_has_a_valid_user_name_and_revision(
+        string body,
+        bool accepted
+    )
     {
-        var key = TokenKeyFile.Make("HS256").Load("HS256");
+        var key = TokenKeyFile.Create("HS256").Load("HS256");
         var text = $"{Encode("""{"alg":"HS256"}""")}.{Encode(body)}";
         var read = JwtCodec.Read(
             $"{text}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(text)))}",
             key,
             Now
         );
-        TokenClaims? expected = taken ? new("alice", 7, null) : null;
+        TokenClaims? expected = accepted ? new("alice", 7, null) : null;
         Assert.Equal(expected, read is { } found ? found with { Expires = null } : read);
     }
 
@@ -90,7 +97,7 @@ public class JsonWebTokenTests
     [InlineData("jürgen <\"admin\">")]
     public void User_names_are_preserved_exactly(string user)
     {
-        var key = TokenKeyFile.Make("HS256").Load("HS256");
+        var key = TokenKeyFile.Create("HS256").Load("HS256");
         Assert.Equal(user, JwtCodec.Read(JwtCodec.Write(Claims with { User = user }, key), key, Now)?.User);
     }
 
@@ -102,9 +109,9 @@ public class JsonWebTokenTests
     }
 
     [Fact]
-    public void The_header_and_the_payload_are_those_of_etcd()
+    public void The_header_and_the_payload_match_the_format_of_etcd()
     {
-        var token = JwtCodec.Write(Claims with { Incarnation = null }, TokenKeyFile.Make("EdDSA").Load("EdDSA"));
+        var token = JwtCodec.Write(Claims with { Incarnation = null }, TokenKeyFile.Create("EdDSA").Load("EdDSA"));
         Assert.Equal(
             ["""{"alg":"EdDSA","typ":"JWT"}""", """{"username":"alice","revision":7,"exp":1767323345}"""],
             token.Split('.')[..2].Select(part => Encoding.UTF8.GetString(Base64Url.DecodeFromChars(part)))
@@ -112,7 +119,7 @@ public class JsonWebTokenTests
     }
 
     [Fact]
-    public void A_token_holds_until_it_expires()
+    public void A_token_is_valid_until_it_expires()
     {
         Assert.True(Claims.IsValidAt(Now.AddMinutes(5).AddTicks(-1)));
         Assert.False(Claims.IsValidAt(Now.AddMinutes(5)));
@@ -127,15 +134,15 @@ public class JsonWebTokenTests
     [InlineData("a.b.c")]
     [InlineData("ä.ö.ü")]
     [InlineData("abcdefghijklmnop.17")]
-    public void Garbage_is_no_token(string token)
+    public void A_malformed_token_is_rejected(string token)
     {
         foreach (var method in TokenKeyFile.Methods)
-            Assert.Null(JwtCodec.Read(token, TokenKeyFile.Make(method).Load(method), Now));
+            Assert.Null(JwtCodec.Read(token, TokenKeyFile.Create(method).Load(method), Now));
     }
 
     /// <summary>RFC 8037, appendix A.4.</summary>
     [Fact]
-    public void Signatures_on_Ed25519_are_those_of_the_standard()
+    public void Ed25519_signatures_match_the_RFC_test_vector()
     {
         var secret = new Ed25519PrivateKeyParameters(
             Base64Url.DecodeFromChars("nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A")

@@ -4,11 +4,13 @@ using Grpc.Net.Client;
 using Store.Protocol;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>--require-auth, and what the operator uses to enable authentication safely, on a real member.</summary>
+/// <summary>
+/// Tests --require-auth and the features that the operator uses to enable authentication safely, on a real member.
+/// </summary>
 public sealed class RequiredAuthTests : IAsyncLifetime
 {
     static readonly Metadata Setup = new() { { AuthSetup.PasswordHeader, "setup-secret" } };
@@ -36,15 +38,17 @@ public sealed class RequiredAuthTests : IAsyncLifetime
     [Fact]
     public async Task No_client_is_served_before_authentication_is_enabled()
     {
-        await NotYetAsync(() => PutAsync([]));
-        await NotYetAsync(async () => await Users.UserAddAsync(new() { Name = "root" }, cancellationToken: Token));
+        await AssertAuthRequiredAsync(() => PutAsync([]));
+        await AssertAuthRequiredAsync(async () =>
+            await Users.UserAddAsync(new() { Name = "root" }, cancellationToken: Token)
+        );
         using var watch = new Watch.WatchClient(channel).Watch(cancellationToken: Token);
-        await NotYetAsync(() => watch.ResponseStream.MoveNext(Token));
+        await AssertAuthRequiredAsync(() => watch.ResponseStream.MoveNext(Token));
         using var snapshot = new Maintenance.MaintenanceClient(channel).Snapshot(new(), cancellationToken: Token);
-        await NotYetAsync(() => snapshot.ResponseStream.MoveNext(Token));
-        await RefusedAsync(
+        await AssertAuthRequiredAsync(() => snapshot.ResponseStream.MoveNext(Token));
+        await AssertRejectedAsync(
             StatusCode.PermissionDenied,
-            "etcdserver: the member was started with another --auth-setup-password",
+            "etcdserver: the setup password does not match the member's --auth-setup-password",
             () => PutAsync(new() { { AuthSetup.PasswordHeader, "guess" } })
         );
 
@@ -53,7 +57,7 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         {
             using var response = await http.PostAsync(store.Url + path, new StringContent("{}"), Token);
             Assert.Contains(
-                "not enabled yet",
+                "has not been enabled yet",
                 await response.Content.ReadAsStringAsync(Token),
                 StringComparison.Ordinal
             );
@@ -61,10 +65,10 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(store.Url + "/readyz", Token)).StatusCode);
         Assert.DoesNotContain("setup-secret", store.Output, StringComparison.Ordinal);
 
-        static Task NotYetAsync(Func<Task> call) =>
-            RefusedAsync(
+        static Task AssertAuthRequiredAsync(Func<Task> call) =>
+            AssertRejectedAsync(
                 StatusCode.Unavailable,
-                "etcdserver: authentication is required, and is not enabled yet",
+                "etcdserver: authentication is required but has not been enabled yet",
                 call
             );
     }
@@ -75,36 +79,36 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         await AddUserAsync("root", "root");
         await Users.AuthEnableAsync(new(), Setup, cancellationToken: Token);
 
-        await NamelessAsync(() => PutAsync(Setup));
-        var root = await LogInAsync("root");
+        await AssertUserNameEmptyAsync(() => PutAsync(Setup));
+        var root = await AuthenticateAsync("root");
         await PutAsync(root);
-        var refused = await Assert.ThrowsAsync<RpcException>(async () =>
+        var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
             await Users.AuthDisableAsync(new(), root, cancellationToken: Token)
         );
-        Assert.Contains("--require-auth", refused.Status.Detail, StringComparison.Ordinal);
+        Assert.Contains("--require-auth", rejected.Status.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_conditional_enable_fails_if_users_have_changed_in_between()
+    public async Task A_conditional_enable_fails_if_users_have_changed_in_the_meantime()
     {
         await AddUserAsync("root", "root");
         var revision = (await Users.AuthStatusAsync(new(), Setup, cancellationToken: Token)).AuthRevision;
         await AddUserAsync("intruder", "root");
 
-        await RefusedAsync(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old", async () =>
+        await AssertRejectedAsync(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old", async () =>
             await Users.AuthEnableAsync(new() { IfAuthRevision = revision }, Setup, cancellationToken: Token)
         );
-        // The operator relies on one revision for each change.
+        // The operator relies on each change incrementing the auth revision by exactly one.
         await Users.AuthEnableAsync(new() { IfAuthRevision = revision + 2 }, Setup, cancellationToken: Token);
     }
 
     [Fact]
-    public async Task The_readwrite_role_may_use_every_key_and_compact_but_not_administer()
+    public async Task The_readwrite_role_can_access_every_key_and_compact_but_cannot_administer()
     {
         await AddUserAsync("root", "root");
         await AddUserAsync("app", "store:readwrite");
         await Users.AuthEnableAsync(new(), Setup, cancellationToken: Token);
-        var app = await LogInAsync("app");
+        var app = await AuthenticateAsync("app");
 
         await PutAsync(app);
         var all = await Keys.RangeAsync(
@@ -115,8 +119,10 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         Assert.Single(all.Kvs);
         await Keys.CompactAsync(new() { Revision = all.Header.Revision }, app, cancellationToken: Token);
         await new Maintenance.MaintenanceClient(channel).StatusAsync(new(), app, cancellationToken: Token);
-        await DeniedAsync(async () => await Users.UserAddAsync(new() { Name = "x" }, app, cancellationToken: Token));
-        await DeniedAsync(async () =>
+        await AssertDeniedAsync(async () =>
+            await Users.UserAddAsync(new() { Name = "x" }, app, cancellationToken: Token)
+        );
+        await AssertDeniedAsync(async () =>
             await new Cluster.ClusterClient(channel).MemberRemoveAsync(new() { ID = 1 }, app, cancellationToken: Token)
         );
     }
@@ -133,7 +139,7 @@ public sealed class RequiredAuthTests : IAsyncLifetime
         await Users.UserGrantRoleAsync(new() { User = name, Role = role }, Setup, cancellationToken: Token);
     }
 
-    async Task<Metadata> LogInAsync(string name)
+    async Task<Metadata> AuthenticateAsync(string name)
     {
         var request = new AuthenticateRequest { Name = name, Password = PasswordOf(name) };
         return new() { { "token", (await Users.AuthenticateAsync(request, cancellationToken: Token)).Token } };

@@ -8,12 +8,12 @@ using Store.Protocol.Etcdserverpb;
 using Store.Protocol.V3electionpb;
 using Store.Telemetry.Throttling;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 using LockClient = Store.Protocol.V3lockpb.Lock.LockClient;
 
 namespace Store.Server.Tests;
 
-/// <summary>What a real member still gives to a caller that has no permission, or no longer has it.</summary>
+/// <summary>Verifies what a real member returns to a caller that has no permission or has lost it.</summary>
 public sealed class RevokedAccessTests
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -24,7 +24,7 @@ public sealed class RevokedAccessTests
     [InlineData("enable")]
     [InlineData("permission")]
     [InlineData("password")]
-    public async Task Long_lived_calls_end_without_further_data(string change)
+    public async Task Long_lived_calls_are_closed_without_further_data_when_access_is_revoked(string change)
     {
         await using var store = await StartAsync();
         var caller = store.Alice;
@@ -64,7 +64,7 @@ public sealed class RevokedAccessTests
         Assert.Contains("created", await lines.ReadLineAsync(Token), StringComparison.Ordinal);
 
         await ChangeAsync(store, change);
-        await store.PutAsync("b", await store.LogInAsync("root"));
+        await store.PutAsync("b", await store.AuthenticateAsync("root"));
 
         Assert.DoesNotContain(
             "events",
@@ -107,7 +107,7 @@ public sealed class RevokedAccessTests
             using var response = await http.SendAsync(request, Token);
             Assert.Equal((path, expected), (path, response.StatusCode));
         }
-        Assert.NotEmpty(await DebugSocket.AskAsync(store.Process.Folder, "/debug/requests", Token));
+        Assert.NotEmpty(await DebugSocket.GetAsync(store.Process.DirectoryPath, "/debug/requests", Token));
         Assert.NotEmpty(await http.GetStringAsync(store.Process.Url + "/health", Token));
     }
 
@@ -125,31 +125,32 @@ public sealed class RevokedAccessTests
             );
         for (var i = 0; i < calls; i++)
         {
-            await NamelessAsync(() => store.Keys.TxnAsync(txn, cancellationToken: Token).ResponseAsync);
-            await DeniedAsync(() => store.PutAsync("a", store.Bob));
+            await AssertUserNameEmptyAsync(() => store.Keys.TxnAsync(txn, cancellationToken: Token).ResponseAsync);
+            await AssertDeniedAsync(() => store.PutAsync("a", store.Bob));
             await store.PutAsync("a", store.Alice);
         }
         await store.Keys.TxnAsync(txn, store.Root, cancellationToken: Token);
 
         List<JsonElement> lines = [];
-        List<JsonElement> Of(string user, string method) =>
+        List<JsonElement> LinesFor(string user, string method) =>
             lines.FindAll(line =>
                 line.TryGetProperty("user", out var name)
                 && name.ValueEquals(user)
                 && line.GetProperty("method").ValueEquals("/etcdserverpb.KV/" + method)
             );
-        int Suppressed() => lines.Sum(line => line.TryGetProperty("suppressed", out var count) ? count.GetInt32() : 0);
+        int CountSuppressed() =>
+            lines.Sum(line => line.TryGetProperty("suppressed", out var count) ? count.GetInt32() : 0);
         await TlsClientTests.Until(() =>
         {
             lines = [.. File.ReadAllText(path).Split('\n').SkipLast(1).Select(line => JsonElement.Parse(line))];
-            return Of("root", "Txn").Count == 1
-                && Of("", "Txn").Count + Of("bob", "Put").Count + Suppressed() == 2 * calls;
+            return LinesFor("root", "Txn").Count == 1
+                && LinesFor("", "Txn").Count + LinesFor("bob", "Put").Count + CountSuppressed() == 2 * calls;
         });
-        Assert.All(Of("", "Txn"), line => Assert.InRange(line.GetRawText().Length, 1, 2_000));
-        Assert.NotEqual(0, Suppressed());
-        Assert.InRange(Of("bob", "Put").Count, TokenBucket.LogBurst, calls);
-        Assert.Equal(calls, Of("alice", "Put").Count);
-        var largest = Of("root", "Txn")[0];
+        Assert.All(LinesFor("", "Txn"), line => Assert.InRange(line.GetRawText().Length, 1, 2_000));
+        Assert.NotEqual(0, CountSuppressed());
+        Assert.InRange(LinesFor("bob", "Put").Count, TokenBucket.LogBurst, calls);
+        Assert.Equal(calls, LinesFor("alice", "Put").Count);
+        var largest = LinesFor("root", "Txn")[0];
         Assert.InRange(largest.GetRawText().Length, 1, 64 << 10);
         Assert.Equal(
             128,
@@ -158,7 +159,7 @@ public sealed class RevokedAccessTests
         directory.Delete(recursive: true);
     }
 
-    static async Task ChangeAsync(GuardedStore store, string change)
+    static async Task ChangeAsync(AuthEnabledStore store, string change)
     {
         if (change == "enable")
             await store.Users.AuthEnableAsync(new(), cancellationToken: Token);

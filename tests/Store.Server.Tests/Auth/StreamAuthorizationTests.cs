@@ -6,57 +6,60 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Store.Server.Tests;
 
-/// <summary>Nothing is looked at while a client does not read: then permissions may come and go unseen.</summary>
+/// <summary>
+/// Tests permissions that change between two authorization checks of a stream. No checks run while the client is not
+/// reading, so a permission can be granted and revoked again before the next check.
+/// </summary>
 public sealed class StreamAuthorizationTests
 {
     [Fact]
-    public void What_was_allowed_later_and_is_taken_away_again_ends_the_stream()
+    public void Revoking_a_permission_that_was_granted_after_the_stream_opened_invalidates_the_stream()
     {
-        var now = Allowing("a");
-        using var permit = new StreamAuthorizations(() => now).Open();
-        permit.Grant(Admitted(now));
-        now = Allowing("a", "x");
-        permit.Grant(Admitted(now));
-        now = Allowing("a");
-        Assert.False(permit.IsValid);
+        var view = CreateViewAllowing("a");
+        using var authorization = new StreamAuthorizations(() => view).Open();
+        authorization.Grant(Authorized(view));
+        view = CreateViewAllowing("a", "x");
+        authorization.Grant(Authorized(view));
+        view = CreateViewAllowing("a");
+        Assert.False(authorization.IsValid);
     }
 
     [Fact]
-    public void What_was_taken_away_when_something_else_was_allowed_ends_the_stream()
+    public void Revoking_a_permission_while_granting_another_one_invalidates_the_stream()
     {
-        var now = Allowing("a");
-        using var permit = new StreamAuthorizations(() => now).Open();
-        permit.Grant(Admitted(now));
-        now = Allowing("x");
-        permit.Grant(Admitted(now));
-        now = Allowing("a", "x");
-        Assert.False(permit.IsValid);
+        var view = CreateViewAllowing("a");
+        using var authorization = new StreamAuthorizations(() => view).Open();
+        authorization.Grant(Authorized(view));
+        view = CreateViewAllowing("x");
+        authorization.Grant(Authorized(view));
+        view = CreateViewAllowing("a", "x");
+        Assert.False(authorization.IsValid);
     }
 
     [Fact]
-    public void What_comes_and_goes_without_being_used_ends_nothing()
+    public void Granting_and_revoking_an_unused_permission_does_not_invalidate_the_stream()
     {
-        var now = Allowing("a");
-        using var permit = new StreamAuthorizations(() => now).Open();
-        permit.Grant(Admitted(now));
-        foreach (var later in new[] { Allowing("a", "x"), Allowing("a") })
+        var view = CreateViewAllowing("a");
+        using var authorization = new StreamAuthorizations(() => view).Open();
+        authorization.Grant(Authorized(view));
+        foreach (var later in new[] { CreateViewAllowing("a", "x"), CreateViewAllowing("a") })
         {
-            now = later;
-            Assert.True(permit.IsValid);
+            view = later;
+            Assert.True(authorization.IsValid);
         }
     }
 
-    static AuthResult Admitted(AuthView users) => new(StoreError.None, new("alice", 1)) { Checked = users };
+    static AuthResult Authorized(AuthView users) => new(StoreError.None, new("alice", 1)) { CheckedView = users };
 
-    static AuthView Allowing(params string[] keys)
+    static AuthView CreateViewAllowing(params string[] keys)
     {
         var role = new AuthRole(
             "role",
             [
                 .. keys.Select(key => new RangePermission(
                     PermissionType.Read,
-                    GuardedStore.Text(key),
-                    GuardedStore.Text("")
+                    AuthEnabledStore.Text(key),
+                    AuthEnabledStore.Text("")
                 )),
             ]
         );

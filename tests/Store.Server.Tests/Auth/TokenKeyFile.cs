@@ -8,8 +8,8 @@ using Store.Api.Tokens;
 
 namespace Store.Server.Tests;
 
-/// <summary>Keys for each method of signing, as the contents of the files that --auth-token names.</summary>
-sealed record TokenKeyFile(byte[] Secret, byte[]? Open)
+/// <summary>The contents of the key files that --auth-token references, for each signing method.</summary>
+sealed record TokenKeyFile(byte[] Secret, byte[]? PublicKey)
 {
     public static readonly string[] Methods =
     [
@@ -28,7 +28,7 @@ sealed record TokenKeyFile(byte[] Secret, byte[]? Open)
         "EdDSA",
     ];
 
-    public static TokenKeyFile Make(string method) =>
+    public static TokenKeyFile Create(string method) =>
         method[..2] switch
         {
             "HS" => new(RandomNumberGenerator.GetBytes(40), null),
@@ -41,13 +41,13 @@ sealed record TokenKeyFile(byte[] Secret, byte[]? Open)
             _ => Ed25519(),
         };
 
-    /// <summary>Never the one that <see cref="Make"/> gives.</summary>
-    public static TokenKeyFile MakeOther(string method) =>
-        method[..2] is "RS" or "PS" ? OtherRsaKey.Value : Make(method);
+    /// <summary>Returns a key that differs from the one that <see cref="Create"/> returns.</summary>
+    public static TokenKeyFile CreateOther(string method) =>
+        method[..2] is "RS" or "PS" ? OtherRsaKey.Value : Create(method);
 
-    public TokenKey Load(string method) => new TokenKeyFiles(Secret, Open).Load(method);
+    public TokenKey Load(string method) => new TokenKeyFiles(Secret, PublicKey).Load(method);
 
-    /// <summary>One for all tests: to find the primes of another takes up to a second.</summary>
+    /// <summary>The RSA key that all tests share, because generating one takes up to a second.</summary>
     static readonly Lazy<TokenKeyFile> RsaKey = new(Rsa);
     static readonly Lazy<TokenKeyFile> OtherRsaKey = new(Rsa);
 

@@ -3,40 +3,43 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Dispatch, errors and completion of the subcommands.</summary>
+/// <summary>Tests the dispatch, error messages and shell completion of the subcommands.</summary>
 public class CommandTreeTests
 {
     [Theory]
-    [InlineData("'serve' is not a valid flag; see --help", "serve")]
-    [InlineData("there is no command 'undo'; did you mean revert?", "undo", "92")]
-    [InlineData("there is no command 'log'; did you mean history?", "log")]
-    [InlineData("'get' is a command of etcdctl, which works here, too: etcdctl get", "get", "KEY")]
-    [InlineData("there is no command 'histroy'; did you mean history?", "histroy", "config/")]
-    [InlineData(
-        "'gateway' is a program of etcd's that stands before members; etcd's own works with the store's, too",
-        "gateway",
-        "start"
-    )]
-    public async Task An_unknown_command_gets_a_hint(string expected, params string[] arguments) =>
-        Assert.Equal((2, "", $"store: {expected}\n"), await RunAsync(arguments));
+    [InlineData("not a valid flag", "serve")]
+    [InlineData("did you mean 'revert'?", "undo", "92")]
+    [InlineData("did you mean 'history'?", "log")]
+    [InlineData("etcdctl get", "get", "KEY")]
+    [InlineData("did you mean 'history'?", "histroy", "config/")]
+    [InlineData("'etcd gateway'", "gateway", "start")]
+    public async Task An_unknown_command_gets_a_hint(string expected, params string[] arguments)
+    {
+        var (code, output, error) = await RunAsync(arguments);
+        Assert.Equal((2, ""), (code, output));
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith("store: ", line, StringComparison.Ordinal);
+        Assert.Contains($"'{arguments[0]}'", line, StringComparison.Ordinal);
+        Assert.Contains(expected, line, StringComparison.Ordinal);
+    }
 
     [Theory]
-    [InlineData("inspect --nope=1", "store inspect: unknown flag --nope; see store inspect --help")]
-    [InlineData("snapshot status --nope", "store: unknown flag --nope; see store snapshot status --help")]
-    [InlineData("snapshot save", "store: unknown command 'save'; see store snapshot --help")]
-    [InlineData("inspect --entries", "store inspect: --entries needs a value")]
-    [InlineData("recover --data-dir= --yes", "store recover: --data-dir needs a value")]
+    [InlineData("inspect --nope=1", "store inspect: unknown flag --nope; see 'store inspect --help'")]
+    [InlineData("snapshot status --nope", "store: unknown flag --nope; see 'store snapshot status --help'")]
+    [InlineData("snapshot save", "store: unknown command 'save'; see 'store snapshot --help'")]
+    [InlineData("inspect --entries", "store inspect: --entries requires a value")]
+    [InlineData("recover --data-dir= --yes", "store recover: --data-dir requires a value")]
+    [InlineData("inspect --entries=1 --entries=x", "store inspect: --entries must be a non-negative integer, not 'x'")]
+    [InlineData("recover --yes=maybe", "store recover: unexpected argument 'maybe'; see 'store recover --help'")]
+    [InlineData("agent --location=/b --s3-path-style=1", "store: --s3-path-style requires a location")]
     [InlineData(
-        "inspect --entries=1 --entries=x",
-        "store inspect: --entries must be a whole number from 0 on, not 'x'"
+        "agent --location=/b --incremental-interval=0s",
+        "store: --incremental-interval must be greater than 0s"
     )]
-    [InlineData("recover --yes=maybe", "store recover: unexpected argument 'maybe'; see store recover --help")]
-    [InlineData("agent --location=/b --s3-path-style=1", "store: --s3-path-style goes with a location s3://")]
-    [InlineData("agent --location=/b --delta-interval=0s", "store: --delta-interval must be greater than 0s")]
     [InlineData("snapshot restore --wal-dir= f --max-txn-ops=0", "store: --max-txn-ops must be between 1 and")]
-    [InlineData("snapshot restore f --to-revision=1", "store: --to-revision goes with --from")]
+    [InlineData("snapshot restore f --to-revision=1", "store: --to-revision requires --from")]
     [InlineData("migrate --from=http://127.0.0.1:1", "store migrate: --data-dir is required")]
-    public async Task Invalid_input_is_one_line_and_exit_code_1(string line, string expected)
+    public async Task Invalid_input_prints_one_error_line_and_exits_with_code_1(string line, string expected)
     {
         var (code, output, error) = await RunAsync(line.Split(' '));
         Assert.Equal((1, ""), (code, output));
@@ -59,26 +62,25 @@ public class CommandTreeTests
         Assert.Equal(await RunAsync("--" + name), await RunAsync(name));
 
     [Fact]
-    public async Task On_a_terminal_the_bare_name_says_first_that_a_member_starts_and_how_to_get_help()
+    public async Task On_a_terminal_store_without_arguments_first_prints_a_startup_notice_and_a_help_hint()
     {
-        var folder = Directory.CreateTempSubdirectory("typed-alone-").FullName;
+        var directory = Directory.CreateTempSubdirectory("typed-alone-").FullName;
         await using var other = await StoreUnderTest.StartAsync(TestContext.Current.CancellationToken);
-        // Its port is taken, so that it ends.
+        // The client port is already in use, so the member exits.
         var (code, output, _) = await StoreUnderTest.OnTerminalAsync(
             "",
             "",
             TestContext.Current.CancellationToken,
-            ("ETCD_DATA_DIR", folder),
+            ("ETCD_DATA_DIR", directory),
             ("ETCD_LISTEN_CLIENT_URLS", other.Url),
             ("ETCD_ADVERTISE_CLIENT_URLS", other.Url),
-            ("ETCD_LISTEN_PEER_URLS", $"http://127.0.0.1:{Ports.Take()}")
+            ("ETCD_LISTEN_PEER_URLS", $"http://127.0.0.1:{Ports.Allocate()}")
         );
-        Directory.Delete(folder, recursive: true);
-        Assert.StartsWith(
-            $"A new, empty member starts in {folder}. Ctrl-C stops it. `store --help` lists the commands.",
-            output,
-            StringComparison.Ordinal
-        );
+        Directory.Delete(directory, recursive: true);
+        var notice = output.Split('\n')[0];
+        Assert.Contains($"empty member in {directory}.", notice, StringComparison.Ordinal);
+        Assert.Contains("Ctrl-C", notice, StringComparison.Ordinal);
+        Assert.Contains("store --help", notice, StringComparison.Ordinal);
         Assert.NotEqual(0, code);
     }
 

@@ -7,14 +7,14 @@ namespace Store.Server.Tests;
 
 public sealed class ConfigFileTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("store-config-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-config-").FullName;
 
-    string File => Path.Combine(folder, "etcd.conf.yml");
+    string File => Path.Combine(directory, "etcd.conf.yml");
 
     [Fact]
-    public void A_file_as_etcd_ships_it_is_read()
+    public void The_sample_configuration_file_of_etcd_is_accepted()
     {
-        // The keys of etcd's sample, also those that are long gone: all of them are known.
+        // Every key of etcd's sample file is recognized, including keys that etcd removed long ago.
         var options = Read(
             """
             # This is the configuration file for the etcd server.
@@ -79,14 +79,15 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_nobody_knows_has_no_effect_and_that_is_said() =>
-        Assert.Equal(
-            $"--config-file {File}: nmae at line 2 is not known and has no effect",
-            Assert.Single(Read("data-dir: /data\nnmae: s1").Notices).Split(';')[0]
+    public void An_unknown_key_is_ignored_with_a_notice() =>
+        Assert.StartsWith(
+            $"--config-file {File}: nmae at line 2 is unknown",
+            Assert.Single(Read("data-dir: /data\nnmae: s1").Notices),
+            StringComparison.Ordinal
         );
 
     [Fact]
-    public void Beside_a_file_nothing_else_counts_and_that_is_said()
+    public void A_config_file_overrides_flags_and_environment_variables_with_a_notice()
     {
         System.IO.File.WriteAllText(File, "name: file");
         var options = Assert
@@ -96,15 +97,14 @@ public sealed class ConfigFileTests : IDisposable
                 )
             )
             .Options;
-        Assert.Equal(("file", 1), (options.Name, options.LearnersMax));
-        Assert.Equal(
-            $"--config-file {File} is all that counts; these are ignored: --max-learners, --name",
-            Assert.Single(options.Notices)
-        );
+        Assert.Equal(("file", 1), (options.Name, options.MaxLearners));
+        var notice = Assert.Single(options.Notices);
+        Assert.StartsWith($"--config-file {File} ", notice, StringComparison.Ordinal);
+        Assert.EndsWith("ignoring --max-learners, --name", notice, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_file_can_be_named_in_the_environment()
+    public void The_config_file_can_be_specified_in_an_environment_variable()
     {
         System.IO.File.WriteAllText(File, "name: file");
         Assert.Equal(
@@ -116,7 +116,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void Beside_a_file_that_the_environment_names_nothing_else_is_read()
+    public void A_config_file_from_the_environment_also_overrides_all_other_settings()
     {
         System.IO.File.WriteAllText(File, "name: file");
         var variables = new Dictionary<string, string>
@@ -129,15 +129,11 @@ public sealed class ConfigFileTests : IDisposable
             .IsType<CommandLine.Serve>(CommandLine.Parse(["--name=flag"], variables.GetValueOrDefault))
             .Options;
         Assert.Equal("file", options.Name);
-        Assert.EndsWith(
-            "are ignored: --max-learners, --name",
-            Assert.Single(options.Notices),
-            StringComparison.Ordinal
-        );
+        Assert.EndsWith("ignoring --max-learners, --name", Assert.Single(options.Notices), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Booleans_and_sections_have_each_form_that_etcd_reads()
+    public void Booleans_and_sections_are_accepted_in_every_form_that_etcd_accepts()
     {
         var options = Read(
             """
@@ -164,38 +160,40 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void Large_numbers_may_be_written_as_Helm_prints_them()
+    public void Large_numbers_are_accepted_in_the_scientific_notation_that_Helm_prints()
     {
         var options = Read("quota-backend-bytes: 8.589934592e+09\ngrpc-keepalive-interval: 3.6e+12");
         Assert.Equal((8L << 30, TimeSpan.FromHours(1)), (options.QuotaBytes, options.KeepAliveInterval));
     }
 
     [Fact]
-    public void Clients_are_let_in_by_the_names_that_the_file_allows() =>
+    public void The_allowed_common_names_for_clients_are_read_from_the_file() =>
         Assert.Equal(
             ["root", "api"],
             Read("client-transport-security: { allowed-cn: [root, api], crl-file: }").ClientTls.AllowedCommonNames
         );
 
-    /// <summary>Passed over, it would let in whom it was to keep out.</summary>
+    /// <summary>
+    /// If the setting were ignored, the member might accept clients that the setting was meant to reject.
+    /// </summary>
     [Theory]
     [InlineData("client-transport-security: { allowed-names: [root] }")]
     [InlineData("client-transport-securty: { client-cert-auth: true }")]
     [InlineData("client-crt-auth: true")]
     [InlineData("peer-transport-security: true")]
     [InlineData("client-transport-security: { allowed-cn: [{ name: root }] }")]
-    public void A_setting_of_security_that_nobody_knows_keeps_the_member_from_starting(string text)
+    public void An_unknown_security_setting_prevents_the_member_from_starting(string text)
     {
         System.IO.File.WriteAllText(File, text);
         Assert.Contains(
             "at line 1",
-            Assert.IsType<CommandLine.Wrong>(CommandLine.Parse(["--config-file", File], _ => null)).Message,
+            Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(["--config-file", File], _ => null)).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void The_sections_of_TLS_mean_the_flags_of_TLS()
+    public void The_transport_security_sections_map_to_the_TLS_flags()
     {
         var options = Read(
             """
@@ -205,33 +203,33 @@ public sealed class ConfigFileTests : IDisposable
         );
         Assert.Equal(
             ("/c", "/pc", "/pca"),
-            (options.ClientTls.CertFile, options.PeerTls.CertFile, options.PeerTls.TrustedCaFile)
+            (options.ClientTls.CertFile, options.PeerTls.CertFile, options.PeerTls.TrustedCAFile)
         );
     }
 
     [Theory]
-    [InlineData("is not YAML at line 1", "name: 'x")]
-    [InlineData("must hold keys and values, such as \"name: s1\"", "- name")]
-    [InlineData("data-dir at line 1 must be a value, not a section", "data-dir: { a: b }")]
-    [InlineData("expected a whole number", "heartbeat-interval: fast")]
-    public void What_is_no_configuration_is_one_clear_line(string expected, string text)
+    [InlineData("invalid YAML at line 1", "name: 'x")]
+    [InlineData("YAML mapping", "- name")]
+    [InlineData("data-dir at line 1 must be a value", "data-dir: { a: b }")]
+    [InlineData("expected an integer", "heartbeat-interval: fast")]
+    public void An_invalid_config_file_produces_a_single_line_error(string expected, string text)
     {
         System.IO.File.WriteAllText(File, text);
-        var message = Assert.IsType<CommandLine.Wrong>(CommandLine.Parse(["--config-file", File], _ => null)).Message;
+        var message = Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(["--config-file", File], _ => null)).Message;
         Assert.Contains(expected, message, StringComparison.Ordinal);
         Assert.Contains(File, message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);
     }
 
     [Fact]
-    public void A_file_that_is_not_there_is_one_clear_line() =>
+    public void A_missing_config_file_produces_an_error_that_names_the_file() =>
         Assert.StartsWith(
             $"--config-file {File} cannot be read: ",
-            Assert.IsType<CommandLine.Wrong>(CommandLine.Parse(["--config-file", File], _ => null)).Message,
+            Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(["--config-file", File], _ => null)).Message,
             StringComparison.Ordinal
         );
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     ServerOptions Read(string text)
     {

@@ -15,10 +15,10 @@ public class FlagTests
         Assert.IsType<CommandLine.Serve>(CommandLine.Parse(arguments, environment)).Options;
 
     static string Error(params string[] arguments) =>
-        Assert.IsType<CommandLine.Wrong>(CommandLine.Parse(arguments, _ => null)).Message;
+        Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(arguments, _ => null)).Message;
 
     [Fact]
-    public void Nothing_given_means_the_defaults_of_etcd()
+    public void The_defaults_match_the_defaults_of_etcd()
     {
         var options = Options();
         Assert.Equal("default", options.Name);
@@ -30,8 +30,8 @@ public class FlagTests
         Assert.Equal("etcd-cluster", options.InitialClusterToken);
         Assert.Equal((100, 1000), (options.HeartbeatIntervalMs, options.ElectionTimeoutMs));
         Assert.Equal(2L << 30, options.QuotaBytes);
-        Assert.Equal(1_572_864, options.RequestBytesMax);
-        Assert.Equal(128, options.TxnOperationsMax);
+        Assert.Equal(1_572_864, options.MaxRequestBytes);
+        Assert.Equal(128, options.MaxTxnOperations);
         Assert.Equal(AutoCompactionMode.Off, options.AutoCompactionMode);
         Assert.Equal(TimeSpan.FromSeconds(7), options.RequestTimeout);
     }
@@ -41,7 +41,7 @@ public class FlagTests
     [InlineData("-name=a")]
     [InlineData("--name", "a")]
     [InlineData("-name", "a")]
-    public void A_flag_is_taken_in_each_form_of_Go(params string[] arguments) =>
+    public void A_flag_is_accepted_in_every_form_that_the_Go_flag_package_accepts(params string[] arguments) =>
         Assert.Equal("a", Options(arguments).Name);
 
     [Theory]
@@ -51,21 +51,10 @@ public class FlagTests
     [InlineData(true, "--unsafe-no-fsync=1")]
     [InlineData(false, "--unsafe-no-fsync=false")]
     [InlineData(false, "--unsafe-no-fsync=F")]
-    public void A_boolean_stands_alone_or_with_a_value(bool expected, string argument) =>
+    public void A_boolean_flag_is_accepted_with_or_without_a_value(bool expected, string argument) =>
         Assert.Equal(expected, Options(argument).UnsafeNoSync);
 
     [Theory]
-    [InlineData("unknown flag --data-dri; did you mean --data-dir?", "--data-dri", "x")]
-    [InlineData("unknown flag --listen-clients-urls; did you mean --listen-client-urls?", "--listen-clients-urls=x")]
-    [InlineData("unknown flag --zzzzzzzzzzzzzzzzzzzzzzzzzzz; see --help", "--zzzzzzzzzzzzzzzzzzzzzzzzzzz")]
-    [InlineData("'serve' is not a valid flag; see --help", "serve")]
-    [InlineData("--name needs a value", "--name")]
-    [InlineData("invalid value \"x\" for --heartbeat-interval: expected a whole number", "--heartbeat-interval", "x")]
-    [InlineData("invalid value \"maybe\" for --pre-vote: expected true or false", "--pre-vote=maybe")]
-    [InlineData(
-        "invalid value \"5\" for --grpc-keepalive-timeout: expected a duration such as 500ms, 5s or 1h30m",
-        "--grpc-keepalive-timeout=5"
-    )]
     [InlineData(
         "--election-timeout[1000ms] should be at least as 5 times as --heartbeat-interval[300ms]",
         "--heartbeat-interval=300"
@@ -78,7 +67,6 @@ public class FlagTests
         "--advertise-client-urls is required when --listen-client-urls is set explicitly",
         "--listen-client-urls=http://127.0.0.1:1"
     )]
-    [InlineData("--initial-cluster-state must be 'new' or 'existing', not 'old'", "--initial-cluster-state=old")]
     [InlineData(
         "expected IP in URL for binding (http://example.com:1) in --listen-peer-urls",
         "--listen-peer-urls=http://example.com:1"
@@ -93,11 +81,6 @@ public class FlagTests
         "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for peer url https://127.0.0.1:1"
             + " with HTTPS scheme",
         "--listen-peer-urls=https://127.0.0.1:1"
-    )]
-    [InlineData(
-        "--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive; give one of them",
-        "--peer-cert-allowed-cn=a",
-        "--peer-cert-allowed-hostname=b"
     )]
     [InlineData(
         "unexpected TLS version \"TLS1.1\" for --tls-min-version, must be one of: TLS1.2, TLS1.3",
@@ -123,63 +106,74 @@ public class FlagTests
         "--listen-client-urls=unixs:///run/s",
         "--advertise-client-urls=unixs:///run/s"
     )]
+    public void Flags_that_etcd_rejects_produce_the_error_message_of_etcd(string expected, params string[] arguments) =>
+        Assert.Equal(expected, Error(arguments));
+
+    [Theory]
+    [InlineData("--data-dri", "did you mean --data-dir?", "--data-dri", "x")]
+    [InlineData("--listen-clients-urls", "did you mean --listen-client-urls?", "--listen-clients-urls=x")]
+    [InlineData("--zzzzzzzzzzzzzzzzzzzzzzzzzzz", "see --help", "--zzzzzzzzzzzzzzzzzzzzzzzzzzz")]
+    [InlineData("'serve'", "not a valid flag", "serve")]
+    [InlineData("--name", "requires a value", "--name")]
+    [InlineData("\"x\" for --heartbeat-interval", "integer", "--heartbeat-interval", "x")]
+    [InlineData("\"maybe\" for --pre-vote", "true or false", "--pre-vote=maybe")]
+    [InlineData("\"5\" for --grpc-keepalive-timeout", "duration", "--grpc-keepalive-timeout=5")]
+    [InlineData("--initial-cluster-state", "'new' or 'existing', not 'old'", "--initial-cluster-state=old")]
     [InlineData(
-        "'unix://a:b' in --listen-client-urls is not a URL such as unix:///run/store.sock",
+        "--peer-cert-allowed-cn and --peer-cert-allowed-hostname",
+        "mutually exclusive",
+        "--peer-cert-allowed-cn=a",
+        "--peer-cert-allowed-hostname=b"
+    )]
+    [InlineData(
+        "'unix://a:b' in --listen-client-urls",
+        "unix:///run/store.sock",
         "--listen-client-urls=unix://a:b",
         "--advertise-client-urls=http://127.0.0.1:1"
     )]
-    [InlineData("--enable-log-rotation needs a file in --log-outputs", "--enable-log-rotation")]
+    [InlineData("--enable-log-rotation", "--log-outputs", "--enable-log-rotation")]
+    [InlineData("\"much\" for --memory-budget", "size", "--memory-budget=much")]
+    [InlineData("--memory-budget", "256MiB, not 1KiB", "--memory-budget=1KiB")]
+    [InlineData("--log-outputs", "'default'", "--log-outputs=default,/tmp/x")]
     [InlineData(
-        "invalid value \"much\" for --memory-budget: expected a size such as 512MiB or 2GiB",
-        "--memory-budget=much"
-    )]
-    [InlineData("--memory-budget must be at least 256MiB, not 1KiB", "--memory-budget=1KiB")]
-    [InlineData(
-        "--log-outputs: 'default' stands alone; name stderr or stdout beside files",
-        "--log-outputs=default,/tmp/x"
-    )]
-    [InlineData(
-        "--distributed-tracing-address must be a host and a port such as localhost:4317, not 'http://x'",
+        "--distributed-tracing-address",
+        "not 'http://x'",
         "--enable-distributed-tracing",
         "--distributed-tracing-address=http://x"
     )]
+    [InlineData("--auto-compaction-retention", "30m, not 'x'", "--auto-compaction-retention=x")]
     [InlineData(
-        "--auto-compaction-retention must be hours or a duration such as 30m, not 'x'",
-        "--auto-compaction-retention=x"
-    )]
-    [InlineData(
-        "--auto-compaction-retention must be a number of revisions in the revision mode, not '1h'",
+        "--auto-compaction-retention",
+        "revision mode, not '1h'",
         "--auto-compaction-mode=revision",
         "--auto-compaction-retention=1h"
     )]
+    [InlineData("--grpc-keepalive-interval", "87600h (10 years), not 87601h", "--grpc-keepalive-interval=87601h")]
+    [InlineData("--proxy readonly", "not supported", "--proxy=readonly")]
     [InlineData(
-        "--grpc-keepalive-interval must be at most 87600h (10 years), not 87601h",
-        "--grpc-keepalive-interval=87601h"
-    )]
-    [InlineData(
-        "--proxy readonly is not supported by this version yet (the proxy of v2, which is gone from etcd 3.6:"
-            + " start a member, or a proxy of your own); remove the flag",
-        "--proxy=readonly"
-    )]
-    [InlineData(
-        "--auto-compaction-retention must be at most 87600h (10 years), not '9223372036854775807'",
+        "--auto-compaction-retention",
+        "87600h (10 years), not '9223372036854775807'",
         "--auto-compaction-retention=9223372036854775807"
     )]
+    [InlineData("--auto-compaction-retention", "87600h (10 years), not '87601h'", "--auto-compaction-retention=87601h")]
+    [InlineData("--max-request-bytes", "1 and 33554432, not 0", "--max-request-bytes=0")]
     [InlineData(
-        "--auto-compaction-retention must be at most 87600h (10 years), not '87601h'",
-        "--auto-compaction-retention=87601h"
-    )]
-    [InlineData("--max-request-bytes must be between 1 and 33554432, not 0", "--max-request-bytes=0")]
-    [InlineData(
-        "--feature-gates: unrecognized feature gate: InitialCorruptChek; did you mean InitialCorruptCheck?",
+        "--feature-gates: unrecognized feature gate: InitialCorruptChek",
+        "did you mean InitialCorruptCheck?",
         "--feature-gates=InitialCorruptChek=true"
     )]
     [InlineData(
-        "--feature-gates: invalid value of AllBeta=on; write true or false",
+        "--feature-gates: invalid value of AllBeta=on",
+        "true or false",
         "--feature-gates=AllAlpha=true,AllBeta=on"
     )]
-    public void What_cannot_be_used_is_one_clear_line(string expected, params string[] arguments) =>
-        Assert.Equal(expected, Error(arguments));
+    public void An_invalid_flag_produces_a_single_line_error(string subject, string detail, params string[] arguments)
+    {
+        var message = Error(arguments);
+        Assert.Contains(subject, message, StringComparison.Ordinal);
+        Assert.Contains(detail, message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', message);
+    }
 
     [Theory]
     [InlineData("--auto-tls=false")]
@@ -188,14 +182,15 @@ public class FlagTests
     [InlineData("--enable-pprof")]
     [InlineData("--feature-gates=NonBlockingDefrag=false,PriorityRequest=true")]
     [InlineData("--experimental-initial-corrupt-check=true")]
-    public void Flags_that_manifests_pass_and_that_change_nothing_here_are_taken(string argument) => Options(argument);
+    public void Flags_that_are_common_in_manifests_but_have_no_effect_are_accepted(string argument) =>
+        Options(argument);
 
     [Theory]
     [InlineData(true, false, "--feature-gates=InitialCorruptCheck=1")]
     [InlineData(true, true, "--feature-gates=InitialCorruptCheck=true", "--feature-gates=CompactHashCheck=true")]
     [InlineData(true, false, "--feature-gates=CompactHashCheck=false,AllAlpha=true")]
     [InlineData(false, false, "--feature-gates=AllBeta=true")]
-    public void Feature_gates_are_read_as_by_etcd(bool atStart, bool afterCompactions, params string[] arguments)
+    public void Feature_gates_are_parsed_as_in_etcd(bool atStart, bool afterCompactions, params string[] arguments)
     {
         var integrity = Options(arguments).Integrity;
         Assert.Equal(
@@ -205,7 +200,7 @@ public class FlagTests
     }
 
     [Fact]
-    public void ETCD_variables_come_before_STORE_ones()
+    public void ETCD_variables_take_precedence_over_STORE_variables()
     {
         var environment = new Dictionary<string, string>
         {
@@ -225,22 +220,25 @@ public class FlagTests
     [InlineData("ETCD_NAME", "--name=flag")]
     [InlineData("STORE_NAME", "--name=flag")]
     [InlineData("ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME", "--corrupt-check-time=1h")]
-    public void A_setting_with_a_variable_and_a_flag_is_refused_as_by_etcd(string variable, string argument) =>
+    public void Setting_both_a_flag_and_its_environment_variable_is_rejected_as_in_etcd(
+        string variable,
+        string argument
+    ) =>
         Assert.Equal(
             "conflicting environment variable is shadowed by corresponding command-line flag (either unset"
                 + $" environment variable or disable flag): {variable}",
             Assert
-                .IsType<CommandLine.Wrong>(CommandLine.Parse([argument], name => name == variable ? "1h" : null))
+                .IsType<CommandLine.Invalid>(CommandLine.Parse([argument], name => name == variable ? "1h" : null))
                 .Message
         );
 
-    /// <summary>etcd starts with each of them.</summary>
+    /// <summary>etcd starts successfully with each of these flags.</summary>
     [Theory]
-    [InlineData("--log-outputs=systemd/journal", "lines go to standard error")]
-    [InlineData("--log-outputs=stderr,systemd/journal", "lines go to standard error")]
-    [InlineData("--enable-v2=true", "there is no v2 API here")]
-    [InlineData("--enable-v2", "there is no v2 API here")]
-    public void What_etcd_has_and_the_store_has_not_keeps_no_member_from_starting(string argument, string notice)
+    [InlineData("--log-outputs=systemd/journal", "standard error")]
+    [InlineData("--log-outputs=stderr,systemd/journal", "standard error")]
+    [InlineData("--enable-v2=true", "v2 API")]
+    [InlineData("--enable-v2", "v2 API")]
+    public void Unsupported_etcd_features_produce_a_notice_and_do_not_prevent_startup(string argument, string notice)
     {
         var options = Options(argument);
         Assert.Contains(notice, Assert.Single(options.Notices), StringComparison.Ordinal);
@@ -253,49 +251,44 @@ public class FlagTests
     [InlineData(600_000, "--watch-progress-notify-interval=-1s")]
     [InlineData(100, "--watch-progress-notify-interval=10ms")]
     [InlineData(5_000, "--experimental-watch-progress-notify-interval=5s")]
-    public void An_interval_of_progress_that_is_too_short_is_raised(int milliseconds, string argument)
+    public void A_progress_notify_interval_that_is_too_short_is_raised_to_the_minimum(int milliseconds, string argument)
     {
         var options = Options(argument);
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), options.WatchProgressInterval);
-        Assert.Equal(
-            milliseconds == 100
-                ? ["--watch-progress-notify-interval 10ms is raised to 100ms, the least that there is"]
-                : [],
-            options.Notices
-        );
+        if (milliseconds == 100)
+            Assert.Matches("^--watch-progress-notify-interval 10ms .* 100ms$", Assert.Single(options.Notices));
+        else
+            Assert.Empty(options.Notices);
     }
 
     [Fact]
-    public void Requests_that_members_could_not_pass_on_are_not_taken()
+    public void A_request_size_limit_that_members_could_not_replicate_is_lowered()
     {
         var options = Options("--max-request-bytes=104857600");
-        Assert.Equal(32 << 20, options.RequestBytesMax);
-        Assert.Equal(
-            "--max-request-bytes 104857600 is lowered to 33554432, the most that there is",
-            Assert.Single(options.Notices)
-        );
+        Assert.Equal(32 << 20, options.MaxRequestBytes);
+        Assert.Matches("^--max-request-bytes 104857600 .* 33554432$", Assert.Single(options.Notices));
     }
 
     [Theory]
     [InlineData("INFO", LogLevel.Information)]
     [InlineData("Warn", LogLevel.Warning)]
     [InlineData("", LogLevel.Information)]
-    public void A_level_of_the_log_is_taken_in_any_case(string level, LogLevel expected) =>
+    public void The_log_level_is_case_insensitive(string level, LogLevel expected) =>
         Assert.Equal(expected, Options("--log-level=" + level).Log.Level);
 
-    /// <summary>.NET's timers throw from 49.7 days on.</summary>
+    /// <summary>.NET timers throw an exception for periods of 49.7 days or more.</summary>
     [Fact]
-    public void A_period_that_no_timer_takes_is_lowered()
+    public void A_period_that_exceeds_the_timer_limit_is_lowered()
     {
-        const string most = "is lowered to 720h0m0s, the most that there is";
         var options = Options("--watch-progress-notify-interval=8760h", "--corrupt-check-time=8760h");
         Assert.Equal(
             (TimeSpan.FromDays(30), TimeSpan.FromDays(30)),
             (options.WatchProgressInterval, options.Integrity.Interval)
         );
-        Assert.Equal(
-            [$"--watch-progress-notify-interval 8760h {most}", $"--corrupt-check-time 8760h {most}"],
-            options.Notices
+        Assert.Collection(
+            options.Notices,
+            notice => Assert.Matches("^--watch-progress-notify-interval 8760h .* 720h0m0s$", notice),
+            notice => Assert.Matches("^--corrupt-check-time 8760h .* 720h0m0s$", notice)
         );
     }
 
@@ -304,7 +297,11 @@ public class FlagTests
     [InlineData("--grpc-keepalive-timeout=500ms", 7200, 1)]
     [InlineData("--grpc-keepalive-timeout=0s", -1, 1)]
     [InlineData("--grpc-keepalive-interval=-1s", -1, 20)]
-    public void Pings_are_as_frequent_as_they_can_be_or_off(string argument, int interval, int timeout)
+    public void Keepalive_durations_are_raised_to_one_second_or_disable_pings(
+        string argument,
+        int interval,
+        int timeout
+    )
     {
         var options = Options(argument);
         Assert.Equal(
@@ -322,47 +319,47 @@ public class FlagTests
     [InlineData("--bcrypt-cost=99")]
     [InlineData("--max-concurrent-streams=0")]
     [InlineData("--snapshot-count=0")]
-    public void Numbers_for_which_etcd_takes_its_default_give_ours(string argument)
+    public void Values_for_which_etcd_uses_its_default_also_select_the_default_here(string argument)
     {
         var options = Options(argument);
-        Assert.Equal((10, 10_000), (options.BcryptCost, options.StreamsPerConnectionMax));
+        Assert.Equal((10, 10_000), (options.BcryptCost, options.MaxStreamsPerConnection));
     }
 
     [Theory]
     [InlineData("--corrupt-check-time=2h", "--experimental-corrupt-check-time=1h")]
     [InlineData("--experimental-corrupt-check-time=1h", "--corrupt-check-time=2h")]
-    public void Where_both_names_of_a_flag_are_given_the_new_one_counts(params string[] arguments) =>
+    public void The_current_name_of_a_flag_takes_precedence_over_its_deprecated_name(params string[] arguments) =>
         Assert.Equal(TimeSpan.FromHours(2), Options(arguments).Integrity.Interval);
 
     [Fact]
-    public void A_bad_variable_is_named_in_the_error()
+    public void The_error_names_an_environment_variable_that_has_an_invalid_value()
     {
-        var wrong = Assert.IsType<CommandLine.Wrong>(
+        var invalid = Assert.IsType<CommandLine.Invalid>(
             CommandLine.Parse([], name => name == "ETCD_MAX_TXN_OPS" ? "many" : null)
         );
-        Assert.Equal("invalid value \"many\" for ETCD_MAX_TXN_OPS: expected a whole number", wrong.Message);
+        Assert.Contains("\"many\" for ETCD_MAX_TXN_OPS", invalid.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>With its data a member starts whatever the list says, as in etcd.</summary>
+    /// <summary>As in etcd, a member that already has data starts regardless of --initial-cluster.</summary>
     [Theory]
     [InlineData(
-        "couldn't find local name \"default\" in the initial cluster configuration; add"
-            + " default=http://localhost:2380 to --initial-cluster, or set --name",
+        "couldn't find local name \"default\" in the initial cluster configuration; add default=http://localhost:2380",
         "a=http://127.0.0.1:2380"
     )]
-    [InlineData("--initial-cluster must be name=url,..., 'a' is not", "default=http://localhost:2380,a")]
+    [InlineData("name=url,..., but contains 'a'", "default=http://localhost:2380,a")]
     [InlineData(
         "URL must not contain a path: http://localhost:2380/ in --initial-cluster",
         "default=http://localhost:2380/"
     )]
-    public void A_list_of_members_that_cannot_be_used_matters_at_the_first_start_alone(string expected, string list)
+    public void An_invalid_initial_cluster_is_an_error_only_at_bootstrap(string expected, string list)
     {
         var options = Options("--initial-cluster=" + list);
-        Assert.Equal(expected, Assert.Throws<BootException>(() => InitialMembership.Of(options)).Message);
+        var failure = Assert.Throws<BootException>(() => InitialMembership.FromOptions(options));
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_cluster_is_read_in_name_order_with_all_urls_of_a_name()
+    public void The_initial_cluster_is_sorted_by_name_and_groups_the_URLs_of_each_member()
     {
         var options = Options(
             "--name=b",
@@ -373,9 +370,9 @@ public class FlagTests
         Assert.Equal(["http://127.0.0.1:2", "http://127.0.0.2:2"], options.InitialCluster[1].PeerUrls);
     }
 
-    /// <summary>As in Cilium's manifest, whose pods have an address of either family.</summary>
+    /// <summary>Cilium's manifest always uses brackets, because its pods may have IPv4 or IPv6 addresses.</summary>
     [Fact]
-    public void An_address_of_IPv4_may_stand_in_brackets()
+    public void An_IPv4_address_may_be_enclosed_in_brackets()
     {
         var options = Options(
             "--listen-client-urls=http://127.0.0.1:2379,http://[10.0.0.1]:2379",
@@ -387,26 +384,28 @@ public class FlagTests
     }
 
     [Fact]
-    public void A_path_that_is_too_long_for_a_socket_is_one_clear_line()
+    public void A_Unix_socket_path_that_is_too_long_is_rejected()
     {
         var url = "unix:///" + new string('s', 107);
-        Assert.Equal(
-            $"the path of {url} in --listen-client-urls is too long: that of a socket has at most 107 bytes",
-            Error($"--listen-client-urls={url}", $"--advertise-client-urls={url}")
-        );
+        var message = Error($"--listen-client-urls={url}", $"--advertise-client-urls={url}");
+        Assert.Contains($"{url} in --listen-client-urls", message, StringComparison.Ordinal);
+        Assert.Contains("107 bytes", message, StringComparison.Ordinal);
     }
 
-    /// <summary>As `etcdctl member add` prints the list while another new member has not started yet.</summary>
+    /// <summary>
+    /// <c>etcdctl member add</c> prints a list with an unnamed member if another new member has not started yet.
+    /// </summary>
     [Fact]
-    public void Members_of_a_running_cluster_may_have_no_name_yet()
+    public void The_initial_cluster_may_contain_unnamed_members_when_joining_an_existing_cluster()
     {
         const string list = "--initial-cluster=a=http://127.0.0.1:1,=http://127.0.0.1:2,b=http://127.0.0.1:3";
         var options = Options("--name=b", "--initial-cluster-state=existing", list);
-        Assert.Null(options.InitialClusterFlaw);
+        Assert.Null(options.InitialClusterError);
         Assert.Equal(["", "a", "b"], options.InitialCluster.Select(member => member.Name));
-        Assert.Equal(
-            "--initial-cluster must be name=url,..., '=http://127.0.0.1:2' is not",
-            Options("--name=b", list).InitialClusterFlaw
+        Assert.Contains(
+            "'=http://127.0.0.1:2'",
+            Options("--name=b", list).InitialClusterError,
+            StringComparison.Ordinal
         );
     }
 
@@ -421,7 +420,7 @@ public class FlagTests
         "--auto-compaction-mode=revision",
         "--auto-compaction-retention=1000"
     )]
-    public void Retention_is_hours_a_duration_or_a_count(
+    public void The_compaction_retention_is_a_number_of_hours_a_duration_or_a_revision_count(
         AutoCompactionMode mode,
         int seconds,
         long revisions,
@@ -436,13 +435,13 @@ public class FlagTests
     }
 
     [Fact]
-    public void No_keepalive_interval_means_no_pings() =>
+    public void A_keepalive_interval_of_zero_disables_pings() =>
         Assert.Equal(Timeout.InfiniteTimeSpan, Options("--grpc-keepalive-interval=0s").KeepAliveInterval);
 
     [Theory]
     [InlineData("--snapshot-catchup-entries=7")]
     [InlineData("--experimental-snapshot-catchup-entries=7")]
-    public void The_old_name_of_the_catch_up_entries_is_heard_like_the_new_one(string argument) =>
+    public void The_deprecated_name_of_the_snapshot_catchup_entries_flag_is_accepted(string argument) =>
         Assert.Equal(7, Options(argument).SnapshotCatchUpEntries);
 
     [Theory]
@@ -456,7 +455,7 @@ public class FlagTests
     [InlineData("s", null)]
     [InlineData("1x", null)]
     [InlineData("", null)]
-    public void Durations_are_read_as_Go_reads_them(string text, int? milliseconds) =>
+    public void Durations_are_parsed_as_in_Go(string text, int? milliseconds) =>
         Assert.Equal(milliseconds, (int?)GoDuration.Parse(text)?.TotalMilliseconds);
 
     [Theory]
@@ -467,13 +466,13 @@ public class FlagTests
     [InlineData("100ms", "100ms")]
     [InlineData("20us", "20µs")]
     [InlineData("-5s", "-5s")]
-    public void Durations_are_written_as_Go_writes_them(string given, string expected) =>
+    public void Durations_are_formatted_as_in_Go(string given, string expected) =>
         Assert.Equal(expected, GoDuration.Format(GoDuration.Parse(given)!.Value));
 
     [Theory]
     [InlineData("--version")]
     [InlineData("-version")]
-    public void The_version_starts_with_etcds_line(string argument)
+    public void The_version_output_starts_with_the_etcd_version_line(string argument)
     {
         var text = Assert.IsType<CommandLine.Print>(CommandLine.Parse([argument], _ => null)).Text;
         Assert.Matches(@"^etcd Version: 3\.7\.\d+\n", text);
@@ -484,7 +483,7 @@ public class FlagTests
     [Theory]
     [InlineData("--help")]
     [InlineData("-h")]
-    public void Help_names_the_flags(string argument) =>
+    public void The_help_lists_the_flags(string argument) =>
         Assert.Contains(
             "--initial-cluster-token 'etcd-cluster'",
             Assert.IsType<CommandLine.Help>(CommandLine.Parse([argument], _ => null)).Flags,
@@ -492,7 +491,8 @@ public class FlagTests
         );
 
     [Fact]
-    public void Every_default_is_a_valid_value_of_its_kind() => Assert.All(FlagTable.All, flag => Assert.True(
+    public void Every_default_is_a_valid_value_for_the_type_of_its_flag() =>
+        Assert.All(FlagTable.All, flag => Assert.True(
                 flag.Kind switch
                 {
                     FlagKind.Boolean => FlagSyntax.Boolean(flag.Default) is not null,

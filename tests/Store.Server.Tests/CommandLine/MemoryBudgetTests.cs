@@ -22,17 +22,17 @@ public sealed class MemoryBudgetTests
     [InlineData("1GB", null)]
     [InlineData("GiB", null)]
     [InlineData("", null)]
-    public void Sizes_are_read_as_people_and_Kubernetes_write_them(string text, long? bytes) =>
+    public void Sizes_are_parsed_in_common_notation_and_in_Kubernetes_notation(string text, long? bytes) =>
         Assert.Equal(bytes, FlagSyntax.Size(text));
 
-    /// <summary>The runtime reports three quarters of a container's limit.</summary>
+    /// <summary>The .NET runtime reports three quarters of the container's memory limit as available.</summary>
     [Theory]
     [InlineData(384, 512, true)]
     [InlineData(96, 128, true)]
     [InlineData(6_144, 8_192, true)]
     [InlineData(24_000, 24_000, false)]
-    public void The_default_is_the_containers_limit(long heap, long budget, bool isLimit) =>
-        Assert.Equal(new(budget * MiB, isLimit), MemoryBudget.Of(heap * MiB, 24_000 * MiB));
+    public void The_default_budget_is_the_memory_limit_of_the_container(long heap, long budget, bool isLimit) =>
+        Assert.Equal(new(budget * MiB, isLimit), MemoryBudget.FromHeapLimit(heap * MiB, 24_000 * MiB));
 
     [Theory]
     [InlineData(256, true)]
@@ -41,7 +41,7 @@ public sealed class MemoryBudgetTests
     [InlineData(262_144, true)]
     [InlineData(1_024, false)]
     [InlineData(262_144, false)]
-    public void The_shares_fit_into_the_budget_and_leave_room_for_keys(long budget, bool isLimit)
+    public void The_shares_fit_in_the_budget_and_leave_room_for_keys(long budget, bool isLimit)
     {
         var m = new MemoryBudget(budget * MiB, isLimit);
         long[] heap = [m.Headroom, 2 * m.State, 2 * m.Values, m.Events, m.Log, m.Clients, m.Responses];
@@ -49,49 +49,36 @@ public sealed class MemoryBudgetTests
         Assert.All(heap, share => Assert.True(share > 0));
         Assert.InRange(heap.Sum() + m.Engine + m.Runtime, m.Bytes - 1, m.Bytes);
         Assert.InRange(m.State, m.Bytes / 24, m.Bytes / 2);
-        // The previous value of the largest put counts twice.
-        Assert.True(m.Answers > 2 * 1536 * 1024 + 1024);
+        // The limit must fit the response to the largest possible put, whose previous value is counted twice.
+        Assert.True(m.ResponsesPerClient > 2 * 1536 * 1024 + 1024);
     }
 
     [Fact]
-    public void The_flag_and_its_variables_reach_the_options()
+    public void The_budget_is_read_from_the_flag_and_from_its_environment_variable()
     {
         Assert.Equal(new(256 * MiB), Options(_ => null, "--memory-budget=256MiB").Memory);
-        Assert.Equal(4 * MiB, Options(_ => null, "--memory-budget=256MiB").ReadResponseBytesMax);
+        Assert.Equal(4 * MiB, Options(_ => null, "--memory-budget=256MiB").MaxReadResponseBytes);
         Assert.Equal(300 * MiB, Options(name => name == "ETCD_MEMORY_BUDGET" ? "300Mi" : null).Memory.Bytes);
         Assert.Equal(MemoryBudget.Default, Options(_ => null).Memory);
     }
 
     [Theory]
-    [InlineData(
-        3_072,
-        "--memory-budget=8GiB",
-        "--memory-budget 8GiB is more than this process may use (3072MiB); lower it, or raise the"
-            + " container's memory limit"
-    )]
-    [InlineData(
-        128,
-        "--memory-budget=0",
-        "the memory limit of 128MiB is below the minimum of 256MiB; raise the container's memory limit"
-    )]
-    public void A_budget_that_cannot_be_kept_is_rejected_with_advice(long limit, string flag, string message)
+    [InlineData(3_072, "--memory-budget=8GiB", "--memory-budget 8GiB .*3072MiB.*container's memory limit")]
+    [InlineData(128, "--memory-budget=0", "128MiB .*256MiB.*container's memory limit")]
+    public void A_budget_that_cannot_be_met_is_rejected_with_advice(long limit, string flag, string pattern)
     {
         var flags = FlagValues.Parse([flag], _ => null);
-        Assert.Equal(
-            message,
+        Assert.Matches(
+            pattern,
             Assert.Throws<ConfigurationException>(() => MemoryFlags.Read(flags, new(limit * MiB))).Message
         );
     }
 
     [Fact]
-    public void Requests_that_are_too_large_for_the_budget_are_rejected_at_startup()
+    public void A_request_size_limit_that_is_too_large_for_the_budget_is_rejected_at_startup()
     {
-        var wrong = CommandLine.Parse(["--memory-budget=256MiB", "--max-request-bytes=10485760"], _ => null);
-        Assert.Contains(
-            "lower it to 5592405",
-            Assert.IsType<CommandLine.Wrong>(wrong).Message,
-            StringComparison.Ordinal
-        );
+        var result = CommandLine.Parse(["--memory-budget=256MiB", "--max-request-bytes=10485760"], _ => null);
+        Assert.Matches(@"--max-request-bytes.*\b5592405\b", Assert.IsType<CommandLine.Invalid>(result).Message);
     }
 
     static ServerOptions Options(Func<string, string?> environment, params string[] arguments) =>

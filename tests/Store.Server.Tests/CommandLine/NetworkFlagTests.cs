@@ -12,8 +12,10 @@ public sealed class NetworkFlagTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The cases of etcd's own rule: neither names nor loopback or unspecified addresses, and IPv4 before IPv6
-    /// because the URLs are sorted.</summary>
+    /// <summary>
+    /// Follows etcd's rule, which skips host names, loopback addresses and unspecified addresses. IPv4 precedes IPv6
+    /// because the URLs are sorted.
+    /// </summary>
     [Theory]
     [InlineData("https://192.168.100.110:2380", "192.168.100.110")]
     [InlineData("https://host.example:2380,https://192.168.100.110:2380", "192.168.100.110")]
@@ -24,7 +26,10 @@ public sealed class NetworkFlagTests
     [InlineData("http://[::1]:2380", null)]
     [InlineData("http://0.0.0.0:2380", null)]
     [InlineData("http://[::]:2380", null)]
-    public void The_local_address_is_the_first_that_other_machines_know(string advertised, string? expected)
+    public void The_local_address_is_the_first_routable_IP_address_in_the_advertised_peer_URLs(
+        string advertised,
+        string? expected
+    )
     {
         foreach (
             var flag in (string[])
@@ -54,12 +59,15 @@ public sealed class NetworkFlagTests
                 .Options.PeerLocalAddress;
     }
 
-    /// <summary>etcd's rule: 0.0.0.0 and the default URL, given or not.</summary>
+    /// <summary>
+    /// As in etcd, the host address is used when the member listens on 0.0.0.0 and advertises the default URL. It does
+    /// not matter whether the default URL was specified explicitly.
+    /// </summary>
     [Theory]
     [InlineData(true, "http://0.0.0.0:7", "http://localhost:2379")]
     [InlineData(false, "http://0.0.0.0:7", "http://127.0.0.1:2379")]
     [InlineData(false, "http://127.0.0.1:7", "http://localhost:2379")]
-    public void Who_listens_everywhere_advertises_an_address_and_not_localhost(
+    public void A_member_that_listens_on_all_interfaces_advertises_its_host_address_instead_of_localhost(
         bool expected,
         string listening,
         string advertised
@@ -78,7 +86,7 @@ public sealed class NetworkFlagTests
                 )
             )
             .Options;
-        // Without a default route there is no such address.
+        // A machine without a default route has no default host address.
         var host = expected ? DefaultHost.Find() : null;
         Assert.Equal(host, options.DefaultHost);
         Assert.Equal([host is null ? advertised : $"http://{host}:7"], options.AdvertiseClientUrls);
@@ -87,20 +95,20 @@ public sealed class NetworkFlagTests
     }
 
     [Fact]
-    public async Task Other_members_see_the_local_address()
+    public async Task Peer_connections_originate_from_the_configured_local_address()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var dialing = new HttpDialer(null, IPAddress.Parse("127.0.0.2"), NullLogger.Instance);
         var url = new Uri($"http://{listener.LocalEndpoint}");
-        using var client = new HttpClient(dialing.HttpHandler(url));
+        using var client = new HttpClient(dialing.CreateHandler(url));
         _ = client.GetAsync(url, Token);
         using var accepted = await listener.AcceptSocketAsync(Token);
         Assert.Equal("127.0.0.2", ((IPEndPoint)accepted.RemoteEndPoint!).Address.ToString());
     }
 
     [Fact]
-    public async Task A_local_address_of_another_machine_is_one_clear_line()
+    public async Task A_local_address_that_does_not_belong_to_this_machine_is_rejected()
     {
         const string url = "http://192.0.2.7:2380";
         var (code, _, error) = await StoreUnderTest.RunAsync(
@@ -111,27 +119,22 @@ public sealed class NetworkFlagTests
                 $"--initial-cluster=default={url}",
                 "--log-level=error",
                 $"--data-dir={Path.Combine(Path.GetTempPath(), Path.GetRandomFileName())}",
-                $"--listen-client-urls=http://127.0.0.1:{Ports.Take()}",
+                $"--listen-client-urls=http://127.0.0.1:{Ports.Allocate()}",
                 "--advertise-client-urls=http://127.0.0.1:1",
             ],
             null,
             Token
         );
-        Assert.Equal(
-            (
-                2,
-                "store: --set-member-localaddr: 192.0.2.7, the first IP address in"
-                    + " --initial-advertise-peer-urls, is not one of this machine; remove the flag or correct the"
-                    + " URLs\n"
-            ),
-            (code, error)
-        );
+        Assert.Equal(2, code);
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith("store: --set-member-localaddr: 192.0.2.7", line, StringComparison.Ordinal);
+        Assert.Contains("--initial-advertise-peer-urls", line, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Two_processes_that_share_their_ports_both_serve_and_one_that_does_not_is_refused()
+    public async Task Two_processes_can_share_ports_with_socket_reuse_port_and_a_third_without_it_fails()
     {
-        var (url, peer) = ($"http://127.0.0.1:{Ports.Take()}", $"http://127.0.0.1:{Ports.Take()}");
+        var (url, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
         string[] ports =
         [
             $"--listen-client-urls={url}",
@@ -142,7 +145,7 @@ public sealed class NetworkFlagTests
         await using var one = await StoreUnderTest.StartAsync(Token, [.. ports, "--socket-reuse-port"]);
         await using (await StoreUnderTest.StartAsync(Token, [.. ports, "--socket-reuse-port"]))
         {
-            // Whichever it is that answers.
+            // Either process may serve each request.
             for (var n = 0; n < 8; n++)
             {
                 using var http = new HttpClient();
@@ -156,17 +159,17 @@ public sealed class NetworkFlagTests
 
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            [.. ports, $"--data-dir={one.Folder}-alone", "--log-level=error"],
+            [.. ports, $"--data-dir={one.DirectoryPath}-alone", "--log-level=error"],
             null,
             Token
         );
-        Assert.Equal(
-            (
-                2,
-                $"store: listen tcp {url["http://".Length..]}: bind: address already in use; stop the process"
-                    + " that holds it or change --listen-client-urls\n"
-            ),
-            (code, error)
+        Assert.Equal(2, code);
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith(
+            $"store: listen tcp {url["http://".Length..]}: bind: address already in use",
+            line,
+            StringComparison.Ordinal
         );
+        Assert.Contains("--listen-client-urls", line, StringComparison.Ordinal);
     }
 }

@@ -10,7 +10,10 @@ public class RevisionSamplesTests
     [InlineData(60, 6)]
     [InlineData(300, 6)]
     [InlineData(5, 0.5)]
-    public void Samples_are_taken_each_tenth_of_the_period_or_of_an_hour(int periodMinutes, double intervalMinutes) =>
+    public void The_sampling_interval_is_a_tenth_of_the_period_and_at_most_six_minutes(
+        int periodMinutes,
+        double intervalMinutes
+    ) =>
         Assert.Equal(
             TimeSpan.FromMinutes(intervalMinutes),
             new RevisionSamples(TimeSpan.FromMinutes(periodMinutes)).Interval
@@ -19,17 +22,20 @@ public class RevisionSamplesTests
     [Theory]
     [InlineData(60, 10)]
     [InlineData(300, 50)]
-    public void The_revision_of_one_period_ago_may_go_and_nothing_younger(int periodMinutes, int samplesOfAPeriod)
+    public void Only_revisions_that_are_at_least_one_period_old_can_be_compacted(
+        int periodMinutes,
+        int samplesPerPeriod
+    )
     {
         var samples = new RevisionSamples(TimeSpan.FromMinutes(periodMinutes));
-        for (var i = 1; i <= samplesOfAPeriod; i++)
+        for (var i = 1; i <= samplesPerPeriod; i++)
             Assert.Equal(Revision.None, samples.Add(new(i)));
         Assert.Equal(new Revision(1), samples.Add(new(1000)));
         Assert.Equal(new Revision(2), samples.Add(new(1001)));
     }
 
     [Fact]
-    public void Compactions_are_an_hour_apart_and_leave_what_was_written_since_the_last()
+    public void Compactions_run_an_hour_apart_and_retain_the_revisions_written_since_the_previous_one()
     {
         var samples = new RevisionSamples(TimeSpan.FromHours(1));
         for (var i = 0; i < 10; i++)

@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>What a running member tells of itself.</summary>
+/// <summary>Tests the diagnostics that a running member provides.</summary>
 public sealed class DebugTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -34,11 +34,11 @@ public sealed class DebugTests
         Assert.Equal("key:\"/config/a\"", put.GetProperty("request content").GetString());
         Assert.Equal(19, put.GetProperty("request size").GetInt64());
         Assert.Equal(
-            [RequestSteps.Leader, RequestSteps.Disk, RequestSteps.Applying, RequestSteps.Sending],
-            Steps(put).Where(step => step is not (RequestSteps.Members or RequestSteps.Requests))
+            [RequestSteps.WaitingForLeader, RequestSteps.WaitingForDisk, RequestSteps.Applying, RequestSteps.Sending],
+            Steps(put).Where(step => step is not (RequestSteps.WaitingForMembers or RequestSteps.WaitingForRequests))
         );
         Assert.Equal(
-            [RequestSteps.Leader, RequestSteps.Reading, RequestSteps.Sending],
+            [RequestSteps.WaitingForLeader, RequestSteps.Reading, RequestSteps.Sending],
             Steps(Line("request stats", "KV/Range"))
         );
         Assert.Contains("\"prefix\":\"read-only range \"", store.Output, StringComparison.Ordinal);
@@ -58,18 +58,16 @@ public sealed class DebugTests
                 .EnumerateArray()
                 .Select(step => step.GetString()!)
                 .Select(step => step[..step.LastIndexOf(' ')])
-                // On a busy machine they take long enough to be told.
-                .Where(step =>
-                    step is not (RequestSteps.Receiving or RequestSteps.Working or RequestSteps.StandingStill)
-                );
+                // Ignore these steps, because they can take long enough to be logged when the machine is busy.
+                .Where(step => step is not (RequestSteps.Receiving or RequestSteps.Working or RequestSteps.Paused));
     }
 
     [Fact]
-    public async Task The_debug_command_shows_threads_a_profile_and_who_waits_for_what()
+    public async Task The_debug_command_shows_in_flight_requests_threads_and_variables()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
-        // Somebody holds the lock; the next one waits.
+        // The first client holds the lock, and the second one waits for it.
         var locks = new Protocol.V3lockpb.Lock.LockClient(channel);
         var lease = await new Lease.LeaseClient(channel).LeaseGrantAsync(new() { TTL = 60 }, cancellationToken: Token);
         var name = ByteString.CopyFromUtf8("l");
@@ -79,8 +77,8 @@ public sealed class DebugTests
         var requests = "";
         while (!requests.Contains("/v3lockpb.Lock/Lock", StringComparison.Ordinal))
             requests = await DebugAsync(store, "requests");
-        // The line goes on if the lock's key is still being written to the log.
-        Assert.Matches(@"Requests that are running: 1\b", requests);
+        // The output line has an additional suffix while the lock's key is still being written to the WAL.
+        Assert.Matches(@"In-flight requests: 1\b", requests);
         Assert.Contains("address 127.0.0.1", requests, StringComparison.Ordinal);
 
         Assert.Contains("log writer", await DebugAsync(store, "threads"), StringComparison.Ordinal);
@@ -88,7 +86,7 @@ public sealed class DebugTests
     }
 
     [Fact]
-    public async Task A_member_that_does_not_run_is_one_clear_line()
+    public async Task The_debug_command_reports_that_no_member_is_running()
     {
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
@@ -97,11 +95,11 @@ public sealed class DebugTests
             Token
         );
         Assert.Equal(1, code);
-        Assert.StartsWith("store debug: no member runs on /nowhere", error, StringComparison.Ordinal);
+        Assert.StartsWith("store debug: no member is running on /nowhere", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Debug_pages_are_served_to_clients_with_the_flag_alone()
+    public async Task Debug_pages_are_served_on_the_client_port_only_with_enable_pprof()
     {
         string[] pages = ["/debug/pprof/", "/debug/pprof/goroutine?debug=1", "/debug/requests"];
         using var http = new HttpClient();
@@ -113,18 +111,19 @@ public sealed class DebugTests
             );
             foreach (var path in pages.Append("/debug/vars"))
             {
-                using var answer = await http.GetAsync(store.Url + path, Token);
-                var isServed = answer.StatusCode == HttpStatusCode.OK;
+                using var response = await http.GetAsync(store.Url + path, Token);
+                var isServed = response.StatusCode == HttpStatusCode.OK;
                 Assert.Equal((path, isOn, isOn || path == "/debug/vars"), (path, isOn, isServed));
             }
         }
     }
 
     /// <summary>
-    /// A Go client that gives up its context once it has the headers has the body of such an answer, too.
+    /// If the response has a Content-Length header, a Go client still receives the body when it cancels its context
+    /// after reading the headers.
     /// </summary>
     [Fact]
-    public async Task Plain_answers_say_how_long_they_are()
+    public async Task Plain_HTTP_responses_have_a_Content_Length_header()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         foreach (var path in "/health /livez /readyz?verbose /version /metrics /debug/vars /nothing".Split(' '))
@@ -138,22 +137,22 @@ public sealed class DebugTests
                     Token
                 );
             using var reader = new StreamReader(client.GetStream());
-            var answer = await reader.ReadToEndAsync(Token);
-            Assert.True(answer.Contains("\r\nContent-Length: ", StringComparison.Ordinal), path + answer);
-            Assert.DoesNotContain("chunked", answer, StringComparison.Ordinal);
+            var response = await reader.ReadToEndAsync(Token);
+            Assert.True(response.Contains("\r\nContent-Length: ", StringComparison.Ordinal), path + response);
+            Assert.DoesNotContain("chunked", response, StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public async Task Systemd_hears_that_a_member_serves()
+    public async Task The_member_notifies_systemd_when_it_is_ready()
     {
         var path = Path.Combine(Path.GetTempPath(), $"notify-{Guid.NewGuid():N}");
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         manager.Bind(new UnixDomainSocketEndPoint(path));
         await using var store = await StoreUnderTest.StartAsync(("NOTIFY_SOCKET", path), Token);
-        var said = new byte[100];
-        var length = await manager.ReceiveAsync(said, Token);
-        Assert.Equal("READY=1", Encoding.ASCII.GetString(said, 0, length));
+        var buffer = new byte[100];
+        var length = await manager.ReceiveAsync(buffer, Token);
+        Assert.Equal("READY=1", Encoding.ASCII.GetString(buffer, 0, length));
         File.Delete(path);
     }
 
@@ -161,7 +160,7 @@ public sealed class DebugTests
     {
         var (code, output, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            ["debug", .. arguments, $"--data-dir={store.Folder}"],
+            ["debug", .. arguments, $"--data-dir={store.DirectoryPath}"],
             null,
             Token
         );

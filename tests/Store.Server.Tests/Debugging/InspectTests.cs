@@ -5,13 +5,13 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>`store inspect`, for whom a member does not start.</summary>
+/// <summary>Tests <c>store inspect</c>, which helps to diagnose a member that does not start.</summary>
 public sealed class InspectTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_directory_is_told_beside_its_member_and_after_it_and_nothing_in_it_changes()
+    public async Task Inspect_reports_on_a_running_or_stopped_member_without_modifying_its_directory()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
@@ -27,65 +27,65 @@ public sealed class InspectTests
                 cancellationToken: Token
             );
 
-        var beside = await InspectAsync(store.Folder);
-        Assert.Contains("A member runs on it", beside, StringComparison.Ordinal);
-        Assert.Contains("put \"/registry/pods/p2\" (6 bytes)", beside, StringComparison.Ordinal);
-        Assert.Contains("another process uses this data directory", beside, StringComparison.Ordinal);
+        var whileRunning = await InspectAsync(store.DirectoryPath);
+        Assert.Contains("A member is running", whileRunning, StringComparison.Ordinal);
+        Assert.Contains("put \"/registry/pods/p2\" (6 bytes)", whileRunning, StringComparison.Ordinal);
+        Assert.Contains("another process", whileRunning, StringComparison.Ordinal);
 
         Assert.Equal(0, await store.StopAsync(Token));
-        var before = Contents(store.Folder);
-        var after = await InspectAsync(store.Folder);
-        Assert.Matches(@"IDENTITY   member [0-9a-f]+ of cluster [0-9a-f]+\n", after);
-        Assert.Contains("revision 5, never compacted", after, StringComparison.Ordinal);
-        Assert.Matches(@" 3  /registry/pods/\n", after);
-        Assert.Matches(@"Last write 20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ\n", after);
-        Assert.Contains("START      It would go on as member", after, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", after, StringComparison.Ordinal);
-        // A terminal would obey it.
-        Assert.DoesNotContain('\e', beside + after);
-        Assert.Equal(before, Contents(store.Folder));
+        var before = Contents(store.DirectoryPath);
+        var afterStop = await InspectAsync(store.DirectoryPath);
+        Assert.Matches(@"IDENTITY   member [0-9a-f]+ of cluster [0-9a-f]+\n", afterStop);
+        Assert.Contains("revision 5, never compacted", afterStop, StringComparison.Ordinal);
+        Assert.Matches(@" 3  /registry/pods/\n", afterStop);
+        Assert.Matches(@"Last write 20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ\n", afterStop);
+        Assert.Matches("START      .*resume as member", afterStop);
+        Assert.DoesNotContain("secret", afterStop, StringComparison.Ordinal);
+        // A terminal would interpret the escape sequence in the key.
+        Assert.DoesNotContain('\e', whileRunning + afterStop);
+        Assert.Equal(before, Contents(store.DirectoryPath));
     }
 
     [Fact]
-    public async Task A_damaged_log_is_the_reason_why_the_member_would_not_start()
+    public async Task A_corrupt_WAL_is_reported_as_the_reason_why_the_member_would_not_start()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         Assert.Equal(0, await store.StopAsync(Token));
-        var segment = Directory.GetFiles(Path.Combine(store.Folder, "member", "wal"), "*.wal").Order().First();
+        var segment = Directory.GetFiles(Path.Combine(store.DirectoryPath, "member", "wal"), "*.wal").Order().First();
         await using (var file = File.OpenWrite(segment))
             file.Write("damage"u8);
-        var told = await InspectAsync(store.Folder);
-        Assert.Contains("START      It would refuse to start: " + segment, told, StringComparison.Ordinal);
-        Assert.Contains("LOG        corrupt: " + segment, told, StringComparison.Ordinal);
-        Assert.Matches(@"DISK       [\d,]+ of [\d,]+ bytes free", told);
+        var report = await InspectAsync(store.DirectoryPath);
+        Assert.Contains("START      The member would refuse to start: " + segment, report, StringComparison.Ordinal);
+        Assert.Contains("LOG        corrupt: " + segment, report, StringComparison.Ordinal);
+        Assert.Matches(@"DISK       [\d,]+ of [\d,]+ bytes free", report);
 
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            ["--name=one", $"--data-dir={store.Folder}", "--log-level=error"],
+            ["--name=one", $"--data-dir={store.DirectoryPath}", "--log-level=error"],
             null,
             Token
         );
         Assert.Equal(11, code);
-        // The member adds its advice after the cause.
-        Assert.Contains(error["store: ".Length..].Split(';')[0], told, StringComparison.Ordinal);
+        // The member's error message contains the cause followed by advice, so compare only the cause.
+        Assert.Contains(error["store: ".Length..].Split(';')[0], report, StringComparison.Ordinal);
 
-        await File.WriteAllTextAsync(Path.Combine(store.Folder, "member", "state", "current"), "damage", Token);
-        Assert.Contains("STATE      corrupt: ", await InspectAsync(store.Folder), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(store.DirectoryPath, "member", "state", "current"), "damage", Token);
+        Assert.Contains("STATE      corrupt: ", await InspectAsync(store.DirectoryPath), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_directory_in_which_nobody_has_begun_is_told_as_such()
+    public async Task An_empty_directory_is_reported_as_ready_to_bootstrap()
     {
-        var folder = Directory.CreateTempSubdirectory("store-inspect-");
-        Assert.Contains("It would begin anew", await InspectAsync(folder.FullName), StringComparison.Ordinal);
-        folder.Delete();
+        var directory = Directory.CreateTempSubdirectory("store-inspect-");
+        Assert.Contains("would bootstrap", await InspectAsync(directory.FullName), StringComparison.Ordinal);
+        directory.Delete();
     }
 
-    static async Task<string> InspectAsync(string folder)
+    static async Task<string> InspectAsync(string directory)
     {
         var (code, output, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            ["inspect", $"--data-dir={folder}"],
+            ["inspect", $"--data-dir={directory}"],
             null,
             Token
         );
@@ -93,10 +93,10 @@ public sealed class InspectTests
         return output;
     }
 
-    /// <summary>Names, sizes and times of everything.</summary>
-    static IReadOnlyList<string> Contents(string folder) =>
+    /// <summary>Returns the name, size and modification time of every file in the directory.</summary>
+    static IReadOnlyList<string> Contents(string directory) =>
         [
-            .. new DirectoryInfo(folder)
+            .. new DirectoryInfo(directory)
                 .EnumerateFiles("*", SearchOption.AllDirectories)
                 .Select(file => $"{file.FullName} {file.Length} {file.LastWriteTimeUtc:O}")
                 .Order(StringComparer.Ordinal),

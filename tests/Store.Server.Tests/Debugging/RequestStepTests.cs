@@ -19,7 +19,7 @@ public sealed class RequestStepTests
     static readonly long Millisecond = Stopwatch.Frequency / 1_000;
 
     [Fact]
-    public void The_steps_of_a_put_add_up_to_its_time()
+    public void The_steps_of_a_put_add_up_to_its_total_duration()
     {
         var request = Proposed();
         (request.Write, request.Applying, request.Applied) = (Logged(At(10), persisted: At(60)), At(65), At(66));
@@ -37,13 +37,13 @@ public sealed class RequestStepTests
         );
     }
 
-    /// <summary>The disk is quick, and the replica's thread applies something else for 300 ms.</summary>
+    /// <summary>The disk is fast, but the replica thread spends 300 ms applying another request.</summary>
     [Fact]
-    public void A_put_beside_a_large_transaction_waits_for_that_and_not_for_the_disk()
+    public void A_put_delayed_by_a_large_transaction_reports_waiting_for_other_requests()
     {
         var request = Proposed();
         var write = Logged(At(0), persisted: At(2));
-        write.Heard = At(302);
+        write.Observed = At(302);
         (request.Write, request.Applying, request.Applied) = (write, At(302), At(303));
         Assert.Equal(
             ["waiting for the disk 2ms", "waiting for other requests 300ms", "applying 1ms"],
@@ -52,32 +52,32 @@ public sealed class RequestStepTests
     }
 
     [Fact]
-    public void A_read_that_had_to_wait_for_its_turn_says_so()
+    public void A_read_that_was_queued_reports_waiting_for_flow_control()
     {
         var request = new RunningRequests().Enter("/etcdserverpb.KV/Range", Client.Anonymous, At(0));
-        request.Enter(RequestSteps.Turn, At(0));
-        request.Enter(RequestSteps.Leader, At(300));
+        request.Enter(RequestSteps.FlowControlWait, At(0));
+        request.Enter(RequestSteps.WaitingForLeader, At(300));
         request.Enter(RequestSteps.Reading, At(301));
         request.Enter(RequestSteps.Sending, At(302));
         Assert.Equal(
-            ["waiting for its turn 300ms", "waiting for the leader 1ms", "reading 1ms"],
+            ["waiting for flow control 300ms", "waiting for the leader 1ms", "reading 1ms"],
             Steps(request, At(302))
         );
     }
 
     [Fact]
-    public void A_message_that_comes_slowly_keeps_nobody_else_waiting()
+    public void Time_spent_on_a_slowly_arriving_message_is_reported_as_receiving()
     {
         var request = new RunningRequests().Enter("/etcdserverpb.KV/Txn", Client.Anonymous, At(0));
         Assert.Equal(RequestSteps.Receiving, request.Step);
         request.Enter(RequestSteps.Working, At(5_000));
-        request.Enter(RequestSteps.Leader, At(5_000));
+        request.Enter(RequestSteps.WaitingForLeader, At(5_000));
         Assert.Equal(["receiving 5s", "waiting for the leader 1ms"], Steps(request, At(5_001)));
     }
 
-    /// <summary>The leader took the put in, lost the others, and with them the lead.</summary>
+    /// <summary>The leader accepted the put, then lost contact with the other members and stepped down.</summary>
     [Fact]
-    public void Without_a_leader_a_put_waits_for_an_election()
+    public void A_put_waits_for_an_election_while_there_is_no_leader()
     {
         var request = Proposed();
         (request.Write, request.Applying, request.Applied) = (Logged(At(1), persisted: At(3)), At(4_500), At(4_501));
@@ -95,9 +95,12 @@ public sealed class RequestStepTests
         );
     }
 
-    /// <summary>Somebody stops the process, or its CPU limit is used up: no disk and no member is to blame.</summary>
+    /// <summary>
+    /// When the process is suspended or throttled by its CPU limit, the delay is not caused by the disk or by another
+    /// member.
+    /// </summary>
     [Fact]
-    public void What_waits_while_the_member_has_no_processor_waits_for_nobody_else()
+    public void Time_during_a_process_pause_is_not_attributed_to_any_other_step()
     {
         var request = Proposed();
         (request.Write, request.Applying, request.Applied) = (
@@ -105,11 +108,11 @@ public sealed class RequestStepTests
             At(1_301),
             At(1_301)
         );
-        request.Standstill = new(At(5), At(1_200));
+        request.Pause = new(At(5), At(1_200));
         Assert.Equal(
             [
                 "waiting for the leader 5ms",
-                "standing still 1.195s",
+                "process paused 1.195s",
                 "waiting for the disk 100ms",
                 "waiting for other members 1ms",
             ],
@@ -118,64 +121,64 @@ public sealed class RequestStepTests
     }
 
     [Fact]
-    public void Late_timers_tell_that_the_member_had_no_processor()
+    public void Late_timers_reveal_a_process_pause()
     {
         var time = new FakeTimeProvider();
-        using var standstill = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
+        using var detector = new PauseDetector(time, TimeSpan.FromMilliseconds(100));
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(TimeInterval.None, standstill.Last);
-        // As after SIGCONT: the clock has gone on, and the timer has not fired.
+        Assert.Equal(TimeInterval.None, detector.Last);
+        // Simulate the state after SIGCONT, when the clock has advanced but the timer has not fired yet.
         time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1_400);
-        var gap = standstill.Last;
-        Assert.Equal(TimeSpan.FromMilliseconds(1_300), time.GetElapsedTime(gap.Began, gap.Ended));
-        // A short one right behind it does not hide it.
+        var gap = detector.Last;
+        Assert.Equal(TimeSpan.FromMilliseconds(1_300), time.GetElapsedTime(gap.Start, gap.End));
+        // A short pause that immediately follows a long pause must not replace the long pause in the report.
         time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(300);
-        var longest = standstill.Last;
-        Assert.Equal(longest, standstill.Last);
+        var longest = detector.Last;
+        Assert.Equal(longest, detector.Last);
     }
 
     [Fact]
-    public void A_put_that_failed_for_want_of_a_leader_says_what_it_waited_for()
+    public void A_put_that_failed_without_a_leader_reports_waiting_for_an_election()
     {
         var request = Proposed();
         request.Enter(RequestSteps.Sending, At(3_000));
-        request.Leaderless = new(At(-9_000), TimeInterval.Lasts);
+        request.Leaderless = new(At(-9_000), TimeInterval.Ongoing);
         Assert.Equal(["waiting for an election 3s"], Steps(request, At(3_000)));
     }
 
     [Fact]
-    public void A_running_put_tells_how_far_it_has_come()
+    public void An_in_flight_put_reports_its_current_step()
     {
         var clock = new LogTimings(TimeProvider.System);
         var request = Proposed();
-        Assert.Equal(RequestSteps.Election, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.WaitingForElection, RequestSteps.GetCurrentStep(request, clock));
         clock.LeaderChanged(hasLeader: true);
-        Assert.Equal(RequestSteps.Leader, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.WaitingForLeader, RequestSteps.GetCurrentStep(request, clock));
 
-        request.Write = clock.Logged(new(7, null, [new(new(1), new(5), EntryKind.Normal, default)], null));
-        Assert.Equal(RequestSteps.Disk, RequestSteps.Now(request, clock));
+        request.Write = clock.RecordWrite(new(7, null, [new(new(1), new(5), EntryKind.Normal, default)], null));
+        Assert.Equal(RequestSteps.WaitingForDisk, RequestSteps.GetCurrentStep(request, clock));
         Assert.True(clock.DiskWait > TimeSpan.Zero);
         clock.Advance(commit: new(4), [new(7, Ended: 1)]);
         Assert.Equal(1, request.Write!.Persisted);
-        Assert.Equal(RequestSteps.Members, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.WaitingForMembers, RequestSteps.GetCurrentStep(request, clock));
         Assert.Equal(TimeSpan.Zero, clock.DiskWait);
         clock.LeaderChanged(hasLeader: false);
-        Assert.Equal(RequestSteps.Election, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.WaitingForElection, RequestSteps.GetCurrentStep(request, clock));
         clock.Advance(commit: new(5), []);
-        Assert.Equal(RequestSteps.Applying, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.Applying, RequestSteps.GetCurrentStep(request, clock));
         request.Enter(RequestSteps.Sending);
-        Assert.Equal(RequestSteps.Sending, RequestSteps.Now(request, clock));
+        Assert.Equal(RequestSteps.Sending, RequestSteps.GetCurrentStep(request, clock));
     }
 
     [Fact]
-    public async Task A_request_goes_on_where_it_was_after_it_has_had_to_wait_for_its_turn()
+    public async Task A_request_returns_to_its_previous_step_after_a_flow_control_wait()
     {
         var request = Proposed();
         request.Enter(RequestSteps.Reading);
-        var turn = new TaskCompletionSource<int>();
-        var waiting = request.RecordWaitAsync<int>(new(turn.Task));
-        Assert.Equal(RequestSteps.Turn, request.Step);
-        turn.SetResult(3);
+        var permit = new TaskCompletionSource<int>();
+        var waiting = request.RecordWaitAsync<int>(new(permit.Task));
+        Assert.Equal(RequestSteps.FlowControlWait, request.Step);
+        permit.SetResult(3);
         Assert.Equal(3, await waiting);
         Assert.Equal(RequestSteps.Reading, request.Step);
     }
@@ -239,29 +242,29 @@ public sealed class RequestStepTests
 
     [Theory]
     [MemberData(nameof(Requests), DisableDiscoveryEnumeration = true)]
-    public void A_request_is_told_by_its_first_key(string key, string method, IMessage message) =>
+    public void A_request_is_identified_by_its_first_key(string key, string method, IMessage message) =>
         Assert.Equal(key, Request("/etcdserverpb." + method, message).Key);
 
-    /// <summary>Kestrel's pipe hands a long message out in pieces, of which the first may be short.</summary>
+    /// <summary>Kestrel's pipe delivers a long message in segments, and the first segment may be short.</summary>
     [Fact]
-    public void The_key_is_found_in_a_message_that_came_in_pieces()
+    public void The_key_is_found_in_a_message_that_spans_several_segments()
     {
         var message = new PutRequest { Key = ByteString.CopyFromUtf8("/pieces") }.ToByteArray();
-        var first = new Piece(message.AsMemory(0, 3), null);
-        var last = new Piece(message.AsMemory(3), first);
+        var first = new Segment(message.AsMemory(0, 3), null);
+        var last = new Segment(message.AsMemory(3), first);
         var request = new RunningRequests().Enter(
             "/etcdserverpb.KV/Put",
             Client.Anonymous,
             At(0),
-            RequestKey.OfFirstField
+            RequestKey.FromFirstField
         );
-        request.Take(new(first, 0, last, last.Memory.Length));
+        request.RecordMessage(new(first, 0, last, last.Memory.Length));
         Assert.Equal("/pieces", request.Key);
     }
 
-    sealed class Piece : ReadOnlySequenceSegment<byte>
+    sealed class Segment : ReadOnlySequenceSegment<byte>
     {
-        public Piece(ReadOnlyMemory<byte> memory, Piece? before)
+        public Segment(ReadOnlyMemory<byte> memory, Segment? before)
         {
             Memory = memory;
             if (before is null)
@@ -278,9 +281,9 @@ public sealed class RequestStepTests
         };
 
     [Fact]
-    public void Each_step_stands_in_the_page_that_leads_to_its_cause()
+    public void Every_step_is_documented_in_the_troubleshooting_guide()
     {
-        var page = File.ReadAllText(Path.Combine(Binaries.RepositoryRoot, "store/docs/slow-writes.md"));
+        var page = File.ReadAllText(Path.Combine(Binaries.RepositoryRoot, "store/docs/troubleshooting.md"));
         var steps = typeof(RequestSteps).GetFields().Select(field => (string)field.GetRawConstantValue()!).ToList();
         Assert.NotEmpty(steps);
         Assert.All(steps, step => Assert.Contains($"\n| {step} |", page, StringComparison.Ordinal));
@@ -289,20 +292,21 @@ public sealed class RequestStepTests
     static long At(int milliseconds) => 100_000 * Millisecond + milliseconds * Millisecond;
 
     static IEnumerable<string> Steps(RunningRequest request, long end) =>
-        RequestSteps.Of(request, end).Select(step => step.ToString());
+        RequestSteps.Build(request, end).Select(step => step.ToString());
 
-    static LogWrite Logged(long at, long persisted) => new(new(5), 7, at) { Persisted = persisted, Heard = persisted };
+    static LogWrite Logged(long at, long persisted) =>
+        new(new(5), 7, at) { Persisted = persisted, Observed = persisted };
 
-    /// <summary>A put that came at once, and was handed to the loop at once.</summary>
+    /// <summary>Returns a put that was received and passed to the replica loop without delay.</summary>
     static RunningRequest Proposed()
     {
         var request = new RunningRequests().Enter(
             "/etcdserverpb.KV/Put",
             Client.Anonymous,
             At(0),
-            RequestKey.OfFirstField
+            RequestKey.FromFirstField
         );
-        request.Enter(RequestSteps.Leader, At(0));
+        request.Enter(RequestSteps.WaitingForLeader, At(0));
         return request;
     }
 
@@ -314,7 +318,7 @@ public sealed class RequestStepTests
             At(0),
             MethodRows.Table.Find(path)!.SlowLogKey
         );
-        request.Take(new(message.ToByteArray()));
+        request.RecordMessage(new(message.ToByteArray()));
         return request;
     }
 }

@@ -7,7 +7,7 @@ namespace Store.Server.Tests;
 public sealed class RunningRequestTests
 {
     [Fact]
-    public void Those_that_run_are_listed_the_oldest_first_and_those_that_have_ended_are_not()
+    public void In_flight_requests_are_listed_oldest_first_and_completed_requests_are_omitted()
     {
         var running = new RunningRequests();
         running.Enter("/young", Client.Anonymous, 3_000_000_000);
@@ -18,20 +18,20 @@ public sealed class RunningRequestTests
     }
 
     [Fact]
-    public void More_than_are_listed_run_all_the_same()
+    public void Requests_beyond_the_listing_limit_still_run()
     {
         var running = new RunningRequests();
         var all = Enumerable
-            .Range(0, RunningRequests.ListedMax + 10)
+            .Range(0, RunningRequests.MaxListedRequests + 10)
             .Select(i => running.Enter("/a", Client.Anonymous, i + 1))
             .ToList();
-        Assert.Equal(RunningRequests.ListedMax, Methods(running).Count());
+        Assert.Equal(RunningRequests.MaxListedRequests, Methods(running).Count());
         all.ForEach(request => request.End());
         Assert.Empty(Methods(running));
     }
 
     [Fact]
-    public async Task No_two_threads_get_the_same_one()
+    public async Task Concurrent_requests_never_share_a_slot()
     {
         var running = new RunningRequests();
         await Parallel.ForAsync(0, 100_000, TestContext.Current.CancellationToken, async (i, _) =>
@@ -45,5 +45,6 @@ public sealed class RunningRequestTests
         Assert.Empty(Methods(running));
     }
 
-    static IEnumerable<string> Methods(RunningRequests running) => running.Now(_ => "").Select(line => line.Method);
+    static IEnumerable<string> Methods(RunningRequests running) =>
+        running.GetSnapshot(_ => "").Select(line => line.Method);
 }

@@ -12,29 +12,33 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Puts that are slow for a known reason: what the member tells of them must lead there.</summary>
+/// <summary>
+/// Slows down puts for a known reason and verifies that the member's diagnostics identify that reason.
+/// </summary>
 public sealed class SlowWriteTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_that_sends_slowly_is_the_cause_itself()
+    public async Task A_client_that_sends_slowly_is_identified_as_the_cause()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, "--warning-unary-request-duration=1ms");
         var rest = new TaskCompletionSource();
         var sending = PutSlowlyAsync(store.Url, rest.Task);
         var requests = "";
         while (!requests.Contains(RequestSteps.Receiving, StringComparison.Ordinal))
-            requests = await RequestsAsync(store.Folder);
+            requests = await RequestsAsync(store.DirectoryPath);
         rest.SetResult();
         Assert.Equal(HttpStatusCode.OK, await sending);
         Assert.Equal(0, await store.StopAsync(Token));
-        Assert.Equal(RequestSteps.Receiving, Steps(store.Output).MaxBy(step => step.Took).Name);
+        Assert.Equal(RequestSteps.Receiving, Steps(store.Output).MaxBy(step => step.Duration).Name);
     }
 
-    /// <summary>As with a CPU limit that is used up: no client, disk or member is to blame.</summary>
+    /// <summary>
+    /// Simulates CPU throttling, in which the delay is not caused by a client, the disk or another member.
+    /// </summary>
     [Fact]
-    public async Task A_member_that_stood_still_says_so()
+    public async Task A_process_pause_is_identified_as_the_cause()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         var member = cluster[0];
@@ -51,11 +55,13 @@ public sealed class SlowWriteTests
         Assert.Equal(HttpStatusCode.OK, await sending);
         await member.StopAsync();
         Assert.Contains(Steps(member.Log()), step =>
-            step.Name == RequestSteps.StandingStill && step.Took > TimeSpan.FromSeconds(0.7)
+            step.Name == RequestSteps.Paused && step.Duration > TimeSpan.FromSeconds(0.7)
         );
     }
 
-    /// <param name="rest">The second half of the message goes when this has ended.</param>
+    /// <summary>Sends a put in two halves and returns the HTTP status code.</summary>
+    /// <param name="url">The client URL of the member.</param>
+    /// <param name="rest">The task that must complete before the second half is sent.</param>
     static async Task<HttpStatusCode> PutSlowlyAsync(string url, Task rest)
     {
         var put = new PutRequest
@@ -70,12 +76,12 @@ public sealed class SlowWriteTests
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Content = new SlowMessage(put.ToByteArray(), rest),
         };
-        using var answer = await http.SendAsync(request, Token);
-        return answer.StatusCode;
+        using var response = await http.SendAsync(request, Token);
+        return response.StatusCode;
     }
 
     [Fact]
-    public async Task Members_that_are_away_are_waited_for_and_then_an_election()
+    public async Task With_unresponsive_followers_a_put_waits_for_other_members_and_then_for_an_election()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var leader = await cluster.LeaderAsync(Token);
@@ -85,7 +91,7 @@ public sealed class SlowWriteTests
             .PutAsync(new() { Key = ByteString.CopyFromUtf8("/away") }, cancellationToken: Token)
             .ResponseAsync;
         var requests = "";
-        while (!put.IsCompleted && !requests.Contains(RequestSteps.Election, StringComparison.Ordinal))
+        while (!put.IsCompleted && !requests.Contains(RequestSteps.WaitingForElection, StringComparison.Ordinal))
             requests = await RequestsAsync(leader.DataDirectory);
         others.ForEach(member => member.Resume());
         try
@@ -94,30 +100,32 @@ public sealed class SlowWriteTests
         }
         catch (RpcException)
         {
-            // On a busy machine it was too late for this put. What it waited for is the same.
+            // On a busy machine, the put may time out. The same steps are reported whether or not it times out.
         }
 
         await leader.StopAsync();
         var steps = Steps(leader.Log()).ToList();
-        Assert.Contains(steps, step => step.Name == RequestSteps.Election);
-        Assert.True(steps.MaxBy(step => step.Took).Name is RequestSteps.Members or RequestSteps.Election);
+        Assert.Contains(steps, step => step.Name == RequestSteps.WaitingForElection);
+        Assert.True(
+            steps.MaxBy(step => step.Duration).Name is RequestSteps.WaitingForMembers or RequestSteps.WaitingForElection
+        );
     }
 
     [Fact]
-    public async Task A_member_that_goes_is_told_of_once()
+    public async Task A_lost_peer_connection_is_logged_once()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 3, Token);
         var leader = await cluster.LeaderAsync(Token);
         var lost = cluster.Members.First(member => member != leader);
         var id = new Raft.NodeId((await lost.StatusAsync(Token)).Header.MemberId).ToString();
         lost.Kill();
-        await UntilToldAsync("lost TCP streaming connection with remote peer", 1);
+        await WaitForLogLinesAsync("lost TCP streaming connection with remote peer", 1);
         lost.Start();
         await lost.WaitUntilReadyAsync(Token);
-        await UntilToldAsync("peer became active", 2);
-        Assert.Equal(1, Told("lost TCP streaming connection with remote peer"));
+        await WaitForLogLinesAsync("peer became active", 2);
+        Assert.Equal(1, CountLogLines("lost TCP streaming connection with remote peer"));
 
-        int Told(string message) =>
+        int CountLogLines(string message) =>
             leader
                 .Log()
                 .Split('\n')
@@ -125,15 +133,15 @@ public sealed class SlowWriteTests
                     line.Contains(message, StringComparison.Ordinal) && line.Contains(id, StringComparison.Ordinal)
                 );
 
-        async Task UntilToldAsync(string message, int times)
+        async Task WaitForLogLinesAsync(string message, int times)
         {
-            while (Told(message) < times)
+            while (CountLogLines(message) < times)
                 await Task.Delay(20, Token);
         }
     }
 
     [Fact]
-    public async Task Of_a_member_that_is_stopped_the_debug_command_says_so()
+    public async Task The_debug_command_reports_a_suspended_member()
     {
         await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, Token);
         cluster[0].Pause();
@@ -146,11 +154,7 @@ public sealed class SlowWriteTests
                 Token
             );
             Assert.Equal(1, code);
-            Assert.StartsWith(
-                "store debug: the member does not answer: it is stopped",
-                error,
-                StringComparison.Ordinal
-            );
+            Assert.Matches("^store debug: .*suspended.*kill -CONT", error);
         }
     }
 
@@ -164,8 +168,8 @@ public sealed class SlowWriteTests
             )
         ).Output;
 
-    /// <summary>Of the last put that the log calls slow.</summary>
-    static IEnumerable<(string Name, TimeSpan Took)> Steps(string log) =>
+    /// <summary>Returns the steps of the last put that was logged as slow.</summary>
+    static IEnumerable<(string Name, TimeSpan Duration)> Steps(string log) =>
         from step in log.Split('\n')
             .Where(line =>
                 line.Contains("request stats", StringComparison.Ordinal)
@@ -176,10 +180,10 @@ public sealed class SlowWriteTests
             .GetProperty("steps")
             .EnumerateArray()
         let text = step.GetString()!
-        let blank = text.LastIndexOf(' ')
-        select (text[..blank], GoDuration.Parse(text[(blank + 1)..])!.Value);
+        let separator = text.LastIndexOf(' ')
+        select (text[..separator], GoDuration.Parse(text[(separator + 1)..])!.Value);
 
-    /// <summary>One gRPC message, the second half of it later.</summary>
+    /// <summary>A gRPC message whose second half is delayed.</summary>
     sealed class SlowMessage : HttpContent
     {
         readonly byte[] message;

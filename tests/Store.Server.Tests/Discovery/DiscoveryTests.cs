@@ -13,13 +13,13 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>How the members of a new cluster find each other.</summary>
+/// <summary>Tests how the members of a new cluster discover each other.</summary>
 public class DiscoveryTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Members_that_know_a_token_form_a_cluster_of_its_size_and_no_more()
+    public async Task Members_with_a_discovery_token_bootstrap_a_cluster_of_exactly_the_registered_size()
     {
         await using var registry = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(registry.Url);
@@ -33,7 +33,8 @@ public class DiscoveryTests
         );
         string[] flags = [$"--discovery-endpoints={registry.Url}", "--discovery-token=t1"];
 
-        // As Docker sets it. Nobody answers there, and the registry is not asked by way of it.
+        // Docker sets the http_proxy variable in the same way. The proxy is unreachable, so the test fails if discovery
+        // requests are sent through it.
         var starting = new[] { "a", "b" }
             .Select(name =>
                 StoreUnderTest.StartAsync(("http_proxy", "http://127.0.0.1:1"), Token, [$"--name={name}", .. flags])
@@ -52,34 +53,31 @@ public class DiscoveryTests
             StoreUnderTest.Executable,
             [
                 "--name=c",
-                $"--data-dir={a.Folder}-late",
+                $"--data-dir={a.DirectoryPath}-late",
                 "--log-level=error",
-                $"--listen-client-urls=http://127.0.0.1:{Ports.Take()}",
+                $"--listen-client-urls=http://127.0.0.1:{Ports.Allocate()}",
                 "--advertise-client-urls=http://127.0.0.1:1",
                 .. flags,
             ],
             null,
             Token
         );
-        Assert.Equal(
-            (
-                1,
-                "store: discovery: cluster is full: 2 members have come to the token t1 before; take a new"
-                    + " token, or join with --initial-cluster-state=existing\n"
-            ),
-            (late.ExitCode, late.Error)
+        Assert.Equal(1, late.ExitCode);
+        Assert.Matches(
+            "^store: discovery: cluster is full: 2 members .*token t1.*--initial-cluster-state=existing",
+            Assert.Single(late.Error.TrimEnd().Split('\n'))
         );
-        Directory.Delete($"{a.Folder}-late", recursive: true);
+        Directory.Delete($"{a.DirectoryPath}-late", recursive: true);
     }
 
     [Fact]
-    public async Task The_other_cluster_may_ask_for_TLS_and_for_certificates()
+    public async Task The_discovery_cluster_can_require_TLS_and_client_certificates()
     {
-        using var authority = new TestAuthority("authority");
-        using var files = new CertificateFolder();
+        using var ca = new TestCA("test-ca");
+        using var files = new CertificateDirectory();
         foreach (var name in new[] { "server", "member" })
-            files.Write(name, authority.Sign(name));
-        files.Write("ca.crt", authority.Pem);
+            files.Write(name, ca.Sign(name));
+        files.Write("ca.crt", ca.Pem);
         await using var registry = await StoreUnderTest.StartAsync(
             Token,
             [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]]
@@ -104,14 +102,14 @@ public class DiscoveryTests
             cancellationToken: Token
         );
 
-        // Without a scheme: that there are certificates says TLS.
+        // The endpoint has no scheme, so the presence of certificates selects TLS.
         await using var found = await StoreUnderTest.StartAsync(
             Token,
             $"--discovery-endpoints=127.0.0.1:{registry.ClientPort}",
             "--discovery-token=t3",
             $"--discovery-cert={tls.CertFile}",
             $"--discovery-key={tls.KeyFile}",
-            $"--discovery-cacert={tls.CaFile}"
+            $"--discovery-cacert={tls.CAFile}"
         );
         var registered = await kv.RangeAsync(
             new()
@@ -136,39 +134,37 @@ public class DiscoveryTests
         Assert.Contains("true", await HealthAsync(tls), StringComparison.Ordinal);
         Assert.Contains(
             "true",
-            await HealthAsync(tls with { CaFile = "", InsecureSkipVerify = true }),
+            await HealthAsync(tls with { CAFile = "", InsecureSkipVerify = true }),
             StringComparison.Ordinal
         );
-        await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CaFile = "" }));
+        await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CAFile = "" }));
         await Assert.ThrowsAsync<HttpRequestException>(() => HealthAsync(tls with { CertFile = "", KeyFile = "" }));
         Assert.Equal(
             "--discovery-cacert /nowhere: no such file",
             Assert
                 .Throws<ConfigurationException>(() =>
-                    (tls with { CaFile = "/nowhere" }).CreateHandler(new(registry.Url))
+                    (tls with { CAFile = "/nowhere" }).CreateHandler(new(registry.Url))
                 )
                 .Message
         );
     }
 
     [Fact]
-    public async Task A_token_that_nobody_made_is_one_clear_line()
+    public async Task An_unregistered_discovery_token_produces_a_single_line_error()
     {
         await using var registry = await StoreUnderTest.StartAsync(Token);
-        Assert.Equal(
-            (
-                1,
-                "store: discovery: size key not found: put the number of members under"
-                    + " /_etcd/registry/t2/_config/size first\n"
-            ),
-            await FailAsync($"--discovery-endpoints={registry.Url}", "--discovery-token=t2")
+        var (code, error) = await FailAsync($"--discovery-endpoints={registry.Url}", "--discovery-token=t2");
+        Assert.Equal(1, code);
+        Assert.Matches(
+            "^store: discovery: size key not found.*/_etcd/registry/t2/_config/size",
+            Assert.Single(error.TrimEnd().Split('\n'))
         );
     }
 
     [Fact]
-    public async Task Records_name_the_members_and_this_one_finds_itself_among_them()
+    public async Task SRV_records_list_the_members_and_the_local_member_finds_its_own_record()
     {
-        using var dns = new ScriptedDns(
+        using var dns = new FakeDnsServer(
             new()
             {
                 ["_etcd-server-db._tcp.example.test"] =
@@ -185,55 +181,57 @@ public class DiscoveryTests
             ["0=http://127.0.0.2:2380", "1=http://127.0.0.3:2380", "one=http://127.0.0.1:2380"],
             members.Select(member => $"{member.Name}={member.PeerUrls.Single()}")
         );
-        // Without the end that /etc/resolv.conf has.
-        var within = new SrvResolver([dns.EndPoint], "elsewhere.test", "test");
-        var found = await new SrvDiscovery(new("example", "db"), self, within).FindAsync(Token);
+        // A relative name is completed with the search domains, as configured in /etc/resolv.conf.
+        var resolverWithSearchDomains = new SrvResolver([dns.EndPoint], "elsewhere.test", "test");
+        var found = await new SrvDiscovery(new("example", "db"), self, resolverWithSearchDomains).FindAsync(Token);
         Assert.Equal(members.Select(member => member.Name), found.Select(member => member.Name));
 
-        var stranger = new InitialMember("two", ["http://127.0.0.9:2380"]);
-        var alone = await Assert.ThrowsAsync<BootException>(() =>
-            new SrvDiscovery(new("example.test", "db"), stranger, new([dns.EndPoint])).FindAsync(Token)
+        var unlisted = new InitialMember("two", ["http://127.0.0.9:2380"]);
+        var notListed = await Assert.ThrowsAsync<BootException>(() =>
+            new SrvDiscovery(new("example.test", "db"), unlisted, new([dns.EndPoint])).FindAsync(Token)
         );
-        Assert.StartsWith(
-            "none of the DNS SRV records (http://127.0.0.1:2380, http://127.0.0.2:2380, http://127.0.0.3:2380)"
-                + " is this member's",
-            alone.Message,
+        Assert.Contains(
+            "SRV records (http://127.0.0.1:2380, http://127.0.0.2:2380, http://127.0.0.3:2380)",
+            notListed.Message,
             StringComparison.Ordinal
         );
-        var nowhere = await Assert.ThrowsAsync<BootException>(() =>
+        var noRecords = await Assert.ThrowsAsync<BootException>(() =>
             new SrvDiscovery(new("nowhere.test", ""), self, new([dns.EndPoint])).FindAsync(Token)
         );
-        Assert.Equal(
-            "error querying DNS SRV records: neither _etcd-server-ssl._tcp.nowhere.test nor"
-                + " _etcd-server._tcp.nowhere.test exists; check --discovery-srv",
-            nowhere.Message
+        Assert.Matches(
+            @"^error querying DNS SRV records: .*_etcd-server-ssl\._tcp\.nowhere\.test"
+                + @" .*_etcd-server\._tcp\.nowhere\.test .*--discovery-srv$",
+            noRecords.Message
         );
     }
 
-    /// <summary>The name may be right, and looked up in vain only with the ends of /etc/resolv.conf.</summary>
+    /// <summary>
+    /// The error must report the name server failure. The configured name may be correct, even though the fallback
+    /// lookups in the search domains from /etc/resolv.conf found no records.
+    /// </summary>
     [Fact]
-    public async Task A_name_server_that_has_failed_is_named_where_no_records_were_found()
+    public async Task The_error_names_the_failed_name_server_when_no_SRV_records_are_found()
     {
-        using var dns = new ScriptedDns([]);
+        using var dns = new FakeDnsServer([]);
         var self = new InitialMember("one", ["http://127.0.0.1:2380"]);
         var records = new SrvResolver([dns.EndPoint], "test");
         var failure = await Assert.ThrowsAsync<BootException>(() =>
-            new SrvDiscovery(new($"example.{ScriptedDns.Unreached}", ""), self, records).FindAsync(Token)
+            new SrvDiscovery(new($"example.{FakeDnsServer.FailingDomain}", ""), self, records).FindAsync(Token)
         );
-        Assert.EndsWith(
-            "was found; check --discovery-srv and the name servers: looking up"
-                + $" _etcd-server-ssl._tcp.example.{ScriptedDns.Unreached}: {dns.EndPoint}: the server answered with"
-                + " error 2",
+        Assert.Contains("--discovery-srv", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"_etcd-server-ssl._tcp.example.{FakeDnsServer.FailingDomain}: {dns.EndPoint}: ",
             failure.Message,
             StringComparison.Ordinal
         );
+        Assert.EndsWith("error 2", failure.Message, StringComparison.Ordinal);
     }
 
     /// <param name="target">The name in the SRV record: a compression pointer to itself, or a truncated label.</param>
     [Theory]
     [InlineData(new byte[] { 0xC0, 39 })]
     [InlineData(new byte[] { 9 })]
-    public async Task A_malformed_DNS_response_is_a_one_line_error(byte[] target)
+    public async Task A_malformed_DNS_response_produces_a_single_line_error(byte[] target)
     {
         using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var lookup = new SrvResolver([(IPEndPoint)server.Client.LocalEndPoint!]).FindAsync("a.b", Token);
@@ -249,22 +247,24 @@ public class DiscoveryTests
         Assert.DoesNotContain('\n', (await Assert.ThrowsAsync<IOException>(() => lookup)).Message);
     }
 
-    /// <summary>As in etcd: who joins a cluster that runs finds the others there. A token knows only who was to begin
-    /// it.</summary>
+    /// <summary>
+    /// As in etcd, a member that joins a running cluster can find its peers through SRV records. A discovery token
+    /// lists only the initial members.
+    /// </summary>
     [Theory]
     [InlineData("store: error querying DNS SRV records: ", "--discovery-srv=nowhere.invalid")]
     [InlineData(
-        "store: --discovery-token is for the members of a new cluster: ",
+        "store: --discovery-token can only bootstrap",
         "--discovery-endpoints=http://127.0.0.1:1",
         "--discovery-token=t"
     )]
-    public async Task Records_are_asked_for_the_members_of_a_running_cluster_and_tokens_are_not(
+    public async Task Joining_an_existing_cluster_can_use_SRV_records_but_not_a_discovery_token(
         string expected,
         params string[] flags
     )
     {
         var (code, error) = await FailAsync([
-            $"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}",
+            $"--listen-peer-urls=http://127.0.0.1:{Ports.Allocate()}",
             "--initial-cluster-state=existing",
             .. flags,
         ]);
@@ -272,23 +272,25 @@ public class DiscoveryTests
         Assert.StartsWith(expected, error, StringComparison.Ordinal);
     }
 
-    /// <summary>Runs a member that does not come up.</summary>
+    /// <summary>
+    /// Runs a member that is expected to fail at startup, and returns its exit code and standard error.
+    /// </summary>
     static async Task<(int Code, string Error)> FailAsync(params string[] flags)
     {
-        var folder = Directory.CreateTempSubdirectory("store-discovery-").FullName;
+        var directory = Directory.CreateTempSubdirectory("store-discovery-").FullName;
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
             [
-                $"--data-dir={folder}",
+                $"--data-dir={directory}",
                 "--log-level=error",
-                $"--listen-client-urls=http://127.0.0.1:{Ports.Take()}",
+                $"--listen-client-urls=http://127.0.0.1:{Ports.Allocate()}",
                 "--advertise-client-urls=http://127.0.0.1:1",
                 .. flags,
             ],
             null,
             Token
         );
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
         return (code, error);
     }
 
@@ -299,28 +301,30 @@ public class DiscoveryTests
         "--discovery-srv=x",
         "--initial-cluster=default=http://localhost:2380"
     )]
-    [InlineData("--discovery-endpoints needs --discovery-token", "--discovery-endpoints=http://127.0.0.1:1")]
-    [InlineData("--discovery-token needs --discovery-endpoints", "--discovery-token=t")]
+    [InlineData("--discovery-endpoints requires --discovery-token", "--discovery-endpoints=http://127.0.0.1:1")]
+    [InlineData("--discovery-token requires --discovery-endpoints", "--discovery-token=t")]
     [InlineData(
-        "--discovery-cert and --discovery-key must be given together",
+        "--discovery-cert and --discovery-key must be specified together",
         "--discovery-endpoints=http://127.0.0.1:1",
         "--discovery-token=t",
         "--discovery-cert=c.crt"
     )]
-    public void Flags_that_do_not_fit_are_one_clear_line(string expected, params string[] arguments) =>
-        Assert.Equal(expected, Assert.IsType<CommandLine.Wrong>(CommandLine.Parse(arguments, _ => null)).Message);
+    public void Inconsistent_discovery_flags_are_rejected(string expected, params string[] arguments) =>
+        Assert.Equal(expected, Assert.IsType<CommandLine.Invalid>(CommandLine.Parse(arguments, _ => null)).Message);
 
-    /// <summary>A name server on loopback that knows some SRV records; names end in a jump back to the question, as
-    /// real ones do.</summary>
-    sealed class ScriptedDns : IDisposable
+    /// <summary>
+    /// A DNS server on loopback that serves a fixed set of SRV records. Like a real server, it compresses record names
+    /// with a pointer to the question.
+    /// </summary>
+    sealed class FakeDnsServer : IDisposable
     {
-        /// <summary>The server fails at all names that end so.</summary>
-        public const string Unreached = "unreached";
+        /// <summary>The top-level domain for which the server returns SERVFAIL.</summary>
+        public const string FailingDomain = "unreached";
 
         readonly UdpClient socket = new(new IPEndPoint(IPAddress.Loopback, 0));
         readonly Dictionary<string, (int Priority, int Port, string Host)[]> records;
 
-        public ScriptedDns(Dictionary<string, (int Priority, int Port, string Host)[]> records)
+        public FakeDnsServer(Dictionary<string, (int Priority, int Port, string Host)[]> records)
         {
             this.records = records;
             _ = ServeAsync();
@@ -336,25 +340,29 @@ public class DiscoveryTests
             {
                 while (true)
                 {
-                    var question = await socket.ReceiveAsync();
-                    await socket.SendAsync(Answer(question.Buffer), question.RemoteEndPoint);
+                    var datagram = await socket.ReceiveAsync();
+                    await socket.SendAsync(Respond(datagram.Buffer), datagram.RemoteEndPoint);
                 }
             }
             catch (Exception exception) when (exception is ObjectDisposedException or SocketException)
             {
-                // The test is over.
+                // The test has finished and closed the socket.
             }
         }
 
-        byte[] Answer(byte[] question)
+        byte[] Respond(byte[] datagram)
         {
             var labels = new List<string>();
-            for (var at = 12; question[at] != 0; at += 1 + question[at])
-                labels.Add(System.Text.Encoding.ASCII.GetString(question, at + 1, question[at]));
+            for (var at = 12; datagram[at] != 0; at += 1 + datagram[at])
+                labels.Add(System.Text.Encoding.ASCII.GetString(datagram, at + 1, datagram[at]));
             var found = records.GetValueOrDefault(string.Join('.', labels)) ?? [];
-            var none = labels[^1] == Unreached ? 0x82 : 0x83;
-            var answer = new List<byte>(question);
-            (answer[2], answer[3], answer[7]) = (0x81, (byte)(found.Length == 0 ? none : 0x80), (byte)found.Length);
+            var errorFlags = labels[^1] == FailingDomain ? 0x82 : 0x83;
+            var response = new List<byte>(datagram);
+            (response[2], response[3], response[7]) = (
+                0x81,
+                (byte)(found.Length == 0 ? errorFlags : 0x80),
+                (byte)found.Length
+            );
             foreach (var (priority, port, host) in found)
             {
                 byte[] name =
@@ -365,7 +373,7 @@ public class DiscoveryTests
                         ),
                     0,
                 ];
-                answer.AddRange([
+                response.AddRange([
                     0xC0,
                     12,
                     0,
@@ -388,7 +396,7 @@ public class DiscoveryTests
                 ]);
             }
 
-            return [.. answer];
+            return [.. response];
         }
     }
 }

@@ -36,27 +36,27 @@ public sealed class BackpressureReaderTests : IDisposable
     public void Dispose() => input.Complete();
 
     [Fact]
-    public async Task A_thousand_requests_at_once_stay_outside_while_others_ask()
+    public async Task A_burst_of_requests_is_left_unread_while_other_clients_are_active()
     {
         Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
-        Assert.True(requests.TryAcquire(client.Last, 1, out _));
+        Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
-        var taken = 0;
+        var consumed = 0;
         var read = input.ReadAsync(TestContext.Current.CancellationToken);
         for (; read.IsCompletedSuccessfully; read = input.ReadAsync(TestContext.Current.CancellationToken))
-            taken += Take(await read);
-        Assert.InRange(taken, Options.RequestsPerClientContended, 5 * Options.RequestsPerClientContended);
+            consumed += Consume(await read);
+        Assert.InRange(consumed, Options.RequestsPerClientContended, 5 * Options.RequestsPerClientContended);
 
-        for (var begun = 0; begun < 10; begun++)
-            client.Begin();
-        Assert.Equal(10, Take(await read));
+        for (var started = 0; started < 10; started++)
+            client.MarkStarted();
+        Assert.Equal(10, Consume(await read));
     }
 
-    /// <summary>Each takes some kilobytes, and nobody has to log in for it.</summary>
+    /// <summary>Each partial request uses a few kilobytes of memory and requires no authentication.</summary>
     [Fact]
-    public async Task Thousands_of_requests_that_begin_and_never_come_end_their_connection()
+    public async Task Thousands_of_partial_requests_abort_their_connection()
     {
-        for (var begun = 0; begun <= BackpressureReader.PartialRequestsMax + 1000; begun++)
+        for (var started = 0; started <= BackpressureReader.MaxPartialRequests + 1000; started++)
             _ = new ClientConnection.PartialRequest(client);
         await pipe.Writer.WriteAsync(Requests(10), TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<ConnectionAbortedException>(async () =>
@@ -64,48 +64,50 @@ public sealed class BackpressureReaderTests : IDisposable
         );
     }
 
-    /// <summary>Kestrel takes no more than 4 KiB at a time. What it has left must not wait for room that only its own
-    /// requests can make.</summary>
+    /// <summary>
+    /// Kestrel consumes at most 4 KiB at a time. If the remaining bytes had to wait for capacity, the connection would
+    /// deadlock, because capacity is freed only when the requests in those bytes complete.
+    /// </summary>
     [Fact]
-    public async Task What_was_counted_is_handed_on_although_there_is_no_room()
+    public async Task Bytes_that_were_already_counted_are_delivered_even_without_free_capacity()
     {
         Assert.True(requests.TryAcquire(new Client("other"), 1, out _));
-        Assert.True(requests.TryAcquire(client.Last, 1, out _));
+        Assert.True(requests.TryAcquire(client.CurrentClient, 1, out _));
         await pipe.Writer.WriteAsync(Requests(1000), TestContext.Current.CancellationToken);
         var first = await input.ReadAsync(TestContext.Current.CancellationToken);
-        var whole = first.Buffer.Length;
+        var totalLength = first.Buffer.Length;
         input.AdvanceTo(first.Buffer.GetPosition(100));
         var rest = input.ReadAsync(TestContext.Current.CancellationToken);
         Assert.True(rest.IsCompletedSuccessfully);
-        Assert.Equal(whole - 100, (await rest).Buffer.Length);
+        Assert.Equal(totalLength - 100, (await rest).Buffer.Length);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(1000)]
-    public void Requests_are_counted_however_their_bytes_are_cut(int pieceBytes)
+    public void Requests_are_counted_regardless_of_how_their_bytes_are_fragmented(int pieceBytes)
     {
         var bytes = Requests(50);
         var (counter, counted) = (new Http2RequestCounter(), 0);
-        for (var place = 0; place < bytes.Length; )
+        for (var offset = 0; offset < bytes.Length; )
         {
-            var piece = new ReadOnlySequence<byte>(bytes, place, Math.Min(pieceBytes, bytes.Length - place));
-            var (taken, begun) = counter.Take(piece, requestsMax: 3);
-            Assert.InRange(begun, 0, 3);
-            (place, counted) = (place + (int)taken, counted + begun);
+            var piece = new ReadOnlySequence<byte>(bytes, offset, Math.Min(pieceBytes, bytes.Length - offset));
+            var (consumed, started) = counter.Scan(piece, maxRequests: 3);
+            Assert.InRange(started, 0, 3);
+            (offset, counted) = (offset + (int)consumed, counted + started);
         }
         Assert.Equal(50, counted);
     }
 
-    int Take(ReadResult read)
+    int Consume(ReadResult read)
     {
-        var (_, begun) = seen.Take(read.Buffer, int.MaxValue);
+        var (_, started) = seen.Scan(read.Buffer, int.MaxValue);
         input.AdvanceTo(read.Buffer.End);
-        return begun;
+        return started;
     }
 
-    /// <summary>The preface, and for each request a HEADERS and a DATA frame.</summary>
+    /// <summary>Returns the HTTP/2 preface followed by a HEADERS frame and a DATA frame for each request.</summary>
     static byte[] Requests(int count) =>
         [
             .. ProtocolPreface.Http2,
@@ -114,7 +116,10 @@ public sealed class BackpressureReaderTests : IDisposable
                 .SelectMany(n => (byte[])[.. Frame(HeadersFrame, 20), .. Frame(DataFrame, 66)]),
         ];
 
-    /// <summary>Filled with what looks like the type of a HEADERS frame.</summary>
+    /// <summary>
+    /// Returns a frame in which every payload byte equals the HEADERS frame type. This exposes a parser that mistakes
+    /// the payload for a frame header.
+    /// </summary>
     static byte[] Frame(byte type, byte length) =>
         [0, 0, length, type, 0, 0, 0, 0, 1, .. Enumerable.Repeat((byte)HeadersFrame, length)];
 }

@@ -10,25 +10,25 @@ public sealed class ClientMemoryTests
     readonly ClientMemory memory = new(16 * MiB);
 
     [Fact]
-    public void Any_number_of_greedy_clients_leaves_room_for_a_modest_one()
+    public void Any_number_of_greedy_clients_leaves_memory_for_a_small_client()
     {
         var greedy = Enumerable.Range(0, 10).Select(_ => Connect(new("greedy"))).ToList();
-        for (var turn = 0; turn < 1_000; turn++)
-            _ = greedy[turn % greedy.Count].TryAdd(64 << 10, MemoryUse.Request);
+        for (var step = 0; step < 1_000; step++)
+            _ = greedy[step % greedy.Count].TryAdd(64 << 10, MemoryUse.Request);
         Assert.InRange(memory.Bytes, 12 * MiB, 15 * MiB);
         Assert.True(Connect(new("modest")).TryAdd(ConnectionMemory.CallBytes, MemoryUse.LongLived));
     }
 
     [Fact]
-    public void A_client_that_is_full_of_watchers_can_still_send_requests()
+    public void A_client_whose_watchers_have_reached_their_memory_limit_can_still_send_requests()
     {
         var connection = Connect(new("watcher"));
         while (connection.TryAdd(64 << 10, MemoryUse.LongLived)) { }
-        Assert.True(connection.HasRoom(MemoryUse.Request));
+        Assert.True(connection.HasCapacity(MemoryUse.Request));
     }
 
     [Fact]
-    public async Task Beyond_the_limit_the_largest_connection_of_the_largest_client_is_closed()
+    public async Task Exceeding_the_limit_closes_the_largest_connection_of_the_largest_client()
     {
         var (greedy, closed) = (new Client("greedy"), new TaskCompletionSource());
         Connect(new("other")).Add(6 * MiB);
@@ -36,7 +36,7 @@ public sealed class ClientMemoryTests
         Connect(greedy).Add(3 * MiB);
         Connect(greedy).Add(3 * MiB);
         await closed.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
-        Assert.Equal((12 * MiB, 6 * MiB), (memory.Bytes, greedy.HeldBytes));
+        Assert.Equal((12 * MiB, 6 * MiB), (memory.Bytes, greedy.ChargedBytes));
     }
 
     [Fact]
@@ -44,10 +44,10 @@ public sealed class ClientMemoryTests
     {
         var connection = Connect(new("slow"));
         var unread = connection.Rent(13 * MiB);
-        var room = connection.WaitForRoomAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
-        Assert.False(room.IsCompleted);
+        var capacity = connection.WaitForCapacityAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.False(capacity.IsCompleted);
         unread.Dispose();
-        Assert.True(await room);
+        Assert.True(await capacity);
     }
 
     [Fact]
@@ -62,16 +62,16 @@ public sealed class ClientMemoryTests
     }
 
     [Fact]
-    public void Calls_that_outlive_their_connection_count_until_they_end()
+    public void Calls_that_outlive_their_connection_count_until_they_complete()
     {
         var client = new Client("reconnecting");
         var first = Connect(client);
         first.Add(13 * MiB);
         first.Dispose();
-        Assert.False(Connect(client).HasRoom(MemoryUse.Request));
+        Assert.False(Connect(client).HasCapacity(MemoryUse.Request));
         first.Add(-13 * MiB + 100);
         first.Add(-100);
-        Assert.Equal((0, 0), (memory.Bytes, client.HeldBytes));
+        Assert.Equal((0, 0), (memory.Bytes, client.ChargedBytes));
     }
 
     ConnectionMemory Connect(Client client, Action? closed = null) => new(memory, () => client, _ => closed?.Invoke());

@@ -11,7 +11,7 @@ public class FairLimiterTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Who_does_not_fit_waits_until_bytes_come_back()
+    public async Task A_request_that_does_not_fit_waits_until_bytes_are_released()
     {
         var limiter = new FlowController(new(), MemoryBudget.Default, 100, TimeProvider.System).Bytes.Responses;
         var first = await limiter.AcquireAsync(client, 60, Token);
@@ -23,7 +23,7 @@ public class FairLimiterTests
     }
 
     [Fact]
-    public async Task Nobody_overtakes_the_one_who_waits()
+    public async Task A_later_request_does_not_overtake_a_waiting_request()
     {
         var limiter = new FlowController(new(), MemoryBudget.Default, 100, TimeProvider.System).Bytes.Responses;
         var first = await limiter.AcquireAsync(client, 60, Token);
@@ -36,20 +36,20 @@ public class FairLimiterTests
     }
 
     [Fact]
-    public async Task A_waiter_that_gives_up_makes_room_for_those_behind_it()
+    public async Task A_canceled_waiter_unblocks_the_requests_behind_it()
     {
         var limiter = new FlowController(new(), MemoryBudget.Default, 100, TimeProvider.System).Bytes.Responses;
-        using var impatience = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         await limiter.AcquireAsync(client, 60, Token);
-        var large = limiter.AcquireAsync(client, 90, impatience.Token).AsTask();
+        var large = limiter.AcquireAsync(client, 90, cancellation.Token).AsTask();
         var small = limiter.AcquireAsync(client, 10, Token).AsTask();
-        await impatience.CancelAsync();
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
         await small;
     }
 
     [Fact]
-    public async Task An_answer_larger_than_the_budget_is_let_in_alone()
+    public async Task A_response_larger_than_the_budget_is_admitted_exclusively()
     {
         var limiter = new FlowController(new(), MemoryBudget.Default, 100, TimeProvider.System).Bytes.Responses;
         using (await limiter.AcquireAsync(client, 1000, Token))

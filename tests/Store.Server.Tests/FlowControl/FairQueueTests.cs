@@ -12,7 +12,7 @@ public class FairQueueTests
     readonly FairShare other = new();
 
     [Fact]
-    public void A_client_alone_gets_everything()
+    public void A_single_client_gets_the_full_per_client_limit()
     {
         for (var i = 0; i < 100; i++)
             Assert.True(queue.TryAcquire(hog, 1, i));
@@ -20,11 +20,11 @@ public class FairQueueTests
     }
 
     [Fact]
-    public void A_newcomer_never_waits_for_one_who_has_everything()
+    public void A_new_client_does_not_wait_for_a_client_that_is_at_its_limit()
     {
         Fill();
         Assert.True(queue.TryAcquire(other, 1, 1));
-        // The first now falls back to what it may have beside others.
+        // Another client is now active, so the first client is subject to the lower concurrency limit.
         queue.Enqueue(new(hog, 1));
         for (var i = 0; i < 90; i++)
         {
@@ -36,27 +36,27 @@ public class FairQueueTests
     }
 
     [Fact]
-    public void Who_has_asked_long_ago_no_longer_counts()
+    public void A_client_that_was_idle_for_the_contention_window_no_longer_counts_as_active()
     {
         Assert.True(queue.TryAcquire(other, 1, 0));
         queue.Release(other, 1);
-        var let = 0;
+        var admitted = 0;
         while (queue.TryAcquire(hog, 1, 1))
-            let++;
-        Assert.Equal(10, let);
+            admitted++;
+        Assert.Equal(10, admitted);
         queue.Enqueue(new(hog, 1));
         Assert.Null(queue.Next(ContentionWindow));
         Assert.NotNull(queue.Next(ContentionWindow + 1));
     }
 
     [Fact]
-    public void Who_is_held_up_by_another_is_not_taken_for_gone()
+    public void A_client_with_a_request_in_flight_still_counts_as_active()
     {
         Assert.True(queue.TryAcquire(other, 1, 0));
         for (var i = 0; i < 10; i++)
             Assert.True(queue.TryAcquire(hog, 1, 1));
         Assert.False(queue.TryAcquire(hog, 1, 5 * ContentionWindow));
-        // But one whose connection is dead does not hold the others up for ever.
+        // A client with a dead connection must not throttle other clients indefinitely.
         Assert.True(queue.TryAcquire(hog, 1, 100 * ContentionWindow));
     }
 
@@ -64,37 +64,37 @@ public class FairQueueTests
     [InlineData(1, 1)]
     [InlineData(1, 5)]
     [InlineData(7, 2)]
-    public void Two_who_always_want_more_get_equally_much_whatever_their_requests_cost(long cost, long otherCost)
+    public void Two_saturating_clients_get_equal_shares_regardless_of_request_cost(long cost, long otherCost)
     {
         var full = new FairQueue(new(PerClient: 20, PerClientContended: 20, Total: 20, ContentionWindow));
         var costs = new Dictionary<FairShare, long> { [hog] = cost, [other] = otherCost };
         var served = new Dictionary<FairShare, long> { [hog] = 0, [other] = 0 };
-        var underWay = new Queue<FairQueueEntry>();
-        // One keeps a hundred times as many waiting.
+        var inFlight = new Queue<FairQueueEntry>();
+        // One client keeps a hundred times as many requests queued as the other.
         for (var i = 0; i < 1000; i++)
-            Ask(i % 100 == 0 ? other : hog);
+            Submit(i % 100 == 0 ? other : hog);
         for (var step = 0; step < 3000; step++)
         {
             while (full.Next(step) is { } next)
-                underWay.Enqueue(next);
-            var done = underWay.Dequeue();
+                inFlight.Enqueue(next);
+            var done = inFlight.Dequeue();
             full.Release(done.Share, done.Cost);
             served[done.Share] += done.Cost;
-            Ask(done.Share);
+            Submit(done.Share);
         }
         Assert.InRange((double)served[hog] / served[other], 0.95, 1.05);
 
-        void Ask(FairShare share)
+        void Submit(FairShare share)
         {
             if (!full.TryAcquire(share, costs[share], 0))
                 full.Enqueue(new(share, costs[share]));
             else
-                underWay.Enqueue(new(share, costs[share]));
+                inFlight.Enqueue(new(share, costs[share]));
         }
     }
 
     [Fact]
-    public void What_does_not_fit_into_the_total_is_overtaken_by_nobody()
+    public void A_request_that_waits_for_the_total_limit_is_not_overtaken()
     {
         Fill();
         Assert.True(queue.TryAcquire(other, 45, 1));
@@ -108,12 +108,12 @@ public class FairQueueTests
     }
 
     [Fact]
-    public void Who_gives_up_leaves_nothing_behind()
+    public void A_canceled_request_leaves_no_state_in_the_queue()
     {
         Fill();
-        var place = queue.Enqueue(new(hog, 1));
-        Assert.True(queue.Cancel(place));
-        Assert.False(queue.Cancel(place));
+        var entry = queue.Enqueue(new(hog, 1));
+        Assert.True(queue.Cancel(entry));
+        Assert.False(queue.Cancel(entry));
         Assert.Equal(0, queue.Waiting);
         queue.Release(hog, 100);
         Assert.True(queue.TryAcquire(hog, 100, 5));

@@ -7,11 +7,11 @@ public sealed class PinnedViewLimitTests
 {
     const long IndexBytes = 8 << 20;
 
-    readonly PinnedViewLimit reads = new(bytesMax: 10 << 20);
+    readonly PinnedViewLimit reads = new(maxBytes: 10 << 20);
     readonly List<int> aborted = [];
 
     [Fact]
-    public void Reads_of_nearly_the_same_version_share_it()
+    public void Reads_of_nearly_the_same_version_share_their_index()
     {
         for (var n = 0; n < 100; n++)
             Begin(n, changes: 10 * n);
@@ -19,7 +19,7 @@ public sealed class PinnedViewLimitTests
     }
 
     [Fact]
-    public void Reads_that_each_keep_a_copy_of_the_index_are_aborted_except_for_the_oldest()
+    public void Reads_that_each_pin_a_copy_of_the_index_are_aborted_except_for_the_oldest()
     {
         for (var n = 0; n < 5; n++)
             Begin(n, changes: 100_000 * n);
@@ -35,7 +35,7 @@ public sealed class PinnedViewLimitTests
     }
 
     [Fact]
-    public void A_read_that_begins_while_another_pins_its_view_is_listed_after_it()
+    public void A_read_that_starts_while_another_read_pins_its_view_is_ordered_after_that_read()
     {
         Begin(0, changes: 0);
         var later = new Thread(() => Begin(2, changes: 100_001));

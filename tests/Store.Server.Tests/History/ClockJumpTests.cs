@@ -2,17 +2,17 @@ using Grpc.Net.Client;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>A real member whose wall clock is changed with libfaketime while it runs.</summary>
+/// <summary>Tests a real member whose wall clock is changed with libfaketime while it runs.</summary>
 public sealed class ClockJumpTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_restore_to_a_time_is_right_after_the_clock_has_jumped_a_year_ahead_and_returned()
+    public async Task A_restore_to_a_point_in_time_is_correct_after_the_clock_jumps_a_year_ahead_and_back()
     {
         var library = Directory
             .GetDirectories("/usr/lib", "*-linux-gnu")
@@ -43,7 +43,7 @@ public sealed class ClockJumpTests
         async Task PutAsync(string value)
         {
             await keys.PutAsync(new() { Key = Text("key"), Value = Text(value) }, cancellationToken: Token);
-            // Until its time is recorded, the newest revision is dated now.
+            // Until its timestamp is recorded, the latest revision is reported with the current time.
             for (var last = 0L; await NewestTimeAsync() is var time && time != last; last = time)
                 await Task.Delay(100, Token);
         }
@@ -56,14 +56,14 @@ public sealed class ClockJumpTests
         SetClock("+0");
         await Task.Delay(TimeSpan.FromSeconds(2), Token);
         await PutAsync("wanted");
-        var then = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var recoveryTime = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await keys.DeleteRangeAsync(new() { Key = Text("key") }, cancellationToken: Token);
 
         using var restore = history.Restore(
             new()
             {
                 Key = Text("key"),
-                To = new() { TimeMs = then },
+                To = new() { TimeMs = recoveryTime },
             },
             cancellationToken: Token
         );

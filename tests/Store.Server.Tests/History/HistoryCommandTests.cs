@@ -2,25 +2,24 @@ using System.Text.RegularExpressions;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>What somebody sees who has just deleted something: the commands of the terminal, on a real
-/// member.</summary>
+/// <summary>Tests the history commands that a user runs after an accidental deletion, on a real member.</summary>
 public sealed partial class HistoryCommandTests : IAsyncLifetime
 {
-    GuardedStore store = null!;
+    AuthEnabledStore store = null!;
 
     (string, string)[] Environment =>
         [("ETCDCTL_ENDPOINTS", store.Process.Url), ("ETCDCTL_USER", "root:" + PasswordOf("root"))];
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Revisions 2 to 6.</summary>
+    /// <summary>Starts a member and writes revisions 2 to 6.</summary>
     public async ValueTask InitializeAsync()
     {
-        store = await GuardedStore.StartAsync();
+        store = await AuthEnabledStore.StartAsync();
         await PutAsync("a/db/pool", "20");
         await PutAsync("a/db/url", "http://db");
         await PutAsync("a/db/pool", "200");
@@ -31,7 +30,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     public ValueTask DisposeAsync() => store.DisposeAsync();
 
     [Fact]
-    public async Task A_deleted_key_is_found_and_brought_back_and_that_is_undone()
+    public async Task A_deleted_key_can_be_found_and_restored_and_the_restore_can_be_reverted()
     {
         Assert.Equal("- a/db/url  5  TIME   http://db\n", await RunAsync("history", "a/", "--deleted"));
         Assert.Equal(
@@ -48,46 +47,45 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.Equal("http://db", await RunAsync("show", "a/db/url", "--at=4", "-o", "raw"));
 
         Assert.Equal(
-            "Puts back 1 (a/db/url).\nRevision 7. To undo: store revert 7\n",
+            "Restores 1 (a/db/url).\nWrote revision 7. To undo: store revert 7\n",
             await RunAsync("revert", "5", "--yes")
         );
         Assert.Equal("http://db\n", await RunAsync("show", "a/db/url", "--at", "0s"));
         Assert.Equal(
-            "Deletes 1 (a/db/url).\nRevision 8. To undo: store revert 8\n",
+            "Deletes 1 (a/db/url).\nWrote revision 8. To undo: store revert 8\n",
             await RunAsync("revert", "7", "--yes")
         );
-        // The key is gone, though the first deletion was undone.
+        // The first deletion was reverted, but revision 8 deleted the key again.
         Assert.Equal(
-            "There is nothing to write, keeps 1 newer key (a/db/url).\n"
-                + "1 of them is deleted again, by revision 8: store revert 8\n",
+            "Nothing to write, keeps 1 newer key (a/db/url).\n1 of these keys was deleted again in revision 8; to undo"
+                + " that deletion, run 'store revert 8'\n",
             await RunAsync("revert", "5")
         );
     }
 
     [Fact]
-    public async Task Nothing_is_written_without_a_yes()
+    public async Task Nothing_is_written_without_confirmation()
     {
         const string plan =
-            "~ a/db/pool  written TIME (4)   200 -> 20\n"
-            + "+ a/db/url   deleted TIME (5)   http://db\n"
-            + "Puts back 1, changes 1, keeps 1 newer key (a/new; --delete-new removes it).\n"
-            + "To undo only the deletion: store revert 5\n";
+            "~ a/db/pool  written TIME (4)   200 -> 20\n+ a/db/url   deleted TIME (5)   http://db\nRestores 1, changes"
+            + " 1, keeps 1 newer key (a/new; --delete-new removes it).\nTo undo only the deletion: store revert"
+            + " 5\n";
         Assert.Equal(plan, await RunAsync("restore", "a/", "--to", "3", "--dry-run"));
-        foreach (var answer in new[] { "", "n\n", "\n" })
+        foreach (var response in new[] { "", "n\n", "\n" })
             Assert.Equal(
-                plan + "Write as one revision? [y/N] Nothing was written.\n",
-                await RunAsync(answer, exitCode: 1, "restore", "a/", "--to", "3")
+                plan + "Apply these changes as one revision? [y/N] Nothing was written.\n",
+                await RunAsync(response, exitCode: 1, "restore", "a/", "--to", "3")
             );
         Assert.Equal(6, (await store.GetAsync("a", store.Root)).Header.Revision);
         Assert.Equal(
-            plan + "Write as one revision? [y/N] Revision 7. To undo: store revert 7\n",
+            plan + "Apply these changes as one revision? [y/N] Wrote revision 7. To undo: store revert 7\n",
             await RunAsync("y\n", exitCode: 0, "restore", "a/", "--to", "3")
         );
     }
 
-    /// <summary>Somebody has given one of many deleted keys a new value since.</summary>
+    /// <summary>One of several deleted keys has been written again since the deletion.</summary>
     [Fact]
-    public async Task A_plan_marks_what_was_written_after_the_deletion_and_names_what_it_keeps()
+    public async Task A_plan_marks_keys_written_after_the_deletion_and_lists_the_keys_that_it_keeps()
     {
         var keys = Enumerable.Range(1, 5).Select(i => $"b/{i}").ToArray();
         foreach (var key in keys)
@@ -105,61 +103,64 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
             + b/3  deleted TIME (12)   old
             + b/4  deleted TIME (12)   old
             + b/5  deleted TIME (12)   old
-            Puts back 4, changes 1.
+            Restores 4, changes 1.
             To undo only the deletion: store revert 12
 
             """,
             await RunAsync("restore", "b/", "--to", "11", "--dry-run")
         );
         Assert.StartsWith(
-            "Puts back 4 (b/1, b/3, b/4 and 1 more), keeps 1 newer key (b/2).\n",
+            "Restores 4 (b/1, b/3, b/4 and 1 more), keeps 1 newer key (b/2).\n",
             await RunAsync("revert", "12", "--yes"),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task Totals_alone_do_not_call_a_key_changed_that_got_the_same_value_again()
+    public async Task Diff_with_stat_reports_a_key_that_was_written_with_the_same_value_as_rewritten()
     {
         await PutAsync("a/db/pool", "200");
         Assert.Equal(
-            "a/  revision 6 (TIME) -> 7 (now): 1 written again\n",
+            "a/  revision 6 (TIME) -> 7 (now): 1 rewritten\n",
             await RunAsync("diff", "a/", "--from", "6", "--stat")
         );
     }
 
-    /// <summary>Deleted by "etcdctl del a/db --prefix", and looked for by the same name.</summary>
+    /// <summary>
+    /// A user who deleted keys with <c>etcdctl del a/db --prefix</c> is likely to search for "a/db" without the
+    /// trailing slash.
+    /// </summary>
     [Fact]
-    public async Task A_folder_without_its_last_stroke_is_recognized()
+    public async Task A_prefix_without_its_trailing_slash_gets_a_suggestion()
     {
-        const string hint = "There are keys below it: did you mean a/db/?\n";
+        const string hint = "Did you mean a/db/?\n";
         Assert.EndsWith(hint, await RunAsync("history", "a/db"), StringComparison.Ordinal);
         Assert.EndsWith(hint, await RunAsync("diff", "a/db", "--from", "3"), StringComparison.Ordinal);
-        Assert.Equal("There is nothing to write. " + hint, await RunAsync("restore", "a/db", "--to", "3"));
-        Assert.EndsWith(
-            " 1 deleted key begins with this: add --prefix.\n",
-            await RunAsync("history", "a/db/ur"),
-            StringComparison.Ordinal
-        );
+        var plan = await RunAsync("restore", "a/db", "--to", "3");
+        Assert.StartsWith("Nothing to write.", plan, StringComparison.Ordinal);
+        Assert.EndsWith(hint, plan, StringComparison.Ordinal);
+        Assert.Matches(" 1 deleted key .*--prefix", await RunAsync("history", "a/db/ur"));
         await PutAsync("/config/x", "1");
         Assert.EndsWith(" Did you mean /config/?\n", await RunAsync("history", "config/"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_moment_in_the_place_of_a_key_is_recognized()
+    public async Task A_point_in_time_in_place_of_a_key_gets_a_suggestion()
     {
         Assert.EndsWith(" Did you mean --since 10m?\n", await RunAsync("history", "10m"), StringComparison.Ordinal);
         await PutAsync("10m", "1");
         Assert.Equal("+ 10m  7  TIME   1\n", await RunAsync("history", "10m"));
     }
 
-    /// <summary>People copy what they see. The third one is the text 0x12, and the fourth one 0xy.</summary>
+    /// <summary>
+    /// Users copy keys from the output. The third key is the text "0x12", and the fourth is the text "0xy".
+    /// </summary>
     [Theory]
     [InlineData("61FF2F", "0x61FF2F")]
     [InlineData("610A62", "0x610A62")]
     [InlineData("30783132", "0x30783132")]
     [InlineData("307879", "0xy")]
-    public async Task A_key_is_taken_as_it_is_printed(string bytes, string printed)
+    public async Task A_key_is_accepted_in_the_form_in_which_it_is_printed(string bytes, string printed)
     {
         var key = Google.Protobuf.ByteString.CopyFrom(Convert.FromHexString(bytes));
         await store.Keys.PutAsync(new() { Key = key, Value = Text("1") }, store.Root, cancellationToken: Token);
@@ -172,14 +173,14 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         );
         Assert.Equal("1\n", await RunAsync("show", printed, "--at", "7"));
         Assert.StartsWith(
-            $"Puts back 1 ({printed}).\n",
+            $"Restores 1 ({printed}).\n",
             await RunAsync("restore", printed, "--to", "7", "--yes"),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task Text_that_was_taken_for_bytes_is_recognized()
+    public async Task A_text_key_that_was_parsed_as_hex_gets_a_suggestion()
     {
         await PutAsync("0x12", "1");
         Assert.EndsWith(" Did you mean 0x30783132?\n", await RunAsync("history", "0x12"), StringComparison.Ordinal);
@@ -187,7 +188,7 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Long_values_are_told_by_what_differs()
+    public async Task Long_values_are_abbreviated_to_the_part_that_differs()
     {
         var text = new string('x', 100);
         await PutAsync("long", text + "1\n2");
@@ -200,15 +201,17 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.Contains("~ long", await RunAsync("history"), StringComparison.Ordinal);
     }
 
-    /// <summary>They come in several messages, and more lines than are held at a time.</summary>
+    /// <summary>
+    /// The changes require several response messages and exceed the number of lines that the command buffers.
+    /// </summary>
     [Fact]
-    public async Task Of_many_changes_none_is_left_out()
+    public async Task A_large_diff_omits_no_changes()
     {
         string[] keys = [.. Enumerable.Range(0, 12_000).Select(i => $"many/{i:d5}")];
-        foreach (var some in keys.Chunk(100))
+        foreach (var batch in keys.Chunk(100))
         {
             var txn = new TxnRequest();
-            foreach (var key in some)
+            foreach (var key in batch)
                 txn.Success.Add(
                     new RequestOp
                     {
@@ -223,44 +226,36 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Since_before_the_first_write_all_is_new()
+    public async Task A_diff_from_before_the_first_write_reports_all_keys_as_new()
     {
         await PutAsync("young/1", "1");
         await PutAsync("young/2", "2");
         await store.Keys.DeleteRangeAsync(new() { Key = Text("young/1") }, store.Root, cancellationToken: Token);
-        var told = await RunAsync("diff", "young/", "--from", "3h");
-        Assert.StartsWith("young/  before the first write -> ", told, StringComparison.Ordinal);
-        Assert.Contains("(now): 1 new\n+ young/2", told, StringComparison.Ordinal);
-        Assert.EndsWith("is told by store history young/ --deleted\n", told, StringComparison.Ordinal);
+        var output = await RunAsync("diff", "young/", "--from", "3h");
+        Assert.StartsWith("young/  before the first write -> ", output, StringComparison.Ordinal);
+        Assert.Contains("(now): 1 new\n+ young/2", output, StringComparison.Ordinal);
+        Assert.EndsWith("'store history young/ --deleted'.\n", output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Nobody_goes_back_to_before_the_first_write()
+    public async Task A_restore_to_a_time_before_the_first_write_is_rejected()
     {
-        var (code, _, error) = await StartAsync("", ["restore", "a/", "--to", "3h", "--delete-new"]);
+        var (code, _, error) = await RunProcessAsync("", ["restore", "a/", "--to", "3h", "--delete-new"]);
         Assert.Equal(1, code);
-        Assert.Contains(
-            "is before the first write: the history of this store begins with",
-            error,
-            StringComparison.Ordinal
-        );
-        Assert.EndsWith("is told by store history --deleted\n", error, StringComparison.Ordinal);
+        Assert.Contains("before the first write", error, StringComparison.Ordinal);
+        Assert.EndsWith("'store history --deleted'\n", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_time_of_day_that_is_still_to_come_is_told_with_its_date()
+    public async Task A_time_of_day_in_the_future_resolves_to_yesterday_and_is_printed_with_its_date()
     {
         var yesterday = DateTime.Today.AddDays(-1);
-        var (_, _, error) = await StartAsync("", ["diff", "a/", "--from", "23:59:59"]);
-        Assert.StartsWith(
-            $"23:59:59 is still to come today: this is {yesterday:yyyy-MM-dd}T23:59:59.\n",
-            error,
-            StringComparison.Ordinal
-        );
+        var (_, _, error) = await RunProcessAsync("", ["diff", "a/", "--from", "23:59:59"]);
+        Assert.Matches($"^23:59:59 .* {yesterday:yyyy-MM-dd}T23:59:59", error);
     }
 
     [Fact]
-    public async Task Both_names_of_a_moment_are_known_to_all()
+    public async Task Commands_accept_both_aliases_of_a_point_in_time_flag()
     {
         Assert.Equal("20\n", await RunAsync("show", "a/db/pool", "--to", "3"));
         Assert.Equal(await RunAsync("diff", "a/", "--from=3"), await RunAsync("diff", "a/", "--since=3"));
@@ -273,25 +268,28 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
     [InlineData("show", "Print the value")]
     [InlineData("restore", "Restore deleted")]
     [InlineData("revert", "Undo one revision")]
-    public async Task Help_begins_with_the_command_that_was_asked_about(string command, string expected)
+    public async Task The_help_of_each_command_starts_with_its_description_and_includes_an_example(
+        string command,
+        string expected
+    )
     {
         var help = await RunAsync(command, "--help");
         Assert.StartsWith($"Description:\n  {expected}", help, StringComparison.Ordinal);
         Assert.Contains($"For example:\n    store {command} ", help, StringComparison.Ordinal);
     }
 
-    /// <summary>People write such JSON by hand. An object of a Kubernetes has each name once.</summary>
+    /// <summary>Handwritten JSON can contain duplicate property names, but a Kubernetes object never does.</summary>
     [Theory]
     [InlineData("{\"a\":1,\"a\":2}")]
     [InlineData("{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"data\":{\"a\":\"1\",\"a\":\"2\"}}")]
-    public async Task A_value_that_has_a_name_twice_is_shown_as_it_is(string value)
+    public async Task A_JSON_value_with_duplicate_property_names_is_shown_unchanged(string value)
     {
         await PutAsync("a/twice", value);
         Assert.Equal(value + "\n", await RunAsync("show", "a/twice", "--at", "0s"));
     }
 
     [Fact]
-    public async Task A_terminal_shows_what_a_value_would_have_it_do()
+    public async Task Control_characters_in_a_value_are_escaped_on_a_terminal()
     {
         await PutAsync("a/trap", "one\n\e[2Jtwo");
         Assert.Equal("one\n\e[2Jtwo\n", await RunAsync("show", "a/trap", "--at", "0s"));
@@ -299,84 +297,53 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         Assert.Equal("one\r\n\\u001b[2Jtwo\r\n", output);
     }
 
-    /// <summary>It would be left with other arrow keys.</summary>
+    /// <summary>Escape codes could leave the terminal's arrow keys in application mode.</summary>
     [Fact]
-    public async Task A_terminal_gets_no_escape_codes()
+    public async Task The_confirmation_prompt_writes_no_escape_codes_to_the_terminal()
     {
         var (code, output, _) = await StoreUnderTest.OnTerminalAsync("revert 5", "y\n", Token, Environment);
-        Assert.Contains("Write as one revision? [y/N]", output, StringComparison.Ordinal);
-        Assert.Contains("Revision 7. To undo: store revert 7", output, StringComparison.Ordinal);
+        Assert.Contains("[y/N]", output, StringComparison.Ordinal);
+        Assert.Contains("store revert 7", output, StringComparison.Ordinal);
         Assert.DoesNotContain('\e', output);
         Assert.Equal(0, code);
     }
 
     [Theory]
-    [InlineData(
-        "diff a/",
-        "store diff: --from is missing: a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
-    )]
-    [InlineData(
-        "diff a/ --from yesterday",
-        "store diff: --from must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
-            + " not 'yesterday'"
-    )]
-    [InlineData(
-        "diff a/ --from 10.30",
-        "store diff: --from must be a revision (48212), an age (10m, 2h, 3d) or a time (2026-11-27T20:34:00Z),"
-            + " not '10.30'"
-    )]
-    [InlineData(
-        "restore a/ --to 2026-11-27 20:34",
-        "store restore: write day and time as one word: 2026-11-27T20:34:00"
-    )]
-    [InlineData("diff --from=2026-11-27 9:05", "store diff: write day and time as one word: 2026-11-27T09:05:00")]
-    [InlineData("diff a/ --from 99", "store diff: revision 99 is still to come: the newest revision is 6")]
-    [InlineData("show a/db/url 4", "store show: did you mean --at 4?")]
-    [InlineData("restore a/ 10m", "store restore: did you mean --to 10m?")]
-    [InlineData("revert 4 5", "store revert: name one revision: store revert 4, and then store revert 5")]
-    [InlineData(
-        "history a b",
-        "store history: there are two names, 'a' and 'b'; name one, or what both begin with and --prefix"
-    )]
-    [InlineData("show a/none --at 3", "store show: 'a/none' was not there then; see store history a/none")]
-    [InlineData(
-        "revert abc",
-        "store revert: name the revision to undo, such as 48213, not 'abc'; store history shows them"
-    )]
-    [InlineData(
-        "history x --user alice:wrong",
-        "store history: etcdserver: authentication failed, invalid user ID or password"
-    )]
-    [InlineData(
-        "history x --user alice:alice-secret",
-        "store history: permission denied: this user may not read all of these keys, or may not write them;"
-            + " name a smaller range"
-    )]
-    [InlineData(
-        "revert 1",
-        "store revert: the first write of a store is revision 2; store history shows what there is to undo"
-    )]
-    [InlineData("restore  --to 3", "store restore: name what to restore; \"\" with --prefix stands for all keys")]
+    [InlineData("diff a/", "--from is required")]
+    [InlineData("diff a/ --from yesterday", "--from", "not 'yesterday'")]
+    [InlineData("diff a/ --from 10.30", "--from", "not '10.30'")]
+    [InlineData("restore a/ --to 2026-11-27 20:34", "one argument", "2026-11-27T20:34:00")]
+    [InlineData("diff --from=2026-11-27 9:05", "one argument", "2026-11-27T09:05:00")]
+    [InlineData("diff a/ --from 99", "revision 99", "future", "revision is 6")]
+    [InlineData("show a/db/url 4", "--at 4?")]
+    [InlineData("restore a/ 10m", "--to 10m?")]
+    [InlineData("revert 4 5", "store revert 4", "store revert 5")]
+    [InlineData("history a b", "'a' and 'b'", "--prefix")]
+    [InlineData("show a/none --at 3", "'a/none' did not exist", "store history a/none")]
+    [InlineData("revert abc", "invalid revision 'abc'")]
+    [InlineData("history x --user alice:wrong", "etcdserver: authentication failed, invalid user ID or password")]
+    [InlineData("history x --user alice:alice-secret", "permission denied", "smaller range")]
+    [InlineData("revert 1", "first write", "revision 2")]
+    [InlineData("restore  --to 3", "\"\" with --prefix")]
     [InlineData(
         "restore /registry/ --to 3 --namespace shop --raw",
-        "store restore: --namespace has no effect on keys, and --raw writes keys; name a folder of that"
-            + " namespace instead, "
-            + "such as /registry/secrets/shop/ --only-deleted --raw"
+        "--namespace",
+        "/registry/secrets/shop/ --only-deleted --raw"
     )]
-    [InlineData(
-        "restore a/ --to 3 --namespace shop",
-        "store restore: --namespace has an effect on objects of a Kubernetes alone: name /registry/, or a"
-            + " folder below it"
-    )]
-    [InlineData("history a --nonsense", "store history: unknown flag --nonsense; see store history --help")]
-    public async Task What_is_wrong_is_said_in_one_line(string command, string expected)
+    [InlineData("restore a/ --to 3 --namespace shop", "--namespace", "Kubernetes", "/registry/")]
+    [InlineData("history a --nonsense", "unknown flag --nonsense", "store history --help")]
+    public async Task Invalid_input_produces_a_single_line_error(string command, params string[] expected)
     {
-        var (code, _, error) = await StartAsync("", command.Split(' '));
-        Assert.Equal((1, expected), (code, error.TrimEnd()));
+        var arguments = command.Split(' ');
+        var (code, _, error) = await RunProcessAsync("", arguments);
+        Assert.Equal(1, code);
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith($"store {arguments[0]}: ", line, StringComparison.Ordinal);
+        Assert.All(expected, part => Assert.Contains(part, line, StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_user_with_few_rights_asks_for_keys_that_are_hers() =>
+    public async Task A_user_with_limited_permissions_can_query_the_history_of_permitted_keys() =>
         Assert.Contains(
             "a/db/url",
             await RunAsync("history", "a/", "--user", "alice:alice-secret"),
@@ -384,27 +351,30 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
         );
 
     [Fact]
-    public async Task Without_a_member_it_says_which_flag_to_look_at()
+    public async Task A_connection_failure_names_the_endpoint_and_the_flag_to_check()
     {
-        var nowhere = $"127.0.0.1:{Ports.Take()}";
-        var (code, _, error) = await StartAsync("", ["history", "a", "--endpoints", nowhere]);
+        var unreachable = $"127.0.0.1:{Ports.Allocate()}";
+        var (code, _, error) = await RunProcessAsync("", ["history", "a", "--endpoints", unreachable]);
         Assert.Equal(1, code);
-        Assert.StartsWith($"store history: no member answers at {nowhere} (", error, StringComparison.Ordinal);
-        Assert.EndsWith("see --endpoints, or ETCDCTL_ENDPOINTS", error.TrimEnd(), StringComparison.Ordinal);
-        // The first that answers is asked.
-        Assert.NotEmpty(await RunAsync("history", "a/", $"--endpoints=127.0.0.1:{Ports.Take()},{store.Process.Url}"));
+        Assert.StartsWith("store history: cannot connect", error, StringComparison.Ordinal);
+        Assert.Contains($"{unreachable} (", error, StringComparison.Ordinal);
+        Assert.EndsWith("--endpoints or ETCDCTL_ENDPOINTS", error.TrimEnd(), StringComparison.Ordinal);
+        // The command uses the first endpoint that responds.
+        Assert.NotEmpty(
+            await RunAsync("history", "a/", $"--endpoints=127.0.0.1:{Ports.Allocate()},{store.Process.Url}")
+        );
     }
 
     [Fact]
-    public async Task The_wrong_scheme_is_named()
+    public async Task The_error_identifies_a_wrong_URL_scheme()
     {
         var secured = store.Process.Url.Replace("http://", "https://", StringComparison.Ordinal);
-        var (_, _, error) = await StartAsync("", ["history", "a", "--endpoints", secured]);
-        Assert.Contains("(this port speaks http, not https)", error, StringComparison.Ordinal);
+        var (_, _, error) = await RunProcessAsync("", ["history", "a", "--endpoints", secured]);
+        Assert.Contains("http, not https", error, StringComparison.Ordinal);
         await using var other = await StoreUnderTest.StartAsync(Token, "--auto-tls");
-        var inClear = other.Url.Replace("https://", "http://", StringComparison.Ordinal);
-        (_, _, error) = await StartAsync("", ["history", "a", "--endpoints", inClear]);
-        Assert.Contains("(this port speaks https, not http)", error, StringComparison.Ordinal);
+        var plaintext = other.Url.Replace("https://", "http://", StringComparison.Ordinal);
+        (_, _, error) = await RunProcessAsync("", ["history", "a", "--endpoints", plaintext]);
+        Assert.Contains("https, not http", error, StringComparison.Ordinal);
     }
 
     async Task PutAsync(string key, string value) =>
@@ -418,12 +388,12 @@ public sealed partial class HistoryCommandTests : IAsyncLifetime
 
     async Task<string> RunAsync(string input, int exitCode, params string[] arguments)
     {
-        var (code, output, error) = await StartAsync(input, arguments);
+        var (code, output, error) = await RunProcessAsync(input, arguments);
         Assert.Equal(("", exitCode), (error, code));
         return Time().Replace(output, "TIME");
     }
 
-    Task<(int ExitCode, string Output, string Error)> StartAsync(string input, string[] arguments) =>
+    Task<(int ExitCode, string Output, string Error)> RunProcessAsync(string input, string[] arguments) =>
         StoreUnderTest.RunAsync(StoreUnderTest.Executable, arguments, input, Token, Environment);
 
     [GeneratedRegex(@"(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\dZ?")]

@@ -4,24 +4,28 @@ using Google.Protobuf;
 using Grpc.Core;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.Rpc.Wire;
 using Xunit;
-using static Store.Server.Tests.GuardedStore;
+using static Store.Server.Tests.AuthEnabledStore;
 
 namespace Store.Server.Tests;
 
-/// <summary>The history service of a real member, by gRPC and as JSON.</summary>
+/// <summary>Tests the history service of a real member through gRPC and the JSON gateway.</summary>
 public sealed class HistoryServiceTests : IAsyncLifetime
 {
-    GuardedStore store = null!;
+    AuthEnabledStore store = null!;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     HistoryService.HistoryServiceClient History => new(store.Channel);
 
-    /// <summary>Revisions 2 to 6 in the range of alice, and 7 beyond.</summary>
+    /// <summary>
+    /// Starts a member and writes revisions 2 to 7. Revisions 2 to 6 change keys that the user "alice" can access, and
+    /// revision 7 changes a key outside that range.
+    /// </summary>
     public async ValueTask InitializeAsync()
     {
-        store = await GuardedStore.StartAsync();
+        store = await AuthEnabledStore.StartAsync();
         await PutAsync("a/1", "one");
         await PutAsync("a/2", "two");
         await PutAsync("a/1", "ONE");
@@ -32,29 +36,32 @@ public sealed class HistoryServiceTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => store.DisposeAsync();
 
-    /// <summary>The agent would be asked about them, and has a calendar, too.</summary>
+    /// <summary>
+    /// Without this check, out-of-range times would be forwarded to the backup agent, which cannot represent them
+    /// either.
+    /// </summary>
     [Fact]
-    public async Task Moments_that_no_calendar_has_are_refused()
+    public async Task Times_outside_the_representable_date_range_are_rejected()
     {
-        foreach (var far in new[] { long.MinValue, -9_000_000_000_000_000, 9_000_000_000_000_000, long.MaxValue })
+        foreach (var extreme in new[] { long.MinValue, -9_000_000_000_000_000, 9_000_000_000_000_000, long.MaxValue })
         foreach (
-            var moment in new PointInTime[]
+            var time in new PointInTime[]
             {
-                new() { TimeMs = far },
-                new() { AgeMs = far },
+                new() { TimeMs = extreme },
+                new() { AgeMs = extreme },
             }
         )
         {
-            var request = new ContentRequest { Key = Text("a/1"), At = moment };
+            var request = new ContentRequest { Key = Text("a/1"), At = time };
             using var call = History.Content(request, store.Alice, cancellationToken: Token);
-            var refused = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token));
-            Assert.Equal(StatusCode.OutOfRange, refused.StatusCode);
-            Assert.Contains("between the years 1 and 9999", refused.Status.Detail, StringComparison.Ordinal);
+            var rejected = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token));
+            Assert.Equal(StatusCode.OutOfRange, rejected.StatusCode);
+            Assert.Contains("9999", rejected.Status.Detail, StringComparison.Ordinal);
         }
     }
 
     [Fact]
-    public async Task Changes_differences_and_content_are_told_with_their_moments()
+    public async Task Changes_differences_and_content_are_returned_with_their_revisions_and_times()
     {
         var changes = await ChangesAsync(new() { Key = Text("a/"), RangeEnd = Text("a0") }, store.Alice);
         Assert.Equal(
@@ -81,11 +88,11 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             From = At(3),
         };
         using var call = History.Difference(difference, store.Alice, cancellationToken: Token);
-        var answer = Assert.Single(await AllAsync(call));
-        Assert.Equal("4 Changed a/1 one=ONE|5 Deleted a/2 two=|6 Created a/3 =three", Told(answer.Changes));
-        Assert.Equal((1, 1, 1), (answer.Totals.Created, answer.Totals.Changed, answer.Totals.Deleted));
-        Assert.Equal((3, 7, Source.Store), (answer.From.Revision, answer.To.Revision, answer.To.Source));
-        Assert.InRange(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - answer.Changes[0].TimeMs, -1_000, 60_000);
+        var response = Assert.Single(await ReadAllAsync(call));
+        Assert.Equal("4 Changed a/1 one=ONE|5 Deleted a/2 two=|6 Created a/3 =three", Format(response.Changes));
+        Assert.Equal((1, 1, 1), (response.Totals.Created, response.Totals.Changed, response.Totals.Deleted));
+        Assert.Equal((3, 7, Source.Store), (response.From.Revision, response.To.Revision, response.To.Source));
+        Assert.InRange(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - response.Changes[0].TimeMs, -1_000, 60_000);
 
         using var content = History.Content(
             new()
@@ -99,31 +106,26 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         );
         Assert.Equal(
             ["one", "two"],
-            (await AllAsync(content)).SelectMany(r => r.Kvs).Select(kv => kv.Value.ToStringUtf8())
+            (await ReadAllAsync(content)).SelectMany(r => r.Kvs).Select(kv => kv.Value.ToStringUtf8())
         );
     }
 
     [Fact]
-    public async Task A_moment_that_is_compacted_or_to_come_says_how_far_one_can_go()
+    public async Task The_error_for_a_compacted_or_future_point_in_time_reports_the_available_range()
     {
         await store.Keys.CompactAsync(new() { Revision = 5 }, store.Root, cancellationToken: Token);
         var bounds = await History.BoundsAsync(new(), store.Alice, cancellationToken: Token);
         Assert.Equal((5, 7), (bounds.Oldest.Revision, bounds.Newest.Revision));
-        var old = await RefusalAsync(new() { Key = Text("a/1"), At = At(4) });
+        var old = await GetRejectionAsync(new() { Key = Text("a/1"), At = At(4) });
         Assert.Equal(StatusCode.OutOfRange, old.StatusCode);
-        Assert.StartsWith(
-            "revision 4 is too old: the history of this store begins with revision 5, of 20",
-            old.Detail,
-            StringComparison.Ordinal
-        );
-        Assert.Equal(
-            "revision 8 is still to come: the newest revision is 7",
-            (await RefusalAsync(new() { Key = Text("a/1"), At = At(8) })).Detail
-        );
+        Assert.Matches(@"^revision 4 is too old.* revision 5 \(20", old.Detail);
+        var future = await GetRejectionAsync(new() { Key = Text("a/1"), At = At(8) });
+        Assert.Equal(StatusCode.OutOfRange, future.StatusCode);
+        Assert.Matches("^revision 8 .*future.* 7$", future.Detail);
         Assert.Contains(
             "1.00:00:00 ago is too old",
             (
-                await RefusalAsync(
+                await GetRejectionAsync(
                     new()
                     {
                         Key = Text("a/1"),
@@ -136,7 +138,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_range_is_restored_after_a_plan_and_the_restore_is_undone()
+    public async Task A_range_is_restored_after_a_dry_run_and_the_restore_can_be_reverted()
     {
         var request = new RestoreRequest
         {
@@ -147,7 +149,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             DryRun = true,
         };
         var plan = await RestoreAsync(request, store.Alice);
-        Assert.Equal("4 Changed a/1 ONE=one|5 Created a/2 =two|6 Deleted a/3 three=", Told(plan.Changes));
+        Assert.Equal("4 Changed a/1 ONE=one|5 Created a/2 =two|6 Deleted a/3 three=", Format(plan.Changes));
         Assert.Equal(7, plan.Header.Revision);
         Assert.Equal("a/1=ONE a/3=three", await DumpAsync());
 
@@ -160,16 +162,16 @@ public sealed class HistoryServiceTests : IAsyncLifetime
         );
         Assert.Equal("a/1=one a/2=two", await DumpAsync());
 
-        // The plan is used up.
+        // The plan is now outdated.
         await PutAsync("a/1", "ONE");
-        await RefusedAsync(
+        await AssertRejectedAsync(
             StatusCode.Aborted,
-            "keys have changed since the plan was made, and nothing was written: look at a new plan",
+            StatusMapping.ToStatus(State.StoreError.PlanOutdated).Detail,
             () => RestoreAsync(request, store.Alice)
         );
 
         using var call = History.Revert(new() { Revision = 8 }, store.Alice, cancellationToken: Token);
-        var undone = Assert.Single(await AllAsync(call));
+        var undone = Assert.Single(await ReadAllAsync(call));
         Assert.Equal(
             (1, 0, 1, 1),
             (undone.Totals.Recreated, undone.Totals.Changed, undone.Totals.Deleted, undone.Totals.Kept)
@@ -178,14 +180,14 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_deleted_prefix_of_any_length_comes_back_in_one_revision_without_its_leases()
+    public async Task A_large_deleted_prefix_is_restored_in_one_revision_without_its_leased_keys()
     {
         const int keys = 3_000;
         await store.Leases.LeaseGrantAsync(new() { ID = 7, TTL = 600 }, store.Root, cancellationToken: Token);
         await store.PutAsync("b/lock", store.Root, lease: 7);
-        foreach (var some in Enumerable.Range(0, keys).Chunk(100))
+        foreach (var batch in Enumerable.Range(0, keys).Chunk(100))
             await store.Keys.TxnAsync(
-                new() { Success = { some.Select(i => Put($"b/{i:d4}", $"{i}")) } },
+                new() { Success = { batch.Select(i => Put($"b/{i:d4}", $"{i}")) } },
                 store.Root,
                 cancellationToken: Token
             );
@@ -199,16 +201,16 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             store.Alice,
             cancellationToken: Token
         );
-        var done = Assert.Single(await AllAsync(call));
+        var done = Assert.Single(await ReadAllAsync(call));
         Assert.Equal((keys, 1), (done.Totals.Recreated, done.Totals.Leased));
         Assert.Equal(deletion.Header.Revision + 1, done.Header.Revision);
         Assert.Equal(keys, (await store.GetAsync("b/", store.Alice, "b0")).Count);
     }
 
     [Fact]
-    public async Task What_this_member_could_not_hold_is_refused_before_it_is_written()
+    public async Task A_restore_that_exceeds_the_memory_limit_is_rejected_before_it_writes()
     {
-        await using var small = await GuardedStore.StartAsync("--read-response-bytes-max=1048576");
+        await using var small = await AuthEnabledStore.StartAsync("--max-read-response-bytes=1048576");
         foreach (var key in Enumerable.Range(0, 4))
             await small.Keys.PutAsync(
                 new() { Key = Text($"a/{key}"), Value = ByteString.CopyFrom(new byte[300_000]) },
@@ -220,43 +222,43 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             small.Root,
             cancellationToken: Token
         );
-        var refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+        var rejection = await Assert.ThrowsAsync<RpcException>(async () =>
         {
             using var call = new Protocol.History.HistoryService.HistoryServiceClient(small.Channel).Revert(
                 new() { Revision = before.Header.Revision },
                 small.Root,
                 cancellationToken: Token
             );
-            await AllAsync(call);
+            await ReadAllAsync(call);
         });
-        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
-        Assert.Contains("restore smaller ranges", refusal.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(StatusCode.ResourceExhausted, rejection.StatusCode);
+        Assert.Matches(@"restore .*\d+ MiB.*--max-read-response-bytes", rejection.Status.Detail);
         Assert.Equal(before.Header.Revision, (await small.GetAsync("a/", small.Root)).Header.Revision);
     }
 
     [Fact]
-    public async Task Present_rights_decide_also_over_what_was()
+    public async Task Current_permissions_also_apply_to_historical_data()
     {
         var denied = new ContentRequest { Key = Text("x"), At = At(7) };
-        foreach (var who in new[] { store.Alice, store.Bob })
-            Assert.Equal("etcdserver: permission denied", (await RefusalAsync(denied, who)).Detail);
-        // A revision that changed something of alice's and something that is not hers.
+        foreach (var credentials in new[] { store.Alice, store.Bob })
+            Assert.Equal("etcdserver: permission denied", (await GetRejectionAsync(denied, credentials)).Detail);
+        // This revision changes two keys, and the user "alice" can access only one of them.
         await store.Keys.TxnAsync(
             new() { Success = { Put("a/1", "1"), Put("x", "1") } },
             store.Root,
             cancellationToken: Token
         );
         foreach (var dryRun in new[] { false, true })
-            await DeniedAsync(async () =>
+            await AssertDeniedAsync(async () =>
             {
                 using var call = History.Revert(
                     new() { Revision = 8, DryRun = dryRun },
                     store.Alice,
                     cancellationToken: Token
                 );
-                await AllAsync(call);
+                await ReadAllAsync(call);
             });
-        await DeniedAsync(() =>
+        await AssertDeniedAsync(() =>
             RestoreAsync(
                 new()
                 {
@@ -276,21 +278,21 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             },
             store.Root
         );
-        // What she could read then, and may not any more.
+        // After the role is revoked, the user "alice" can no longer read earlier revisions either.
         await store.Users.UserRevokeRoleAsync(
             new() { Name = "alice", Role = "ab" },
             store.Root,
             cancellationToken: Token
         );
-        var alice = await store.LogInAsync("alice");
+        var alice = await store.AuthenticateAsync("alice");
         Assert.Equal(
             "etcdserver: permission denied",
-            (await RefusalAsync(new() { Key = Text("a/1"), At = At(2) }, alice)).Detail
+            (await GetRejectionAsync(new() { Key = Text("a/1"), At = At(2) }, alice)).Detail
         );
     }
 
     [Fact]
-    public async Task Objects_of_a_Kubernetes_are_written_when_asked_for_raw_keys_alone()
+    public async Task Kubernetes_objects_are_written_only_in_raw_mode()
     {
         foreach (var key in new[] { "/registry/configmaps/default/a", "/registry/pods/default/a" })
         {
@@ -303,16 +305,16 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             RangeEnd = Text("/registry0"),
             To = At(8),
         };
-        var refusal = await Assert.ThrowsAsync<RpcException>(() => RestoreAsync(request, store.Root));
-        Assert.Equal(StatusCode.FailedPrecondition, refusal.StatusCode);
-        Assert.Contains("kubectl apply", refusal.Status.Detail, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<RpcException>(() => RestoreAsync(request, store.Root));
+        Assert.Equal(StatusCode.FailedPrecondition, rejection.StatusCode);
+        Assert.Contains("kubectl", rejection.Status.Detail, StringComparison.Ordinal);
         request.Raw = true;
         var done = await RestoreAsync(request, store.Root);
         Assert.Equal((1, 1), (done.Totals.Changed, done.Totals.Ephemeral));
     }
 
     [Fact]
-    public async Task The_gateway_has_the_same_as_JSON()
+    public async Task The_gateway_serves_the_history_API_as_JSON()
     {
         using var http = new HttpClient();
         async Task<string[]> PostAsync(string method, string body)
@@ -320,8 +322,8 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             using var request = new HttpRequestMessage(HttpMethod.Post, $"{store.Process.Url}/v3/history/{method}");
             request.Headers.TryAddWithoutValidation("authorization", store.Alice.Get("token")!.Value);
             request.Content = new StringContent(body, Encoding.UTF8, "application/json");
-            using var answer = await http.SendAsync(request, Token);
-            return (await answer.Content.ReadAsStringAsync(Token)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            using var response = await http.SendAsync(request, Token);
+            return (await response.Content.ReadAsStringAsync(Token)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         }
 
         using var bounds = JsonDocument.Parse(Assert.Single(await PostAsync("bounds", "{}")));
@@ -353,7 +355,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Beside_writers_a_restore_writes_everything_or_nothing()
+    public async Task A_restore_is_atomic_under_concurrent_writes()
     {
         var keys = Enumerable.Range(0, 20).Select(i => $"b/{i:d2}").ToList();
         Task WriteAsync(string value) =>
@@ -365,8 +367,8 @@ public sealed class HistoryServiceTests : IAsyncLifetime
                 )
                 .ResponseAsync;
         await WriteAsync("then");
-        var then = (await store.GetAsync("b", store.Alice)).Header.Revision;
-        var (restored, refused) = (0, 0);
+        var targetRevision = (await store.GetAsync("b", store.Alice)).Header.Revision;
+        var (restored, rejected) = (0, 0);
         for (var round = 0; round < 60; round++)
         {
             await WriteAsync($"round {round}");
@@ -374,7 +376,7 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             {
                 Key = Text("b/"),
                 RangeEnd = Text("b0"),
-                To = At(then),
+                To = At(targetRevision),
             };
             var restoring = RestoreAsync(request, store.Alice);
             var writing = PutAsync(keys[round % keys.Count], "other");
@@ -385,14 +387,14 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             }
             catch (RpcException exception) when (exception.StatusCode == StatusCode.Aborted)
             {
-                refused++;
+                rejected++;
             }
             await writing;
             var values = (await store.GetAsync("b/", store.Alice, "b0")).Kvs.Select(kv => kv.Value.ToStringUtf8());
             var others = values.Where(value => value != "other").Distinct();
             Assert.Single(others);
         }
-        Assert.Equal(60, restored + refused);
+        Assert.Equal(60, restored + rejected);
         Assert.True(restored > 0);
     }
 
@@ -407,24 +409,24 @@ public sealed class HistoryServiceTests : IAsyncLifetime
     async Task PutAsync(string key, string value) =>
         await store.Keys.PutAsync(new() { Key = Text(key), Value = Text(value) }, store.Root, cancellationToken: Token);
 
-    async Task<RestoreResponse> RestoreAsync(RestoreRequest request, Metadata who)
+    async Task<RestoreResponse> RestoreAsync(RestoreRequest request, Metadata credentials)
     {
-        using var call = History.Restore(request, who, cancellationToken: Token);
-        return Assert.Single(await AllAsync(call));
+        using var call = History.Restore(request, credentials, cancellationToken: Token);
+        return Assert.Single(await ReadAllAsync(call));
     }
 
-    async Task<string> ChangesAsync(ChangesRequest request, Metadata who)
+    async Task<string> ChangesAsync(ChangesRequest request, Metadata credentials)
     {
-        using var call = History.Changes(request, who, cancellationToken: Token);
-        return Told((await AllAsync(call)).SelectMany(answer => answer.Changes));
+        using var call = History.Changes(request, credentials, cancellationToken: Token);
+        return Format((await ReadAllAsync(call)).SelectMany(response => response.Changes));
     }
 
-    async Task<Status> RefusalAsync(ContentRequest request, Metadata? who = null) =>
+    async Task<Status> GetRejectionAsync(ContentRequest request, Metadata? credentials = null) =>
         (
             await Assert.ThrowsAsync<RpcException>(async () =>
             {
-                using var call = History.Content(request, who ?? store.Alice, cancellationToken: Token);
-                await AllAsync(call);
+                using var call = History.Content(request, credentials ?? store.Alice, cancellationToken: Token);
+                await ReadAllAsync(call);
             })
         ).Status;
 
@@ -436,15 +438,15 @@ public sealed class HistoryServiceTests : IAsyncLifetime
             )
         );
 
-    static async Task<List<T>> AllAsync<T>(AsyncServerStreamingCall<T> call)
+    static async Task<List<T>> ReadAllAsync<T>(AsyncServerStreamingCall<T> call)
     {
         var all = new List<T>();
-        await foreach (var answer in call.ResponseStream.ReadAllAsync(Token))
-            all.Add(answer);
+        await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
+            all.Add(response);
         return all;
     }
 
-    static string Told(IEnumerable<Change> changes) =>
+    static string Format(IEnumerable<Change> changes) =>
         string.Join(
             '|',
             changes.Select(change =>

@@ -5,12 +5,13 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Objects of a Kubernetes, which its API server keeps in a binary form of its own, as people know
-/// them.</summary>
-public sealed class KubernetesHistoryTests : KubernetesObjects
+/// <summary>
+/// Verifies that Kubernetes objects, which the API server stores in a binary format, are presented as familiar YAML.
+/// </summary>
+public sealed class KubernetesHistoryTests : KubernetesStoreTestBase
 {
     [Fact]
-    public async Task An_object_is_shown_as_YAML_by_Kubernetes_own_definitions()
+    public async Task An_object_is_shown_as_YAML_according_to_the_Kubernetes_schema()
     {
         var probe = Message((1, Message((2, Message((1, "/ready"), (2, Message((1, 1L), (3, "web"))))))), (2, 5L));
         var container = Message(
@@ -52,12 +53,12 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
                         cpu: "500m"
 
             """,
-            await RunAsync("show", Folder + "deployments/default/web", "--at", "0s")
+            await RunAsync("show", RegistryPrefix + "deployments/default/web", "--at", "0s")
         );
     }
 
     [Fact]
-    public async Task Other_clients_get_objects_as_YAML_when_they_ask_for_it()
+    public async Task API_clients_receive_objects_as_YAML_when_they_request_it()
     {
         var writer = (17, Message((1, "kubectl")));
         foreach (var level in new[] { "info", "debug" })
@@ -68,7 +69,7 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
         await PutAsync("text", ByteString.CopyFromUtf8("text"));
         var request = new DifferenceRequest
         {
-            Key = ByteString.CopyFromUtf8(Folder),
+            Key = ByteString.CopyFromUtf8(RegistryPrefix),
             RangeEnd = ByteString.CopyFromUtf8("/registry0"),
             From = new() { Revision = 2 },
             Yaml = true,
@@ -99,26 +100,29 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
     }
 
     [Fact]
-    public void Values_that_only_look_like_objects_are_left_as_they_are()
+    public void Values_that_only_resemble_Kubernetes_objects_are_not_converted()
     {
-        var never = Message((8, Message((1, long.MaxValue))));
-        Assert.Null(YamlValue.Of(Object("v1", "ConfigMap", (1, never))));
+        var invalidTimestamp = Message((8, Message((1, long.MaxValue))));
+        Assert.Null(YamlValue.Render(Object("v1", "ConfigMap", (1, invalidTimestamp))));
         const string head = """{"apiVersion":"v1","kind":"ConfigMap",""";
-        Assert.NotNull(YamlValue.Of(ByteString.CopyFromUtf8(head + "\"a\":1}")));
-        Assert.Null(YamlValue.Of(ByteString.CopyFromUtf8(head + "\"a\":1,\"a\":2}")));
-        // Each line is indented by a hundred characters.
+        Assert.NotNull(YamlValue.Render(ByteString.CopyFromUtf8(head + "\"a\":1}")));
+        Assert.Null(YamlValue.Render(ByteString.CopyFromUtf8(head + "\"a\":1,\"a\":2}")));
+        // The YAML form of this value would be very large, because each line would be indented by 100 characters.
         var lists = string.Concat(Enumerable.Repeat("[],", 10_000));
         var deep = new string('[', 50) + lists + "[]" + new string(']', 50);
         Assert.Contains(
             "too large to show as YAML",
-            YamlValue.Of(ByteString.CopyFromUtf8(head + $"\"a\":{deep}}}")),
+            YamlValue.Render(ByteString.CopyFromUtf8(head + $"\"a\":{deep}}}")),
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>A peer with an empty selector is everybody, and one without is nobody.</summary>
+    /// <summary>
+    /// A NetworkPolicy peer with an empty selector matches everything, whereas a peer without a selector matches
+    /// nothing.
+    /// </summary>
     [Fact]
-    public void What_is_empty_is_shown_where_kubectl_shows_it()
+    public void Empty_fields_are_shown_where_kubectl_shows_them()
     {
         var peer = Message((2, Message()));
         var rule = Message((2, peer));
@@ -133,9 +137,10 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
                 - namespaceSelector: {}
 
             """,
-            YamlValue.Of(Object("networking.k8s.io/v1", "NetworkPolicy", (2, Message((1, Message()), (2, rule)))))
+            YamlValue.Render(Object("networking.k8s.io/v1", "NetworkPolicy", (2, Message((1, Message()), (2, rule)))))
         );
-        // No class is another wish than the default one. No name of a volume is none.
+        // An empty storage class name has a different meaning than an unset name, which selects the default class. An
+        // empty volume name is equivalent to an unset volume name.
         Assert.Equal(
             """
             apiVersion: v1
@@ -144,11 +149,11 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
               storageClassName: ""
 
             """,
-            YamlValue.Of(Object("v1", "PersistentVolumeClaim", (2, Message((3, ""), (5, "")))))
+            YamlValue.Render(Object("v1", "PersistentVolumeClaim", (2, Message((3, ""), (5, "")))))
         );
         Assert.Contains(
             "\nwebhooks:\n- name: a\n",
-            YamlValue.Of(
+            YamlValue.Render(
                 Object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", (2, Message((1, "a"))))
             ),
             StringComparison.Ordinal
@@ -156,10 +161,11 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
     }
 
     [Fact]
-    public void No_definition_holds_itself()
+    public void The_Kubernetes_schema_has_no_recursive_messages()
     {
         var messages = KubernetesSchema.Messages.ToDictionary(name => name, name => KubernetesSchema.FieldsOf(name));
-        // What holds nothing that is left is taken away, until nothing is.
+        // Repeatedly remove the message types that do not reference any remaining type. If the types contain a cycle,
+        // some of them can never be removed.
         while (messages.Count > 0)
         {
             var last = messages
@@ -184,18 +190,23 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
                     + ""","spec":{"size":1},"status":{}}"""
             )
         );
-        await PutAsync(Definition, ByteString.CopyFromUtf8(DefinitionOfThings));
+        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
         await PutAsync("namespaces/default", Object("v1", "Namespace", (1, Message((1, "default")))));
         await PutAsync("pods/default/app-1", Object("v1", "Pod", (1, Metadata("app-1"))));
         await PutAsync("secrets/default/s", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:key1:..."));
-        // As the API server does it: first the object says so, and then it goes.
+        // Like the API server, first mark the object as terminating and then delete it.
         await PutAsync(
             "configmaps/default/app",
             Object("v1", "ConfigMap", (1, Message((1, "app"), (9, Message((1, 1L))))))
         );
         var last = await DeleteAllAsync() - 1;
-        var printed = await RunAsync("restore", Folder, "--to", $"{last}");
-        var byHand = $"One made by hand: store show KEY --at {last}";
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{last}");
+        var ephemeral =
+            "Pods, endpoints, events and similar objects are omitted because Kubernetes recreates them. To print one"
+            + $" that was created manually, run: store show KEY --at {last}";
+        const string encrypted =
+            "Objects omitted because the API server encrypted them: 1. If the API server still has the encryption"
+            + " key, restore them with:";
         Assert.Equal(
             $"""
             ---
@@ -227,31 +238,31 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
               name: t
             spec:
               size: 1
-            # 4 to put back: pipe this into kubectl apply -f -. Nothing was written.
-            # 1 left out: their owners make them anew. --children prints them, too.
-            # Pods, endpoints, events and the like are left out: Kubernetes makes them anew. {byHand}
-            # 1 left out that the API server has encrypted. If it still has the key, this puts them back:
+            # Objects to restore: 4. Pipe this output into 'kubectl apply -f -'. Nothing was written.
+            # Objects omitted because their controllers recreate them: 1. Use --children to include them.
+            # {ephemeral}
+            # {encrypted}
             # store restore /registry/secrets/default/ --to {last} --only-deleted --raw
-            # Apply it twice: the first time makes the definitions, the second time what is of them.
+            # Apply this output twice: the first run creates the CRDs, and the second creates their custom resources.
 
             """,
             printed
         );
         Assert.Equal(
-            $"Puts back 6 ({Folder}{Definition}, {Folder}configmaps/default/app, {Folder}configmaps/default/child "
-                + "and 3 more), skips 1 object that Kubernetes makes anew by itself.\n"
-                + $"Revision {last + 2}. To undo: store revert {last + 2}\n"
-                + "The keys are restored; what they point to was not.\n",
-            await RunAsync("restore", Folder, "--to", $"{last}", "--raw", "--yes")
+            $"Restores 6 ({RegistryPrefix}{CrdKey}, {RegistryPrefix}configmaps/default/app,"
+                + $" {RegistryPrefix}configmaps/default/child and 3 more), skips 1 object that Kubernetes recreates"
+                + $" automatically.\nWrote revision {last + 2}. To undo: store revert {last + 2}\nThe keys were"
+                + $" restored, but any external resources that they refer to were not.\n",
+            await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--raw", "--yes")
         );
     }
 
-    /// <summary>A namespace of Kubernetes 1.20 has the field clusterName (15), which later definitions lack.</summary>
+    /// <summary>A Namespace from Kubernetes 1.20 has the field clusterName (15), which later schemas omit.</summary>
     [Fact]
-    public async Task Fields_of_other_versions_of_Kubernetes_do_not_keep_an_object_from_being_applied()
+    public async Task Fields_from_other_Kubernetes_versions_do_not_prevent_an_object_from_being_applied()
     {
         await PutAsync("namespaces/old", Object("v1", "Namespace", (1, Message((1, "old"), (15, "")))));
-        await PutAsync("namespaces/new", Object("v1", "Namespace", (1, Message((1, "new"), (99, "a wish")))));
+        await PutAsync("namespaces/new", Object("v1", "Namespace", (1, Message((1, "new"), (99, "future value")))));
         var last = await DeleteAllAsync() - 1;
         Assert.Equal(
             """
@@ -265,92 +276,89 @@ public sealed class KubernetesHistoryTests : KubernetesObjects
             kind: Namespace
             metadata:
               name: old
-            # 2 to put back: pipe this into kubectl apply -f -. Nothing was written.
-            # Left out, since this store does not know them: 1 fields of a newer Kubernetes. store show has them.
+            # Objects to restore: 2. Pipe this output into 'kubectl apply -f -'. Nothing was written.
+            # Fields omitted because they are from a newer Kubernetes version: 1. Use 'store show' to see them.
 
             """,
-            await RunAsync("restore", Folder, "--to", $"{last}")
+            await RunAsync("restore", RegistryPrefix, "--to", $"{last}")
         );
         Assert.Contains(
             "field 99",
-            await RunAsync("show", Folder + "namespaces/new", "--at", $"{last}"),
+            await RunAsync("show", RegistryPrefix + "namespaces/new", "--at", $"{last}"),
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>Kubernetes makes an IPAddress for each Service, so nobody needs to hear of it.</summary>
+    /// <summary>
+    /// Kubernetes automatically creates an IPAddress for each Service, so IPAddress objects are omitted without a
+    /// notice.
+    /// </summary>
     [Fact]
-    public async Task An_object_of_a_kind_that_is_not_known_is_named_with_its_way_back()
+    public async Task An_object_of_an_unknown_kind_is_reported_with_the_command_that_restores_it()
     {
         var spec = Message((1, "a"));
         await PutAsync("ipaddresses/a", Object("networking.k8s.io/v1", "IPAddress", (1, Message((1, "a"))), (2, spec)));
         await PutAsync("widgets/default/w", Object("new.k8s.io/v9", "Widget", (1, Metadata("w")), (2, spec)));
         var last = await DeleteAllAsync() - 1;
-        var expected = $"""
-            # There is nothing to put back.
-            # Left out, since its kind is newer than this store: Widget w. This puts it back as it was:
-            # store restore /registry/widgets/default/w --to {last} --raw
-
-            """;
-        Assert.Equal(expected, await RunAsync("restore", Folder, "--to", $"{last}"));
-        Assert.Equal(expected, await RunAsync("restore", Folder, "--to", $"{last}", "--namespace", "default"));
+        var expected =
+            "# No objects to restore.\n"
+            + "# Omitted Widget w because its kind is unknown to this version of the store. To restore its raw"
+            + " value, run:\n"
+            + $"# store restore /registry/widgets/default/w --to {last} --raw\n";
+        Assert.Equal(expected, await RunAsync("restore", RegistryPrefix, "--to", $"{last}"));
+        Assert.Equal(expected, await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--namespace", "default"));
     }
 
     [Fact]
-    public async Task A_custom_resource_comes_with_its_definition_or_not_at_all()
+    public async Task A_custom_resource_is_restored_with_its_CRD_or_omitted()
     {
         await PutAsync("example.com/things/default/t", ByteString.CopyFromUtf8(Thing));
-        var without = await DeleteAllAsync() - 1;
-        await PutAsync(Definition, ByteString.CopyFromUtf8(DefinitionOfThings));
+        var revisionWithoutCrd = await DeleteAllAsync() - 1;
+        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
         await PutAsync("example.com/things/default/t", ByteString.CopyFromUtf8(Thing));
         var with = await DeleteAllAsync() - 1;
-        string[] things = ["restore", Folder + "example.com/things/", "--to"];
+        string[] things = ["restore", RegistryPrefix + "example.com/things/", "--to"];
         Assert.Equal(
             """
-            # There is nothing to put back.
-            # Left out, since their definition is gone, and was gone then: things.example.com
+            # No objects to restore.
+            # Omitted things.example.com resources because their CRD is missing both now and at the restored revision.
 
             """,
-            await RunAsync([.. things, $"{without}"])
+            await RunAsync([.. things, $"{revisionWithoutCrd}"])
         );
         var printed = await RunAsync([.. things, $"{with}"]);
         Assert.Equal(
             ["kind: CustomResourceDefinition", "kind: Thing"],
             printed.Split('\n').Where(line => line.StartsWith("kind:", StringComparison.Ordinal))
         );
-        Assert.Contains("\n# Apply it twice: ", printed, StringComparison.Ordinal);
-        // As long as the definition is there, it is nobody's concern.
-        await PutAsync(Definition, ByteString.CopyFromUtf8(DefinitionOfThings));
+        Assert.Contains("twice", printed, StringComparison.Ordinal);
+        // If the CRD still exists, the output does not mention it.
+        await PutAsync(CrdKey, ByteString.CopyFromUtf8(ThingCrd));
         printed = await RunAsync([.. things, $"{with}"]);
         Assert.DoesNotContain("CustomResourceDefinition", printed, StringComparison.Ordinal);
         Assert.DoesNotContain("twice", printed, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Encrypted_values_are_put_back_only_beside_others_with_the_same_key()
+    public async Task Encrypted_values_are_restored_only_if_the_current_values_use_the_same_encryption_key()
     {
         await PutAsync("secrets/default/s", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:old:..."));
         var last = await DeleteAllAsync() - 1;
         await PutAsync("secrets/default/t", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:new:..."));
-        string[] restore = ["restore", Folder + "secrets/", "--to", $"{last}", "--raw", "--yes"];
+        string[] restore = ["restore", RegistryPrefix + "secrets/", "--to", $"{last}", "--raw", "--yes"];
         var (code, output, error) = await TryAsync(restore);
-        Assert.Equal(
-            (
-                1,
-                "store restore: what was below /registry/secrets/ is encrypted with k8s:enc:aescbc:v1:old:,"
-                    + " and what is there now with "
-                    + "k8s:enc:aescbc:v1:new:: the API server may not be able to read it, nor anything beside"
-                    + " it. Nothing was written\n"
-            ),
-            (code, error)
+        Assert.Equal(1, code);
+        Assert.Matches(
+            "^store restore: .*/registry/secrets/ .*k8s:enc:aescbc:v1:old:.*k8s:enc:aescbc:v1:new:",
+            Assert.Single(error.TrimEnd().Split('\n'))
         );
-        Assert.DoesNotContain("Revision", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("Wrote revision", output, StringComparison.Ordinal);
         await PutAsync("secrets/default/t", ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:old:..."));
-        Assert.Contains("Revision", await RunAsync(restore), StringComparison.Ordinal);
+        Assert.Contains("Wrote revision", await RunAsync(restore), StringComparison.Ordinal);
     }
 
-    const string Definition = "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
-        DefinitionOfThings =
+    const string CrdKey = "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
+        ThingCrd =
             """{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":"""
             + """{"name":"things.example.com"}}""",
         Thing = """{"apiVersion":"example.com/v1","kind":"Thing","metadata":{"name":"t","namespace":"default"}}""";

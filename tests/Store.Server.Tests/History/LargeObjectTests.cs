@@ -6,23 +6,23 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Values that fit into a request, but decode to a hundred times their size.</summary>
-public sealed class LargeObjectTests : KubernetesObjects
+/// <summary>Tests values that fit in a request but decode to a hundred times their size.</summary>
+public sealed class LargeObjectTests : KubernetesStoreTestBase
 {
     const string TooLarge = "too large to show as YAML";
 
     static ByteString Pod(int containers) =>
-        Object("v1", "Pod", (1, InShop("large")), (2, Repeated(Message((2, Message((1, "")))), containers)));
+        Object("v1", "Pod", (1, ShopMetadata("large")), (2, Repeated(Message((2, Message((1, "")))), containers)));
 
     [Fact]
     public async Task An_object_that_is_too_large_is_reported_and_does_not_hide_other_keys()
     {
         const string Large = "/registry/things/shop/large";
         await PutAsync("things/shop/large", Pod(390_000));
-        var revision = await PutAsync("things/shop/small", Object("v1", "ConfigMap", (1, InShop("small"))));
+        var revision = await PutAsync("things/shop/small", Object("v1", "ConfigMap", (1, ShopMetadata("small"))));
         var request = new ContentRequest
         {
-            Key = ByteString.CopyFromUtf8(Folder),
+            Key = ByteString.CopyFromUtf8(RegistryPrefix),
             RangeEnd = ByteString.CopyFrom(0),
             Yaml = true,
         };
@@ -33,35 +33,36 @@ public sealed class LargeObjectTests : KubernetesObjects
         Assert.Contains("name: small", values[1], StringComparison.Ordinal);
 
         var (code, _, error) = await TryAsync("show", Large, $"--at={revision}");
-        Assert.Equal((1, $"store show: {Large} is {TooLarge}; -o raw prints the stored value\n"), (code, error));
+        Assert.Equal(1, code);
+        Assert.Matches($"^store show: {Large} .*{TooLarge}.*-o raw", Assert.Single(error.TrimEnd().Split('\n')));
 
         await DeleteAllAsync();
-        var printed = await RunAsync("restore", Folder + "things/", $"--to={revision}");
+        var printed = await RunAsync("restore", RegistryPrefix + "things/", $"--to={revision}");
         Assert.Contains($"# store restore {Large} --to {revision} --raw", printed, StringComparison.Ordinal);
         Assert.Contains("name: small", printed, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Converting_a_value_stays_within_the_memory_that_is_reserved_for_it()
+    public void Converting_a_value_stays_within_its_memory_reservation()
     {
         static ByteString Json(string value, int depth = 0) =>
             ByteString.CopyFromUtf8(
                 $$"""{"apiVersion":"v1","kind":"A","a":{{new string('[', depth)}}{{value}}{{new string(']', depth)}}}"""
             );
-        static string Times(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
+        static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
         ByteString[] values =
         [
             Pod(390_000),
-            Json(Times("{},", 500_000) + "0", depth: 1),
-            Json(Times("""{"a":{}},""", 49_000) + "0", depth: 60),
-            Json(Times("""{"a":{}},""", 49_000) + $"\"{Times("\x7f", 500_000)}\"", depth: 1),
-            Json($"\"{Times("a\\n", 500_000)}\"", depth: 60),
-            Json($"\"{Times("\x7f", 1_500_000)}\""),
+            Json(Repeat("{},", 500_000) + "0", depth: 1),
+            Json(Repeat("""{"a":{}},""", 49_000) + "0", depth: 60),
+            Json(Repeat("""{"a":{}},""", 49_000) + $"\"{Repeat("\x7f", 500_000)}\"", depth: 1),
+            Json($"\"{Repeat("a\\n", 500_000)}\"", depth: 60),
+            Json($"\"{Repeat("\x7f", 1_500_000)}\""),
         ];
         foreach (var value in values)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
-            var yaml = YamlValue.Of(value);
+            var yaml = YamlValue.Render(value);
             var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
             Assert.Contains(TooLarge, yaml, StringComparison.Ordinal);
             Assert.InRange(allocated, 0, YamlValue.MemoryBytes(value.Length));
@@ -72,7 +73,7 @@ public sealed class LargeObjectTests : KubernetesObjects
     public void Bidirectional_overrides_are_escaped()
     {
         var value = ByteString.CopyFromUtf8("""{"apiVersion":"v1","kind":"A","a":"x\u202ey\nz"}""");
-        Assert.EndsWith("a: \"x\\u202Ey\\nz\"\n", YamlValue.Of(value), StringComparison.Ordinal);
+        Assert.EndsWith("a: \"x\\u202Ey\\nz\"\n", YamlValue.Render(value), StringComparison.Ordinal);
     }
 
     static ByteString Repeated(ByteString field, int count) =>

@@ -3,28 +3,35 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>What `store restore` prints for kubectl apply works in a Kubernetes that has gone on since. It holds
-/// nothing that somebody else has slipped in.</summary>
-public sealed class ManifestPrinterTests : KubernetesObjects
+/// <summary>
+/// Tests the manifests that <c>store restore</c> prints. They must be applicable to a Kubernetes cluster that has
+/// changed since the restored revision. Stored objects must not be able to inject content into the manifests.
+/// </summary>
+public sealed class ManifestPrinterTests : KubernetesStoreTestBase
 {
     [Fact]
-    public async Task A_namespace_is_printed_in_an_order_that_works_without_what_was_given_away()
+    public async Task A_namespace_is_printed_in_dependency_order_without_allocated_values()
     {
         var port = Message((3, 80L), (5, 30_080L));
         await PutAsync("namespaces/shop", Object("v1", "Namespace", (1, Message((1, "shop")))));
         await PutAsync("namespaces/other", Object("v1", "Namespace", (1, Message((1, "other")))));
-        await PutAsync("deployments/shop/web", Object("apps/v1", "Deployment", (1, InShop("web"))));
+        await PutAsync("deployments/shop/web", Object("apps/v1", "Deployment", (1, ShopMetadata("web"))));
         await PutAsync(
             "persistentvolumeclaims/shop/data",
-            Object("v1", "PersistentVolumeClaim", (1, InShop("data")), (2, Message((3, "pv-1"))))
+            Object("v1", "PersistentVolumeClaim", (1, ShopMetadata("data")), (2, Message((3, "pv-1"))))
         );
         await PutAsync(
             "services/specs/shop/web",
-            Object("v1", "Service", (1, InShop("web")), (2, Message((1, port), (3, "10.96.0.7"), (18, "10.96.0.7"))))
+            Object(
+                "v1",
+                "Service",
+                (1, ShopMetadata("web")),
+                (2, Message((1, port), (3, "10.96.0.7"), (18, "10.96.0.7")))
+            )
         );
         await PutAsync(
             "services/specs/shop/peers",
-            Object("v1", "Service", (1, InShop("peers")), (2, Message((3, "None"))))
+            Object("v1", "Service", (1, ShopMetadata("peers")), (2, Message((3, "None"))))
         );
         await PutAsync("configmaps/other/c", Object("v1", "ConfigMap", (1, Metadata("c"))));
         var last = await DeleteAllAsync() - 1;
@@ -36,7 +43,7 @@ public sealed class ManifestPrinterTests : KubernetesObjects
             metadata:
               name: shop
             ---
-            # Volume pv-1 of claim shop/data is gone: this claim gets a new one, without the data.
+            # Volume pv-1 of PVC shop/data no longer exists. The restored PVC gets a new volume without the data.
             apiVersion: v1
             kind: PersistentVolumeClaim
             metadata:
@@ -52,7 +59,7 @@ public sealed class ManifestPrinterTests : KubernetesObjects
             spec:
               clusterIP: None
             ---
-            # Left out, since Kubernetes had chosen it: clusterIP 10.96.0.7, nodePort 30080 of port 80.
+            # Omitted values that Kubernetes had allocated: clusterIP 10.96.0.7, nodePort 30080 of port 80.
             apiVersion: v1
             kind: Service
             metadata:
@@ -67,45 +74,47 @@ public sealed class ManifestPrinterTests : KubernetesObjects
             metadata:
               name: web
               namespace: shop
-            # 5 to put back: pipe this into kubectl apply -f -. Nothing was written.
+            # Objects to restore: 5. Pipe this output into 'kubectl apply -f -'. Nothing was written.
 
             """,
-            await RunAsync("restore", Folder, "--to", $"{last}", "--namespace", "shop")
+            await RunAsync("restore", RegistryPrefix, "--to", $"{last}", "--namespace", "shop")
         );
     }
 
-    /// <summary>Whoever may write claims could have an administrator apply objects of his own.</summary>
+    /// <summary>
+    /// Without escaping, a user who can create PVCs could trick an administrator into applying arbitrary objects.
+    /// </summary>
     [Theory]
     [InlineData("\n")]
     [InlineData("\r")]
     [InlineData("\u0085")]
     [InlineData("\u2028")]
     [InlineData("\u2029")]
-    public async Task Nothing_in_an_object_ends_the_comment_or_the_text_that_it_stands_in(string end)
+    public async Task Line_breaks_in_an_object_cannot_escape_from_a_YAML_comment_or_string(string lineBreak)
     {
-        var attack = $"x{end}---{end}apiVersion: v1{end}kind: Attack{end}";
+        var attack = $"x{lineBreak}---{lineBreak}apiVersion: v1{lineBreak}kind: Attack{lineBreak}";
         await PutAsync(
             "persistentvolumeclaims/shop/data",
-            Object("v1", "PersistentVolumeClaim", (1, InShop("data")), (2, Message((3, attack))))
+            Object("v1", "PersistentVolumeClaim", (1, ShopMetadata("data")), (2, Message((3, attack))))
         );
         await PutAsync(
             "configmaps/shop/c",
-            Object("v1", "ConfigMap", (1, InShop("c")), (2, Entry("a", "1\n" + attack)))
+            Object("v1", "ConfigMap", (1, ShopMetadata("c")), (2, Entry("a", "1\n" + attack)))
         );
         var version = System.Text.Json.JsonSerializer.Serialize(attack + "/v1");
         await PutAsync(
             attack + "/things/shop/t",
             ByteString.CopyFromUtf8($$$"""{"apiVersion":{{{version}}},"kind":"Thing","metadata":{"name":"t"}}""")
         );
-        var printed = await RunAsync("restore", Folder, "--to", $"{await DeleteAllAsync() - 1}");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{await DeleteAllAsync() - 1}");
         var lines = printed.Split('\n', '\r', '\u0085', '\u2028', '\u2029');
         Assert.Equal(2, lines.Count(line => line == "---"));
         Assert.DoesNotContain("kind: Attack", lines);
-        Assert.Contains("their definition is gone", printed, StringComparison.Ordinal);
+        Assert.Contains("because their CRD is missing", printed, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_the_owners_and_the_binding_of_then_were_is_left_out()
+    public async Task Old_owner_references_and_binding_annotations_are_omitted()
     {
         var owner = Message((5, "v1"), (1, "ConfigMap"), (3, "owner"), (4, "1234"));
         var bound = Entry("pv.kubernetes.io/bind-completed", "yes");
@@ -121,41 +130,37 @@ public sealed class ManifestPrinterTests : KubernetesObjects
             metadata:
               name: data
               namespace: shop
-            # 1 to put back: pipe this into kubectl apply -f -. Nothing was written.
+            # Objects to restore: 1. Pipe this output into 'kubectl apply -f -'. Nothing was written.
 
             """,
-            await RunAsync("restore", Folder, "--to", $"{await DeleteAllAsync() - 1}")
+            await RunAsync("restore", RegistryPrefix, "--to", $"{await DeleteAllAsync() - 1}")
         );
     }
 
     [Theory]
-    [InlineData(
-        "data",
-        "1234",
-        "# Volume pv-1 of claim shop/data waits for the claim of then. Let it take this one, too:"
-    )]
-    [InlineData("data", "", "")]
-    [InlineData(
-        "other",
-        "5678",
-        "# Volume pv-1 of claim shop/data has another claim now: this claim gets a new one, without the data."
-    )]
-    public async Task A_claim_gets_its_volume_again_if_that_is_still_there(string claim, string uid, string note)
+    [InlineData("data", "1234", "^# Volume pv-1 of PVC shop/data is still reserved")]
+    [InlineData("data", "", "^$")]
+    [InlineData("other", "5678", "^# Volume pv-1 of PVC shop/data .*another PVC.*without the data")]
+    public async Task A_PVC_is_bound_to_its_previous_volume_if_that_volume_is_still_available(
+        string claim,
+        string uid,
+        string notePattern
+    )
     {
         await PutClaimAsync();
         var last = await DeleteAllAsync() - 1;
         await PutVolumeAsync(claim, uid);
-        var printed = await RunAsync("restore", Folder, "--to", $"{last}");
-        Assert.Equal(note, printed.Split('\n')[1] is ['#', ..] and var told ? told : "");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{last}");
+        Assert.Matches(notePattern, printed.Split('\n')[1] is ['#', ..] and var comment ? comment : "");
         Assert.Equal(claim == "data", printed.Contains("volumeName: pv-1", StringComparison.Ordinal));
         Assert.Equal(
-            note.Contains("waits", StringComparison.Ordinal),
+            notePattern.Contains("reserved", StringComparison.Ordinal),
             printed.Contains("kubectl patch pv pv-1 ", StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public async Task A_volume_that_comes_back_with_its_claim_waits_for_it()
+    public async Task A_volume_that_is_restored_with_its_PVC_is_reserved_for_that_PVC()
     {
         await PutClaimAsync();
         await PutVolumeAsync("data", "1234");
@@ -178,16 +183,19 @@ public sealed class ManifestPrinterTests : KubernetesObjects
               namespace: shop
             spec:
               volumeName: pv-1
-            # 2 to put back: pipe this into kubectl apply -f -. Nothing was written.
+            # Objects to restore: 2. Pipe this output into 'kubectl apply -f -'. Nothing was written.
 
             """,
-            await RunAsync("restore", Folder, "--to", $"{await DeleteAllAsync() - 1}")
+            await RunAsync("restore", RegistryPrefix, "--to", $"{await DeleteAllAsync() - 1}")
         );
     }
 
-    /// <summary>The address of the cluster's DNS stands in every node's configuration.</summary>
+    /// <summary>
+    /// Other components can depend on a configured address. For example, every node's configuration contains the
+    /// address of the cluster DNS service.
+    /// </summary>
     [Fact]
-    public async Task Addresses_and_ports_that_somebody_has_set_stay()
+    public async Task Explicitly_configured_addresses_and_ports_are_preserved()
     {
         const string managed =
             """{"f:spec":{"f:clusterIP":{},"f:ports":{"k:{\"port\":53,\"protocol\":\"UDP\"}":{"f:nodePort":{}}}}}""";
@@ -198,14 +206,14 @@ public sealed class ManifestPrinterTests : KubernetesObjects
         await PutServiceAsync("dns", (17, fields), Port("UDP", 53, 30_053), Port("TCP", 53, 31_053));
         await PutServiceAsync("web", (12, annotation), Port("TCP", 80, 30_080), Port("TCP", 81, 31_081));
         await PutServiceAsync("odd", (12, Entry("kubectl.kubernetes.io/last-applied-configuration", "{")));
-        var printed = await RunAsync("restore", Folder, "--to", $"{await DeleteAllAsync() - 1}");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{await DeleteAllAsync() - 1}");
         Assert.Equal(
             [
-                "# Left out, since Kubernetes had chosen it: nodePort 31053 of port 53.",
+                "# Omitted values that Kubernetes had allocated: nodePort 31053 of port 53.",
                 "nodePort: 30053",
                 "clusterIP: \"10.96.0.10\"",
-                "# Left out, since Kubernetes had chosen it: clusterIP 10.96.0.10.",
-                "# Left out, since Kubernetes had chosen it: clusterIP 10.96.0.10, nodePort 31081 of port 81.",
+                "# Omitted values that Kubernetes had allocated: clusterIP 10.96.0.10.",
+                "# Omitted values that Kubernetes had allocated: clusterIP 10.96.0.10, nodePort 31081 of port 81.",
                 "nodePort: 30080",
             ],
             printed
@@ -214,13 +222,13 @@ public sealed class ManifestPrinterTests : KubernetesObjects
                 .Where(line =>
                     line.StartsWith("clusterIP", StringComparison.Ordinal)
                     || line.StartsWith("nodePort", StringComparison.Ordinal)
-                    || line.StartsWith("# Left", StringComparison.Ordinal)
+                    || line.StartsWith("# Omitted", StringComparison.Ordinal)
                 )
         );
     }
 
     [Fact]
-    public async Task Commands_for_what_is_encrypted_name_no_more_than_was_asked_for()
+    public async Task Suggested_commands_for_encrypted_objects_cover_only_the_requested_keys()
     {
         var value = ByteString.CopyFromUtf8("k8s:enc:aescbc:v1:key1:...");
         foreach (var key in new[] { "secrets/a/s", "secrets/b/s", "roles/b/$(id)" })
@@ -236,18 +244,18 @@ public sealed class ManifestPrinterTests : KubernetesObjects
                 $"# store restore /registry/roles/b/ --to {last} --only-deleted --raw",
                 $"# store restore /registry/secrets/b/ --to {last} --only-deleted --raw",
             ],
-            await CommandsAsync(Folder, "--namespace", "b")
+            await CommandsAsync(RegistryPrefix, "--namespace", "b")
         );
         Assert.Equal(
             [$"# store restore '/registry/roles/b/$(i' --prefix --to {last} --only-deleted --raw"],
-            await CommandsAsync(Folder + "roles/b/$(i", "--prefix")
+            await CommandsAsync(RegistryPrefix + "roles/b/$(i", "--prefix")
         );
     }
 
     Task<long> PutClaimAsync() =>
         PutAsync(
             "persistentvolumeclaims/shop/data",
-            Object("v1", "PersistentVolumeClaim", (1, InShop("data")), (2, Message((3, "pv-1"))))
+            Object("v1", "PersistentVolumeClaim", (1, ShopMetadata("data")), (2, Message((3, "pv-1"))))
         );
 
     Task<long> PutVolumeAsync(string claim, string uid) =>
@@ -261,13 +269,13 @@ public sealed class ManifestPrinterTests : KubernetesObjects
             )
         );
 
-    Task<long> PutServiceAsync(string name, (int, object) more, params (int, object)[] ports) =>
+    Task<long> PutServiceAsync(string name, (int, object) extraMetadata, params (int, object)[] ports) =>
         PutAsync(
             "services/specs/shop/" + name,
             Object(
                 "v1",
                 "Service",
-                (1, Message((1, name), (3, "shop"), more)),
+                (1, Message((1, name), (3, "shop"), extraMetadata)),
                 (2, Message([.. ports, (3, "10.96.0.10"), (18, "10.96.0.10")]))
             )
         );

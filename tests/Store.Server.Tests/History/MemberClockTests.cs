@@ -7,7 +7,7 @@ namespace Store.Server.Tests;
 public sealed class MemberClockTests
 {
     [Fact]
-    public void A_suspend_is_elapsed_time_and_not_a_step_of_the_wall_clock()
+    public void A_system_suspend_counts_as_elapsed_time_and_not_as_a_wall_clock_step()
     {
         var time = new SuspendedTime();
         var clock = new MemberClock(time, () => time.Suspended, NullLogger.Instance);
@@ -20,7 +20,7 @@ public sealed class MemberClockTests
     }
 
     [Fact]
-    public void The_time_since_boot_is_never_behind_the_clock_that_stops_during_a_suspend() =>
+    public void The_boot_clock_is_never_behind_the_monotonic_clock() =>
         Assert.True(TimeProvider.System.GetElapsedTime(0) <= KernelClocks.SinceBoot() + TimeSpan.FromMilliseconds(1));
 
     sealed class SuspendedTime : TimeProvider

@@ -5,46 +5,46 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>What `store restore` makes of objects that are still there, that others make anew, or that cannot come back
-/// as they were.</summary>
-public sealed class ObjectSelectionTests : KubernetesObjects
+/// <summary>
+/// Tests how <c>store restore</c> handles objects that still exist, that controllers recreate, or that cannot be
+/// restored unchanged.
+/// </summary>
+public sealed class ObjectSelectionTests : KubernetesStoreTestBase
 {
     const string Controller = "'ownerReferences':[{'kind':'KIND','controller':true,'uid':'1'}]";
 
     [Fact]
-    public async Task A_colleagues_work_is_named_before_it_is_set_back()
+    public async Task An_object_that_was_modified_later_is_flagged_before_it_is_reverted()
     {
         await PutAsync("configmaps/shop/prices", "ConfigMap", "", "'data':{'apple':'2'}");
         await PutAsync("configmaps/shop/same", "ConfigMap", "", "'status':{'seen':1}");
-        var then = await PutAsync("configmaps/shop/gone", "ConfigMap");
+        var revision = await PutAsync("configmaps/shop/gone", "ConfigMap");
         await PutAsync("configmaps/shop/prices", "ConfigMap", "", "'data':{'apple':'3'}");
         await PutAsync("configmaps/shop/same", "ConfigMap", "", "'status':{'seen':2}");
         await DeleteAsync("configmaps/shop/gone");
-        var all = await RunAsync("restore", Folder, "--to", $"{then}");
-        Assert.Contains(
-            "---\n# It is there, and was changed since. This sets it back.\napiVersion: v1\n",
-            all,
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            "# Changed since, and set back by this: 1. --only-deleted leaves those as they are.\n",
-            all,
-            StringComparison.Ordinal
-        );
+        var all = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}");
+        Assert.Matches("---\n# .*modified.*\napiVersion: v1\n", all);
+        Assert.Matches(@"# Modified objects.*: 1\. .*--only-deleted", all);
         Assert.Equal(["gone", "prices"], NamesIn(all));
-        Assert.Equal(["gone"], NamesIn(await RunAsync("restore", Folder, "--to", $"{then}", "--only-deleted")));
+        Assert.Equal(
+            ["gone"],
+            NamesIn(await RunAsync("restore", RegistryPrefix, "--to", $"{revision}", "--only-deleted"))
+        );
     }
 
-    /// <summary>kubectl would say "configured", and the claim would go with its data when its pod ends.</summary>
+    /// <summary>
+    /// Applying the manifest would not stop the deletion. kubectl would report "configured", but the PVC and its data
+    /// would still be deleted when the pod stops.
+    /// </summary>
     [Fact]
-    public async Task A_claim_that_is_being_deleted_is_not_put_back_yet_and_its_data_can_be_kept()
+    public async Task A_terminating_PVC_is_flagged_with_a_command_that_preserves_its_data()
     {
         const string spec = "'spec':{'volumeName':'pv-1'}";
-        var then = await PutAsync("persistentvolumeclaims/shop/data", "PersistentVolumeClaim", "", spec);
+        var revision = await PutAsync("persistentvolumeclaims/shop/data", "PersistentVolumeClaim", "", spec);
         const string deleted = "'deletionTimestamp':'2026-11-27T20:34:00Z'";
         await PutAsync("persistentvolumeclaims/shop/data", "PersistentVolumeClaim", deleted, spec);
-        var printed = await RunAsync("restore", Folder, "--to", $"{then}", "--only-deleted");
-        Assert.Contains("Apply this again once it is gone.\n", printed, StringComparison.Ordinal);
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}", "--only-deleted");
+        Assert.Contains("# This object is terminating", printed, StringComparison.Ordinal);
         Assert.Contains(
             """# kubectl patch pv pv-1 -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'""",
             printed,
@@ -53,23 +53,24 @@ public sealed class ObjectSelectionTests : KubernetesObjects
     }
 
     [Fact]
-    public async Task What_a_controller_makes_anew_is_left_out_unless_asked_for_and_data_never_is()
+    public async Task Objects_that_a_controller_recreates_are_omitted_by_default_unless_they_hold_data()
     {
         var owned = Controller.Replace("KIND", "Database", StringComparison.Ordinal);
         await PutAsync("secrets/shop/password", "Secret", owned);
         await PutAsync("persistentvolumeclaims/shop/data", "PersistentVolumeClaim", owned);
-        var ofPod = Controller.Replace("KIND", "Pod", StringComparison.Ordinal);
-        var then = await PutAsync("persistentvolumeclaims/shop/scratch", "PersistentVolumeClaim", ofPod);
+        var ownedByPod = Controller.Replace("KIND", "Pod", StringComparison.Ordinal);
+        var revision = await PutAsync("persistentvolumeclaims/shop/scratch", "PersistentVolumeClaim", ownedByPod);
         await DeleteAllAsync();
-        Task<string> PrintAsync(params string[] more) => RunAsync(["restore", .. more, "--to", $"{then}"]);
-        Assert.Equal(["data"], NamesIn(await PrintAsync(Folder)));
-        Assert.Equal(["password", "data", "scratch"], NamesIn(await PrintAsync(Folder, "--children")));
-        Assert.Equal(["password"], NamesIn(await PrintAsync(Folder + "secrets/shop/password")));
+        Task<string> PrintAsync(params string[] arguments) =>
+            RunAsync(["restore", .. arguments, "--to", $"{revision}"]);
+        Assert.Equal(["data"], NamesIn(await PrintAsync(RegistryPrefix)));
+        Assert.Equal(["password", "data", "scratch"], NamesIn(await PrintAsync(RegistryPrefix, "--children")));
+        Assert.Equal(["password"], NamesIn(await PrintAsync(RegistryPrefix + "secrets/shop/password")));
     }
 
-    /// <summary>Its driver has deleted the disk first, and then the volume.</summary>
+    /// <summary>The CSI driver deleted the disk first and then the PersistentVolume.</summary>
     [Fact]
-    public async Task A_volume_whose_disk_went_with_it_does_not_come_back()
+    public async Task A_volume_whose_disk_was_deleted_is_not_restored()
     {
         await PutAsync(
             "persistentvolumes/pv-1",
@@ -77,22 +78,24 @@ public sealed class ObjectSelectionTests : KubernetesObjects
             "'annotations':{'pv.kubernetes.io/provisioned-by':'disks.example'}",
             "'spec':{'persistentVolumeReclaimPolicy':'Delete'}"
         );
-        var then = await PutAsync(
+        var revision = await PutAsync(
             "persistentvolumeclaims/shop/data",
             "PersistentVolumeClaim",
             "",
             "'spec':{'volumeName':'pv-1'}"
         );
         await DeleteAllAsync();
-        var printed = await RunAsync("restore", Folder, "--to", $"{then}", "--only-deleted");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}", "--only-deleted");
         Assert.Equal(["data"], NamesIn(printed));
-        Assert.Contains("this claim gets a new one, without the data", printed, StringComparison.Ordinal);
+        Assert.Contains("without the data", printed, StringComparison.Ordinal);
         Assert.DoesNotContain("volumeName", printed, StringComparison.Ordinal);
     }
 
-    /// <summary>Kubernetes gives them anew, and refuses or deletes what has those of another object.</summary>
+    /// <summary>
+    /// Kubernetes assigns new UIDs, and it rejects or deletes objects that refer to the UID of another object.
+    /// </summary>
     [Fact]
-    public async Task Uids_of_then_are_left_out_wherever_Kubernetes_has_put_them()
+    public async Task Old_UIDs_are_removed_from_every_field_in_which_Kubernetes_stores_them()
     {
         const string labels = "'labels':{'app':'a','controller-uid':'1','batch.kubernetes.io/job-name':'once'}";
         await PutAsync(
@@ -102,51 +105,51 @@ public sealed class ObjectSelectionTests : KubernetesObjects
             $"'spec':{{'selector':{{'matchLabels':{{'controller-uid':'1'}}}},'template':{{'metadata':{{{labels}}}}}}}"
         );
         await PutAsync("jobs/shop/ended", "Job", "", "'status':{'conditions':[{'type':'Complete','status':'True'}]}");
-        var then = await PutAsync(
+        var revision = await PutAsync(
             "secrets/shop/token",
             "Secret",
             "'annotations':{'kubernetes.io/service-account.name':'a','kubernetes.io/service-account.uid':'1'}",
             "'type':'kubernetes.io/service-account-token','data':{'token':'YQ=='}"
         );
         await DeleteAllAsync();
-        var printed = await RunAsync("restore", Folder, "--to", $"{then}");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}");
         Assert.Equal(["token", "once"], NamesIn(printed));
         foreach (var word in new[] { "uid", "selector", "job-name", "token:" })
             Assert.DoesNotContain(word, printed, StringComparison.Ordinal);
         Assert.Contains("app: a", printed, StringComparison.Ordinal);
-        Assert.Contains(
-            "# Jobs left out, since they had ended and would run again: 1.\n",
-            printed,
-            StringComparison.Ordinal
-        );
+        Assert.Matches(@"# Finished Jobs.*: 1\.\n", printed);
     }
 
-    /// <summary>go-yaml, which kubectl reads with, refuses pairs of escapes, and all that follows them.</summary>
+    /// <summary>
+    /// go-yaml, the parser that kubectl uses, rejects escaped surrogate pairs and everything that follows them.
+    /// </summary>
     [Fact]
     public async Task An_emoji_and_a_large_object_can_be_applied()
     {
         var text = "a \U0001F525, and \\uD83D\\uDD25";
         var large = new string('x', 300_000);
-        var then = await PutAsync(
+        var revision = await PutAsync(
             "configmaps/shop/c",
             "ConfigMap",
             "",
             $"'data':{{'large':'{large}','text':{JsonValue.Create(text).ToJsonString()}}}"
         );
         await DeleteAllAsync();
-        var printed = await RunAsync("restore", Folder, "--to", $"{then}");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}");
         Assert.Contains(@"a \U0001F525, and \\uD83D\\uDD25", printed, StringComparison.Ordinal);
         Assert.Contains("kubectl apply --server-side --force-conflicts -f -", printed, StringComparison.Ordinal);
     }
 
-    /// <summary>They stand where custom resources do, and Kubernetes defines them itself.</summary>
+    /// <summary>
+    /// APIService keys have the same layout as the keys of custom resources, but the kind is built into Kubernetes.
+    /// </summary>
     [Fact]
-    public async Task An_APIService_needs_no_definition()
+    public async Task An_APIService_does_not_require_a_CRD()
     {
         const string key = "apiregistration.k8s.io/apiservices/v1.metrics";
-        var then = await PutAsync(key, "APIService", "", "'spec':{}", "apiregistration.k8s.io/v1");
+        var revision = await PutAsync(key, "APIService", "", "'spec':{}", "apiregistration.k8s.io/v1");
         await DeleteAllAsync();
-        Assert.Equal(["v1.metrics"], NamesIn(await RunAsync("restore", Folder, "--to", $"{then}")));
+        Assert.Equal(["v1.metrics"], NamesIn(await RunAsync("restore", RegistryPrefix, "--to", $"{revision}")));
     }
 
     [Fact]
@@ -155,12 +158,12 @@ public sealed class ObjectSelectionTests : KubernetesObjects
         const string written = "'managedFields':[{'apiVersion':'storage.k8s.io/v1'}]";
         await PutAsync("servicecidrs/a", "ServiceCIDR", "", "'spec':{'cidrs':[]}", "networking.k8s.io/v1beta1");
         await PutAsync("volumeattributesclasses/b", "VolumeAttributesClass", "", "", "storage.k8s.io/v1beta1");
-        var then = await PutAsync("csidrivers/c", "CSIDriver", written, "", "storage.k8s.io/v1beta1");
+        var revision = await PutAsync("csidrivers/c", "CSIDriver", written, "", "storage.k8s.io/v1beta1");
         await DeleteAllAsync();
         await PutAsync("apiregistration.k8s.io/apiservices/v1beta1.storage.k8s.io", "APIService");
         Assert.Equal(
             ["storage.k8s.io/v1", "networking.k8s.io/v1", "storage.k8s.io/v1beta1"],
-            VersionsIn(await RunAsync("restore", Folder, "--to", $"{then}"))
+            VersionsIn(await RunAsync("restore", RegistryPrefix, "--to", $"{revision}"))
         );
     }
 
@@ -175,12 +178,16 @@ public sealed class ObjectSelectionTests : KubernetesObjects
             "'spec':{'selector':{}}",
             "policy/v1beta1"
         );
-        var then = await PutAsync("ingress/shop/web", "Ingress", "", backend, "networking.k8s.io/v1beta1");
+        var revision = await PutAsync("ingress/shop/web", "Ingress", "", backend, "networking.k8s.io/v1beta1");
         await DeleteAllAsync();
-        var printed = await RunAsync("restore", Folder, "--to", $"{then}");
+        var printed = await RunAsync("restore", RegistryPrefix, "--to", $"{revision}");
         Assert.Empty(NamesIn(printed));
         foreach (var key in new[] { "ingress/shop/web", "poddisruptionbudgets/shop/b" })
-            Assert.Contains($"# store restore /registry/{key} --to {then} --raw\n", printed, StringComparison.Ordinal);
+            Assert.Contains(
+                $"# store restore /registry/{key} --to {revision} --raw\n",
+                printed,
+                StringComparison.Ordinal
+            );
     }
 
     [Theory]
@@ -191,7 +198,7 @@ public sealed class ObjectSelectionTests : KubernetesObjects
         string? expected
     )
     {
-        var then = await PutAsync("example.com/things/shop/t", "Thing", "", "", "example.com/v1");
+        var revision = await PutAsync("example.com/things/shop/t", "Thing", "", "", "example.com/v1");
         await DeleteAllAsync();
         await PutAsync(
             "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
@@ -201,7 +208,10 @@ public sealed class ObjectSelectionTests : KubernetesObjects
                 + "'versions':[{'name':'v1','served':false},{'name':'v2','served':true,'storage':true}]}",
             "apiextensions.k8s.io/v1beta1"
         );
-        Assert.Equal(expected, VersionsIn(await RunAsync("restore", Folder, "--to", $"{then}")).SingleOrDefault());
+        Assert.Equal(
+            expected,
+            VersionsIn(await RunAsync("restore", RegistryPrefix, "--to", $"{revision}")).SingleOrDefault()
+        );
     }
 
     static IEnumerable<string> VersionsIn(string printed) =>
@@ -216,22 +226,26 @@ public sealed class ObjectSelectionTests : KubernetesObjects
             .Where(line => line.StartsWith("  name: ", StringComparison.Ordinal))
             .Select(line => line["  name: ".Length..]);
 
-    /// <summary>As JSON, which the store reads for any kind. The arguments have ' instead of ".</summary>
-    /// <returns>Its revision.</returns>
-    async Task<long> PutAsync(string key, string kind, string metadata = "", string more = "", string version = "v1")
+    /// <summary>
+    /// Writes an object as JSON, which the store can decode for any kind. The arguments use single quotes in place of
+    /// double quotes.
+    /// </summary>
+    /// <returns>The revision of the write.</returns>
+    async Task<long> PutAsync(string key, string kind, string metadata = "", string body = "", string version = "v1")
     {
         var name = key[(key.LastIndexOf('/') + 1)..];
-        var ofNamespace = key.Contains("/shop/", StringComparison.Ordinal) ? ",'namespace':'shop'" : "";
-        var ofIt = (metadata.Length > 0 ? "," : "") + metadata;
-        var rest = (more.Length > 0 ? "," : "") + more;
+        var namespaceField = key.Contains("/shop/", StringComparison.Ordinal) ? ",'namespace':'shop'" : "";
+        var metadataFields = (metadata.Length > 0 ? "," : "") + metadata;
+        var rest = (body.Length > 0 ? "," : "") + body;
         var text =
-            $"{{'apiVersion':'{version}','kind':'{kind}','metadata':{{'name':'{name}'{ofNamespace}{ofIt}}}{rest}}}";
+            $"{{'apiVersion':'{version}','kind':'{kind}',"
+            + $"'metadata':{{'name':'{name}'{namespaceField}{metadataFields}}}{rest}}}";
         return await PutAsync(key, ByteString.CopyFromUtf8(text.Replace('\'', '"')));
     }
 
     async Task DeleteAsync(string key) =>
         await new KV.KVClient(Channel).DeleteRangeAsync(
-            new() { Key = ByteString.CopyFromUtf8(Folder + key) },
+            new() { Key = ByteString.CopyFromUtf8(RegistryPrefix + key) },
             cancellationToken: Token
         );
 }

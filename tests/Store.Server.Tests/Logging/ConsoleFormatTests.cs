@@ -8,9 +8,9 @@ namespace Store.Server.Tests;
 
 public class ConsoleFormatTests
 {
-    /// <summary>As etcd's logger writes them: whoever takes its lines apart can take these.</summary>
+    /// <summary>The format matches etcd's logger, so parsers for etcd's log can parse it.</summary>
     [Fact]
-    public void Fields_stand_at_the_end_of_the_line_as_one_JSON_object()
+    public void Fields_are_written_at_the_end_of_the_line_as_one_JSON_object()
     {
         using var written = new MemoryStream();
         using (
@@ -38,9 +38,11 @@ public class ConsoleFormatTests
         );
     }
 
-    /// <summary>As where standard error is a file on a full disk: a line may be lost, and never the member.</summary>
+    /// <summary>
+    /// Standard error can be a file on a full disk. The log line may be lost, but the member must keep running.
+    /// </summary>
     [Fact]
-    public void A_line_that_cannot_be_written_fails_nobody()
+    public void A_failed_write_does_not_throw_or_affect_other_outputs()
     {
         using var full = new FileStream("/dev/full", FileMode.Open, FileAccess.Write, FileShare.Write, bufferSize: 0);
         using var written = new MemoryStream();
@@ -59,7 +61,7 @@ public class ConsoleFormatTests
     [InlineData(0, "2026-01-31T12:00:00.000000Z")]
     [InlineData(60, "2026-01-31T13:00:00.000000+0100")]
     [InlineData(-210, "2026-01-31T08:30:00.000000-0330")]
-    public void A_line_begins_with_the_local_time_as_Go_writes_it(int minutesAhead, string expected)
+    public void A_line_starts_with_the_local_time_in_Go_format(int minutesAhead, string expected)
     {
         var time = new FakeTimeProvider(new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
         time.SetLocalTimeZone(

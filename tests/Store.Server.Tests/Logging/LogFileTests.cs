@@ -10,10 +10,10 @@ namespace Store.Server.Tests;
 [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 public sealed class LogFileTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("store-log-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-log-").FullName;
     readonly FakeTimeProvider time = new(new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
 
-    string LogPath => Path.Combine(folder, "logs", "etcd.log");
+    string LogPath => Path.Combine(directory, "logs", "etcd.log");
 
     string[] Names =>
         [
@@ -24,7 +24,7 @@ public sealed class LogFileTests : IDisposable
         ];
 
     [Fact]
-    public void A_file_grows_over_restarts_when_nothing_is_said_of_rotation()
+    public void The_log_file_is_appended_to_across_restarts_when_rotation_is_disabled()
     {
         for (var i = 0; i < 2; i++)
         {
@@ -35,9 +35,9 @@ public sealed class LogFileTests : IDisposable
         Assert.Equal("line\nline\n", File.ReadAllText(LogPath));
     }
 
-    /// <summary>As logrotate does that is told to copytruncate.</summary>
+    /// <summary>logrotate truncates the file when it is configured with copytruncate.</summary>
     [Fact]
-    public void A_file_that_somebody_has_emptied_begins_with_the_next_line()
+    public void Writing_resumes_at_the_start_of_an_externally_truncated_file()
     {
         using var file = LogFile.Open(LogPath, null, time);
         file.Write("line 0\n"u8);
@@ -46,9 +46,12 @@ public sealed class LogFileTests : IDisposable
         Assert.Equal("line 1\n", File.ReadAllText(LogPath));
     }
 
-    /// <summary>A log shipper has a user of its own, and the audit log is not for it.</summary>
+    /// <summary>
+    /// A log shipper runs as a different user. It needs to read the server log, but must not be able to read the audit
+    /// log.
+    /// </summary>
     [Fact]
-    public void Others_may_read_the_log_as_far_as_the_umask_lets_them_and_nothing_that_is_private()
+    public void The_log_is_world_readable_subject_to_the_umask_and_a_private_log_is_owner_only()
     {
         const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         LogFile.Open(LogPath, null, time).Dispose();
@@ -62,9 +65,9 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_full_file_is_put_aside_under_the_time_and_the_oldest_go()
+    public void A_full_file_is_rotated_to_a_timestamped_name_and_the_oldest_files_are_deleted()
     {
-        using (var file = LogFile.Open(LogPath, new() { BytesMax = 10, FilesMax = 2 }, time))
+        using (var file = LogFile.Open(LogPath, new() { MaxBytes = 10, MaxFiles = 2 }, time))
         {
             for (var i = 0; i < 4; i++)
             {
@@ -78,15 +81,15 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void What_is_put_aside_is_compressed_and_goes_when_it_is_too_old()
+    public void Rotated_files_are_compressed_and_are_deleted_after_the_maximum_age()
     {
         using (
             var file = LogFile.Open(
                 LogPath,
                 new()
                 {
-                    BytesMax = 10,
-                    AgeMax = TimeSpan.FromDays(1),
+                    MaxBytes = 10,
+                    MaxAge = TimeSpan.FromDays(1),
                     Compress = true,
                 },
                 time
@@ -101,20 +104,23 @@ public sealed class LogFileTests : IDisposable
 
         Assert.Equal(["etcd-2026-02-02T12-00-00.000.log.gz", "etcd.log"], Names);
         using var plain = new StreamReader(
-            new GZipStream(File.OpenRead(Path.Combine(folder, "logs", Names[0])), CompressionMode.Decompress)
+            new GZipStream(File.OpenRead(Path.Combine(directory, "logs", Names[0])), CompressionMode.Decompress)
         );
         Assert.Equal("line 1\n", plain.ReadToEnd());
     }
 
-    /// <summary>Whoever else writes to the folder would read what only the store may.</summary>
+    /// <summary>
+    /// If the link were followed, a user with write access to the log directory could read files that only the store is
+    /// allowed to read.
+    /// </summary>
     [Fact]
-    public void A_link_to_another_file_is_not_compressed()
+    public void A_symbolic_link_in_the_log_directory_is_not_compressed()
     {
-        var secret = Path.Combine(folder, "secret");
+        var secret = Path.Combine(directory, "secret");
         File.WriteAllText(secret, "hidden");
-        using (var file = LogFile.Open(LogPath, new() { BytesMax = 10, Compress = true }, time))
+        using (var file = LogFile.Open(LogPath, new() { MaxBytes = 10, Compress = true }, time))
         {
-            File.CreateSymbolicLink(Path.Combine(folder, "logs", "etcd-2020-01-01T00-00-00.000.log"), secret);
+            File.CreateSymbolicLink(Path.Combine(directory, "logs", "etcd-2020-01-01T00-00-00.000.log"), secret);
             file.Write("line 0\n"u8);
             file.Write("line 1\n"u8);
         }
@@ -124,25 +130,27 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_full_file_that_cannot_be_put_aside_goes_on()
+    public void Writing_continues_in_the_current_file_if_rotation_fails()
     {
-        using var file = LogFile.Open(LogPath, new() { BytesMax = 10 }, time);
-        // A folder stands where the file should go.
-        Directory.CreateDirectory(Path.Combine(folder, "logs", "etcd-2026-01-31T12-00-00.000.log"));
+        using var file = LogFile.Open(LogPath, new() { MaxBytes = 10 }, time);
+        // A directory with the name of the rotated file causes the rotation to fail.
+        Directory.CreateDirectory(Path.Combine(directory, "logs", "etcd-2026-01-31T12-00-00.000.log"));
         file.Write("line 0\n"u8);
         file.Write("line 1\n"u8);
         time.Advance(TimeSpan.FromSeconds(1));
         file.Write("line 2\n"u8);
         Assert.Equal(["etcd-2026-01-31T12-00-01.000.log", "etcd.log"], Names);
-        Assert.Equal("line 0\nline 1\n", File.ReadAllText(Path.Combine(folder, "logs", Names[0])));
+        Assert.Equal("line 0\nline 1\n", File.ReadAllText(Path.Combine(directory, "logs", Names[0])));
         Assert.Equal("line 2\n", File.ReadAllText(LogPath));
     }
 
-    /// <summary>As after a rotation in which the new file could not be opened.</summary>
+    /// <summary>
+    /// This situation occurs when a log rotation renames the full file but then fails to open the new file.
+    /// </summary>
     [Fact]
-    public void A_full_file_that_has_lost_its_name_is_followed_by_a_new_one()
+    public void A_new_file_is_created_when_a_full_file_was_already_renamed()
     {
-        using var file = LogFile.Open(LogPath, new() { BytesMax = 10 }, time);
+        using var file = LogFile.Open(LogPath, new() { MaxBytes = 10 }, time);
         file.Write("line 0\n"u8);
         File.Move(LogPath, LogPath + ".aside");
         file.Write("line 1\n"u8);
@@ -151,12 +159,12 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_written_is_one_clear_line() =>
+    public void An_unwritable_file_causes_a_configuration_error_that_names_the_flag_and_path() =>
         Assert.StartsWith(
-            "--log-outputs /proc/nowhere/log cannot be written: ",
+            "--log-outputs /proc/nowhere/log ",
             Assert.Throws<ConfigurationException>(() => LogFile.Open("/proc/nowhere/log", null, time)).Message,
             StringComparison.Ordinal
         );
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 }

@@ -13,7 +13,7 @@ public sealed class QueuedOutputTests
     public async Task A_blocked_output_drops_lines_and_reports_them_when_it_recovers()
     {
         using var output = new GatedOutput();
-        using var queue = Queue(output);
+        using var queue = CreateQueue(output);
         queue.Write("first\n"u8);
         await output.Blocked.Task.WaitAsync(TestContext.Current.CancellationToken);
         for (var i = 0; i < 5; i++)
@@ -21,21 +21,24 @@ public sealed class QueuedOutputTests
         Assert.Equal(3, dropped.Value);
 
         output.Released.SetResult();
-        await NodeCluster.UntilAsync(() => output.Text == "first\nline\nline\ndropped 3\n", "the gap is reported");
+        await NodeCluster.UntilAsync(
+            () => output.Text == "first\nline\nline\ndropped 3\n",
+            "the dropped lines are reported"
+        );
     }
 
     [Fact]
-    public void Closing_writes_the_last_lines()
+    public void Disposing_the_queue_flushes_the_remaining_lines()
     {
         using var output = new GatedOutput();
         output.Released.SetResult();
-        using (var queue = Queue(output))
+        using (var queue = CreateQueue(output))
             queue.Write("last\n"u8);
         Assert.Equal("last\n", output.Text);
     }
 
-    QueuedOutput Queue(LogOutput output) =>
-        new(output, bytesMax: 10, dropped, count => Encoding.UTF8.GetBytes($"dropped {count}\n"));
+    QueuedOutput CreateQueue(LogOutput output) =>
+        new(output, maxBytes: 10, dropped, count => Encoding.UTF8.GetBytes($"dropped {count}\n"));
 
     sealed class GatedOutput : LogOutput
     {

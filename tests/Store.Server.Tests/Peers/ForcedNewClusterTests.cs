@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Which entries --force-new-cluster adds to a log.</summary>
+/// <summary>Tests the entries that --force-new-cluster appends to the log.</summary>
 public class ForcedNewClusterTests
 {
     static readonly NodeId One = new(1),
@@ -12,7 +12,7 @@ public class ForcedNewClusterTests
         Three = new(3);
 
     [Fact]
-    public void All_others_are_removed_in_a_new_term_and_that_is_committed()
+    public void All_other_members_are_removed_by_committed_entries_in_a_new_term()
     {
         var start = Start([One, Two, Three], [], Entry(4), Entry(5));
         var forced = ForcedNewCluster.Entries(start, Two)!;
@@ -32,7 +32,7 @@ public class ForcedNewClusterTests
         );
 
     [Fact]
-    public void Changes_that_stand_in_the_log_behind_the_state_count()
+    public void Unapplied_configuration_changes_in_the_log_are_taken_into_account()
     {
         var start = Start(
             [One],
@@ -45,14 +45,16 @@ public class ForcedNewClusterTests
     }
 
     [Fact]
-    public void A_member_that_is_alone_already_changes_nothing() =>
+    public void No_entries_are_added_if_the_member_is_already_the_only_member() =>
         Assert.Null(ForcedNewCluster.Entries(Start([One], []), One));
 
     [Fact]
-    public void Who_is_no_member_is_refused() =>
+    public void A_node_that_is_not_a_member_is_rejected() =>
         Assert.Throws<BootException>(() => ForcedNewCluster.Entries(Start([One, Two], []), Three));
 
-    /// <summary>The log begins behind 3, where the state is, too; the member has seen term 7.</summary>
+    /// <summary>
+    /// Creates a Raft state in which the log starts after index 3, the applied index is 3 and the current term is 7.
+    /// </summary>
     static RaftStart Start(NodeId[] voters, NodeId[] learners, params Entry[] entries)
     {
         var config = new MembershipConfig([.. voters], [.. learners]);

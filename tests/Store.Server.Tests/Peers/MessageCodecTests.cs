@@ -35,7 +35,7 @@ public sealed class MessageCodecTests
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public async Task A_message_comes_out_as_it_went_in(Message message)
+    public async Task A_message_survives_a_round_trip(Message message)
     {
         var frames = new FrameBuffer();
         MessageCodec.Write(frames, message);
@@ -43,7 +43,7 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
-    public async Task A_recovery_reply_keeps_its_voters()
+    public async Task A_recovery_reply_preserves_its_voters()
     {
         var reply = new Message.RecoveryReply(From, To, Term, 13, new(new(6), new(5)), [From, To]);
         var frames = new FrameBuffer();
@@ -54,7 +54,7 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
-    public async Task Entries_keep_their_terms_kinds_and_indexes()
+    public async Task Entries_preserve_their_terms_kinds_and_indexes()
     {
         Entry[] entries =
         [
@@ -79,21 +79,24 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
-    public async Task A_flipped_bit_anywhere_is_noticed()
+    public async Task A_flipped_bit_at_any_position_is_detected()
     {
         var frames = new FrameBuffer();
         MessageCodec.Write(frames, new Message.Heartbeat(From, To, Term, new(4), 5));
         for (var at = 4; at < frames.Count; at++)
         {
-            var damaged = frames.Written.ToArray();
-            damaged[at] ^= 1;
-            await Assert.ThrowsAsync<InvalidDataException>(() => Decode(damaged));
+            var corrupted = frames.Written.ToArray();
+            corrupted[at] ^= 1;
+            await Assert.ThrowsAsync<InvalidDataException>(() => Decode(corrupted));
         }
     }
 
-    /// <summary>A heartbeat has some bytes; nobody waits for sixty megabytes of one.</summary>
+    /// <summary>
+    /// A heartbeat is only a few bytes long, so the reader must immediately reject a heartbeat frame that claims to be
+    /// 60 MiB.
+    /// </summary>
     [Fact]
-    public async Task A_frame_announces_no_more_than_its_kind_can_have()
+    public async Task A_frame_whose_length_exceeds_the_maximum_for_its_type_is_rejected()
     {
         var frames = new FrameBuffer();
         MessageCodec.Write(frames, new Message.Heartbeat(From, To, Term, new(4), 5));
@@ -103,17 +106,17 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
-    public void Who_has_left_a_frame_unfinished_for_the_longest_gives_way()
+    public void The_connection_with_the_oldest_partial_frame_is_closed_when_the_limit_is_exceeded()
     {
-        var all = new PartialFrameLimiter(100);
-        using var first = all.Of(new Pipe().Reader);
-        using var second = all.Of(new Pipe().Reader);
-        first.Hold(50, isNext: true);
-        second.Hold(50, isNext: true);
-        first.Hold(40, isNext: true);
-        first.Hold(60, isNext: false);
-        Assert.Throws<InvalidDataException>(() => second.Hold(50, isNext: false));
-        first.Hold(100, isNext: false);
+        var limiter = new PartialFrameLimiter(100);
+        using var first = limiter.Register(new Pipe().Reader);
+        using var second = limiter.Register(new Pipe().Reader);
+        first.Update(50, isNewFrame: true);
+        second.Update(50, isNewFrame: true);
+        first.Update(40, isNewFrame: true);
+        first.Update(60, isNewFrame: false);
+        Assert.Throws<InvalidDataException>(() => second.Update(50, isNewFrame: false));
+        first.Update(100, isNewFrame: false);
     }
 
     static async Task<List<Message>> Decode(byte[] bytes)

@@ -14,10 +14,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Whole members in this process, on real files and loopback sockets.</summary>
+/// <summary>Runs complete members in this process, with real files and loopback sockets.</summary>
 sealed class NodeCluster : IAsyncDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("store-node-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-node-").FullName;
     readonly int[] ports;
     readonly StoreNode?[] nodes;
 
@@ -27,18 +27,19 @@ sealed class NodeCluster : IAsyncDisposable
     NodeCluster(int count, TlsOptions? tls, ILogger logger)
     {
         (this.tls, this.logger) = (tls, logger);
-        ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Take())];
+        ports = [.. Enumerable.Range(0, count).Select(_ => Ports.Allocate())];
         nodes = new StoreNode?[count];
     }
 
     IntegrityOptions Integrity { get; init; } = new();
 
-    public StoreNode this[int i] => nodes[i] ?? throw new InvalidOperationException($"member {i} is down");
+    public StoreNode this[int i] => nodes[i] ?? throw new InvalidOperationException($"member {i} is not running");
 
     public IEnumerable<StoreNode> Running => nodes.OfType<StoreNode>();
 
-    /// <param name="spare">Ports kept for members that join later.</param>
-    /// <param name="tls">Of the peer ports; null is in clear.</param>
+    /// <summary>Starts a cluster.</summary>
+    /// <param name="spare">The number of ports to reserve for members that join later.</param>
+    /// <param name="tls">The TLS options of the peer ports, or <c>null</c> for plaintext.</param>
     public static async Task<NodeCluster> StartAsync(
         int members,
         int spare = 0,
@@ -60,7 +61,7 @@ sealed class NodeCluster : IAsyncDisposable
         new()
         {
             Name = $"m{i}",
-            DataDirectory = Path.Combine(folder, $"m{i}"),
+            DataDirectory = Path.Combine(directory, $"m{i}"),
             ListenClientUrls = [],
             AdvertiseClientUrls = [$"http://127.0.0.1:{20000 + i}"],
             ListenPeerUrls = [new(Url(i))],
@@ -94,12 +95,12 @@ sealed class NodeCluster : IAsyncDisposable
         StoreNode? leader = null;
         await UntilAsync(
             () => (leader = Running.FirstOrDefault(node => node.Loop.Status.Role == RaftRole.Leader)) is not null,
-            "a member leads"
+            "a leader is elected"
         );
         return leader!;
     }
 
-    /// <summary>Index of the leader, and of a follower.</summary>
+    /// <summary>Returns the indexes of the leader and of one follower.</summary>
     public async Task<(int Leader, int Follower)> RolesAsync()
     {
         var leader = Array.IndexOf(nodes, await LeaderAsync());
@@ -133,7 +134,7 @@ sealed class NodeCluster : IAsyncDisposable
 
     public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static async Task UntilAsync(Func<bool> condition, string what, int seconds = 30)
+    public static async Task UntilAsync(Func<bool> condition, string description, int seconds = 30)
     {
         for (var attempt = 0; attempt < seconds * 50; attempt++)
         {
@@ -141,14 +142,13 @@ sealed class NodeCluster : IAsyncDisposable
                 return;
             await Task.Delay(20, Cancellation);
         }
-        Assert.Fail($"never happened: {what}");
+        Assert.Fail($"timed out waiting for this condition: {description}");
     }
 
-    /// <summary>Ports of the kernel's choice.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var node in Running)
             await node.DisposeAsync();
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 }

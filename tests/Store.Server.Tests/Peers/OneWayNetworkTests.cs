@@ -15,37 +15,39 @@ using static Store.Server.Tests.NodeCluster;
 
 namespace Store.Server.Tests;
 
-/// <summary>Pairs of members of which only one can dial the other. What is a blocked peer port for one of the two is a
-/// block of outbound connections for the other.</summary>
+/// <summary>
+/// Tests pairs of members in which connections can be opened in only one direction. Blocking one member's peer port has
+/// the same effect as blocking the other member's outbound connections.
+/// </summary>
 public sealed class OneWayNetworkTests : IDisposable
 {
-    readonly TestAuthority authority = new("authority");
-    readonly CertificateFolder files = new();
+    readonly TestCA ca = new("test-ca");
+    readonly CertificateDirectory files = new();
 
     public OneWayNetworkTests()
     {
-        files.Write("ca.crt", authority.Pem);
-        files.Write("peer", authority.Sign("peer"));
+        files.Write("ca.crt", ca.Pem);
+        files.Write("peer", ca.Sign("peer"));
     }
 
-    TlsOptions Mutual =>
+    TlsOptions MutualTls =>
         new()
         {
             FlagPrefix = "peer-",
             CertFile = files["peer.crt"],
             KeyFile = files["peer.key"],
-            TrustedCaFile = files["ca.crt"],
+            TrustedCAFile = files["ca.crt"],
             ClientCertAuth = true,
         };
 
     [Fact]
-    public async Task A_member_whose_peer_port_is_unreachable_serves_and_reports_it()
+    public async Task A_member_with_an_unreachable_peer_port_serves_requests_and_reports_the_problem()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
         cluster[0].Start();
         cluster[1].Start();
         await cluster[0].WaitUntilReadyAsync(Cancellation);
-        cluster[2].Start($"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}");
+        cluster[2].Start($"--listen-peer-urls=http://127.0.0.1:{Ports.Allocate()}");
         await cluster[2].WaitUntilReadyAsync(Cancellation, TimeSpan.FromSeconds(40));
         await new KV.KVClient(cluster[2].Channel).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("k") },
@@ -57,7 +59,7 @@ public sealed class OneWayNetworkTests : IDisposable
         {
             await UntilAsync(
                 () => member.Log().Contains($"\"blocked\":\"{blocked}\"", StringComparison.Ordinal),
-                $"{member.Name} reports the asymmetry"
+                $"{member.Name} reports the one-way connectivity"
             );
             Assert.Matches(
                 $"storecluster_peer_one_way{{.*blocked=\"{blocked}\"}} 1",
@@ -69,21 +71,21 @@ public sealed class OneWayNetworkTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_leader_that_cannot_be_dialed_takes_writes_and_lease_renewals(bool secured)
+    public async Task A_leader_that_cannot_be_dialed_accepts_writes_and_lease_renewals(bool useTls)
     {
-        await using var cluster = await StartAsync(0, spare: 3, tls: secured ? Mutual : null);
+        await using var cluster = await StartAsync(0, spare: 3, tls: useTls ? MutualTls : null);
         await StartPairAsync(cluster);
         await RequireServedBySecondAsync(cluster);
     }
 
     [Fact]
-    public async Task Members_go_on_when_a_firewall_starts_to_drop_one_direction()
+    public async Task Members_keep_serving_when_a_firewall_starts_dropping_traffic_in_one_direction()
     {
         await using var cluster = await StartAsync(0, spare: 3);
-        await using var wire = new TcpProxy(new Uri(cluster.Url(2)).Port, new Uri(cluster.Url(1)).Port);
+        await using var proxy = new TcpProxy(new Uri(cluster.Url(2)).Port, new Uri(cluster.Url(1)).Port);
         await StartPairAsync(cluster);
         await RequireServedBySecondAsync(cluster);
-        wire.Drop();
+        proxy.Drop();
         await UntilServedAsync(async () => await cluster[0].Loop.ReadIndexAsync(Cancellation));
         await RequireServedBySecondAsync(cluster);
     }
@@ -91,12 +93,12 @@ public sealed class OneWayNetworkTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_member_that_cannot_be_dialed_receives_a_snapshot(bool secured)
+    public async Task A_member_that_cannot_be_dialed_receives_a_snapshot(bool useTls)
     {
-        await using var cluster = await StartAsync(1, spare: 2, tls: secured ? Mutual : null);
+        await using var cluster = await StartAsync(1, spare: 2, tls: useTls ? MutualTls : null);
         for (var i = 0; i < 1_500; i += 250)
             await Task.WhenAll(Enumerable.Range(i, 250).Select(n => PutAsync(cluster[0], $"k{n}", "v")));
-        await StoreNodeTests.CutLogAsync(cluster[0]);
+        await StoreNodeTests.TruncateLogAsync(cluster[0]);
         var learner = new Member
         {
             ID = 4711,
@@ -105,14 +107,20 @@ public sealed class OneWayNetworkTests : IDisposable
         };
         Assert.Equal(
             StoreError.None,
-            (await StoreNodeTests.Change(cluster[0], ConfigChangeKind.AddLearner, learner)).Error
+            (await StoreNodeTests.ChangeMembershipAsync(cluster[0], ConfigChangeKind.AddLearner, learner)).Error
         );
-        await cluster.StartAsync(1, Second(cluster) with { InitialClusterState = InitialClusterState.Existing });
-        await UntilAsync(() => Count(cluster[1]) == 1_500, "the state has arrived");
+        await cluster.StartAsync(
+            1,
+            SecondMemberOptions(cluster) with
+            {
+                InitialClusterState = InitialClusterState.Existing,
+            }
+        );
+        await UntilAsync(() => Count(cluster[1]) == 1_500, "the snapshot is installed");
     }
 
     [Fact]
-    public async Task A_dial_back_that_was_not_requested_is_closed()
+    public async Task An_unsolicited_dial_back_connection_is_closed()
     {
         await using var cluster = await StartAsync(2);
         var (self, other) = (cluster[0].Identity, cluster[1].Identity.MemberId);
@@ -127,20 +135,20 @@ public sealed class OneWayNetworkTests : IDisposable
     }
 
     [Fact]
-    public void A_caller_must_prove_what_dialing_it_would_have_verified()
+    public void An_inbound_peer_certificate_must_pass_the_same_checks_as_on_an_outbound_connection()
     {
-        using var certificate = authority.Sign("peer", null, "m1.example");
-        var tls = Dialing(Mutual);
+        using var certificate = ca.Sign("peer", null, "m1.example");
+        var tls = CreateDialer(MutualTls);
         Assert.True(tls.Authenticates(certificate, "https://m1.example:2380"));
         Assert.False(tls.Authenticates(certificate, "https://m2.example:2380"));
         Assert.False(tls.Authenticates(certificate, "https://[2001:db8::1]:2380"));
         Assert.False(tls.Authenticates(null, "https://m1.example:2380"));
         Assert.True(tls.Authenticates(null, "http://m1.example:2380"));
-        var anyHost = Dialing(Mutual with { SkipClientSanVerification = true });
+        var anyHost = CreateDialer(MutualTls with { SkipClientSanVerification = true });
         Assert.True(anyHost.Authenticates(certificate, "https://m2.example:2380"));
         Assert.False(anyHost.Authenticates(null, "https://m2.example:2380"));
 
-        static HttpDialer Dialing(TlsOptions options) =>
+        static HttpDialer CreateDialer(TlsOptions options) =>
             new(
                 CertificateStore.Open(options, TimeProvider.System, NullLogger.Instance),
                 from: null,
@@ -148,8 +156,11 @@ public sealed class OneWayNetworkTests : IDisposable
             );
     }
 
-    /// <summary>The second member advertises the third port, and listens on the second.</summary>
-    static ServerOptions Second(NodeCluster cluster) =>
+    /// <summary>
+    /// Returns the options of the second member. That member advertises the third reserved port but listens on the
+    /// second reserved port.
+    /// </summary>
+    static ServerOptions SecondMemberOptions(NodeCluster cluster) =>
         cluster.Options(1, []) with
         {
             InitialCluster = Members(cluster),
@@ -162,10 +173,13 @@ public sealed class OneWayNetworkTests : IDisposable
     static async Task StartPairAsync(NodeCluster cluster)
     {
         await cluster.StartAsync(0, cluster.Options(0, []) with { InitialCluster = Members(cluster) });
-        await cluster.StartAsync(1, Second(cluster));
+        await cluster.StartAsync(1, SecondMemberOptions(cluster));
     }
 
-    /// <summary>The first member forwards a write and a renewal to the second, as its leader.</summary>
+    /// <summary>
+    /// Makes the second member the leader and verifies that the first member can forward a lease grant and a renewal to
+    /// it.
+    /// </summary>
     static async Task RequireServedBySecondAsync(NodeCluster cluster)
     {
         var (first, second) = (cluster[0].Loop, cluster[1].Identity.MemberId);
@@ -186,7 +200,7 @@ public sealed class OneWayNetworkTests : IDisposable
         var deadline = Environment.TickCount64 + 60_000;
         while (await attempt() is var error and not StoreError.None)
         {
-            Assert.True(Environment.TickCount64 < deadline, $"still not served: {error}");
+            Assert.True(Environment.TickCount64 < deadline, $"the request still fails with {error}");
             await Task.Delay(50, Cancellation);
         }
     }
@@ -194,6 +208,6 @@ public sealed class OneWayNetworkTests : IDisposable
     public void Dispose()
     {
         files.Dispose();
-        authority.Dispose();
+        ca.Dispose();
     }
 }

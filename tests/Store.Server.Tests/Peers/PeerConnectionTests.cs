@@ -17,9 +17,10 @@ namespace Store.Server.Tests;
 public sealed class PeerConnectionTests
 {
     [Fact]
-    public async Task A_partitioned_member_catches_up_when_the_partition_ends()
+    public async Task A_partitioned_member_catches_up_when_the_partition_heals()
     {
-        // One direction is enough for replication, so every member is behind a proxy, at the ports 3 to 5.
+        // Replication works as long as either member can connect to the other, so every member is placed behind a
+        // proxy. The proxies use the reserved ports with indexes 3 to 5.
         await using var cluster = await StartAsync(0, spare: 6);
         await using TcpProxy toFirst = new(Port(3), Port(0)),
             toSecond = new(Port(4), Port(1)),
@@ -36,19 +37,19 @@ public sealed class PeerConnectionTests
             await cluster.StartAsync(i, options with { InitialAdvertisePeerUrls = [cluster.Url(3 + i)] });
         }
         await PutAsync(cluster[0], "before", "v");
-        await UntilAsync(() => Count(cluster[2]) == 1, "the wire carries");
+        await UntilAsync(() => Count(cluster[2]) == 1, "the first write is replicated");
 
         for (var round = 1; round <= 2; round++)
         {
-            toThird.Cut();
-            toFirst.Cut(Uri.EscapeDataString(cluster.Url(5)));
-            toSecond.Cut(Uri.EscapeDataString(cluster.Url(5)));
+            toThird.Partition();
+            toFirst.Partition(Uri.EscapeDataString(cluster.Url(5)));
+            toSecond.Partition(Uri.EscapeDataString(cluster.Url(5)));
             Assert.Equal(StoreError.None, await cluster[0].Loop.ReadIndexAsync(Cancellation));
             for (var i = 0; i < 10; i++)
                 Assert.Equal(StoreError.None, (await PutAsync(cluster[0], $"{round}/{i}", "v")).Error);
             Assert.Equal(10 * round + 1, Count(cluster[0]));
             Assert.Equal(10 * round - 9, Count(cluster[2]));
-            Array.ForEach([toFirst, toSecond, toThird], proxy => proxy.Mend());
+            Array.ForEach([toFirst, toSecond, toThird], proxy => proxy.Heal());
             await UntilAsync(() => Count(cluster[2]) == 10 * round + 1, "the member has caught up");
         }
         Assert.Equal(StoreError.None, await cluster[2].Loop.ReadIndexAsync(Cancellation));
@@ -56,15 +57,15 @@ public sealed class PeerConnectionTests
         int Port(int index) => new Uri(cluster.Url(index)).Port;
     }
 
-    /// <summary>TCP believes in it for a quarter of an hour.</summary>
+    /// <summary>TCP alone takes about 15 minutes to detect that the connection is dead.</summary>
     [Fact]
-    public async Task A_connection_for_questions_that_has_fallen_silent_is_replaced()
+    public async Task An_unresponsive_RPC_connection_is_replaced()
     {
         await using var cluster = await StartAsync(0, spare: 3);
-        await using var wire = new TcpProxy(new Uri(cluster.Url(2)).Port, new Uri(cluster.Url(1)).Port);
-        var lease = await GrantBySecondAsync(cluster, [cluster.Url(2)]);
+        await using var proxy = new TcpProxy(new Uri(cluster.Url(2)).Port, new Uri(cluster.Url(1)).Port);
+        var lease = await GrantLeaseOnSecondAsync(cluster, [cluster.Url(2)]);
         Assert.Equal(StoreError.None, (await cluster[0].Loop.RenewLeaseAsync(lease, Cancellation)).Error);
-        wire.SilenceNewest();
+        proxy.SilenceNewest();
         var error = StoreError.Timeout;
         for (var attempt = 0; attempt < 4 && error != StoreError.None; attempt++)
             error = (await cluster[0].Loop.RenewLeaseAsync(lease, Cancellation)).Error;
@@ -72,23 +73,26 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
-    public async Task A_member_is_asked_at_that_of_its_urls_that_works()
+    public async Task An_RPC_uses_the_reachable_URL_of_a_member_with_multiple_peer_URLs()
     {
         await using var cluster = await StartAsync(0, spare: 2);
-        var lease = await GrantBySecondAsync(cluster, ["http://127.0.0.1:1", cluster.Url(1)]);
+        var lease = await GrantLeaseOnSecondAsync(cluster, ["http://127.0.0.1:1", cluster.Url(1)]);
         Assert.Equal(StoreError.None, (await cluster[0].Loop.RenewLeaseAsync(lease, Cancellation)).Error);
     }
 
-    /// <summary>Other members ask for it, or it stands in the log. The links to the member ended for good.</summary>
+    /// <summary>
+    /// An invalid URL can come from another member's request or from the Raft log. Such a URL used to stop the
+    /// connections to the affected member permanently.
+    /// </summary>
     [Fact]
-    public async Task An_address_that_nobody_can_dial_is_refused_and_ends_no_link()
+    public async Task An_invalid_peer_URL_is_rejected_and_does_not_stop_the_peer_link()
     {
         const string Address = "ab://h";
         await using var cluster = await StartAsync(2);
         var (leader, _) = await cluster.RolesAsync();
         var (self, id) = (cluster[leader].Identity, cluster[leader].Identity.MemberId);
         var change = await cluster[leader]
-            .Loop.ChangeHereAsync(
+            .Loop.ChangeMembershipLocalAsync(
                 ConfigChangeKind.Update,
                 new()
                 {
@@ -99,7 +103,7 @@ public sealed class PeerConnectionTests
             );
         Assert.Equal(StoreError.MemberBadUrls, change.Error);
 
-        var failures = PeerMetrics.SendFailures.Of(("To", id.ToString()));
+        var failures = PeerMetrics.SendFailures.WithLabels(("To", id.ToString()));
         var before = failures.Value;
         await using var network = new PeerNetwork(
             self.ClusterId,
@@ -110,14 +114,17 @@ public sealed class PeerConnectionTests
             NullLogger.Instance
         );
         network.AddPeer(id, [Address]);
-        await UntilAsync(() => failures.Value > before, "the address was tried");
+        await UntilAsync(() => failures.Value > before, "a connection attempt has failed");
         network.AddPeer(id, [cluster.Url(leader)]);
-        await UntilAsync(() => network.IsConnected(id), "the member is dialled where it is");
+        await UntilAsync(() => network.IsConnected(id), "the member is connected at its valid URL");
     }
 
-    /// <summary>Who asks would take a cancellation for its own, and stop.</summary>
+    /// <summary>
+    /// If a cancellation exception were thrown, the caller would assume that its own operation had been canceled and
+    /// would stop.
+    /// </summary>
     [Fact]
-    public async Task A_member_that_never_answers_a_call_is_out_of_reach_and_cancels_nothing()
+    public async Task Dialing_an_unresponsive_member_throws_an_IO_error_instead_of_a_cancellation()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
@@ -127,9 +134,9 @@ public sealed class PeerConnectionTests
         );
     }
 
-    /// <summary>Starts two members, and has the second one lead.</summary>
-    /// <param name="urls">Of the second one.</param>
-    static async Task<LeaseId> GrantBySecondAsync(NodeCluster cluster, ImmutableArray<string> urls)
+    /// <summary>Starts two members, makes the second member the leader, and grants a lease on it.</summary>
+    /// <param name="urls">The peer URLs of the second member.</param>
+    static async Task<LeaseId> GrantLeaseOnSecondAsync(NodeCluster cluster, ImmutableArray<string> urls)
     {
         ImmutableArray<InitialMember> members = [new("m0", [cluster.Url(0)]), new("m1", urls)];
         await cluster.StartAsync(0, cluster.Options(0, []) with { InitialCluster = members });
@@ -142,60 +149,61 @@ public sealed class PeerConnectionTests
             }
         );
         var second = cluster[1].Identity.MemberId;
-        // On a busy machine it may be late to take over, and is asked again.
+        // On a busy machine, the leadership transfer can time out, so retry it.
         while (await cluster.LeaderAsync() is var leader && leader != cluster[1])
             await leader.Loop.TransferLeadershipAsync(second, Cancellation);
-        await UntilAsync(() => cluster[0].Loop.Status.Leader == second, "the first one follows the second");
+        await UntilAsync(() => cluster[0].Loop.Status.Leader == second, "the first member follows the second member");
         var granted = await cluster[1].Loop.ProposeAsync(new() { LeaseGrant = new() { TTL = 600 } });
         return new(((LeaseGrantResponse)granted.Result!.Response!).ID);
     }
 
     /// <summary>
-    /// As a proxy sees it whose other end is away: it takes each connection, and can do nothing with it.
+    /// The listener simulates a proxy whose backend is down, which accepts each connection and then closes it.
     /// </summary>
     [Fact]
-    public async Task A_member_that_is_away_is_dialled_at_growing_intervals()
+    public async Task An_unreachable_member_is_redialed_with_exponential_backoff()
     {
         await using var cluster = await StartAsync(0, spare: 2);
         using var proxy = new TcpListener(IPAddress.Loopback, new Uri(cluster.Url(1)).Port);
         proxy.Start();
-        var dialled = new ConcurrentQueue<long>();
-        var taking = TakeAsync();
+        var dialTimes = new ConcurrentQueue<long>();
+        var accepting = AcceptAsync();
         await cluster.StartAsync(0, cluster.Options(0, [0, 1]));
-        // From 20 ms on each is twice as long, give or take a half. Beside it there are connections for requests.
+        // The backoff starts at 20 ms and doubles each time, with 50% jitter. The listener also receives RPC
+        // connections.
         await UntilAsync(
-            () => dialled.Zip(dialled.Skip(1)).Any(times => times.Second - times.First > 1_000),
-            "it waits for a second"
+            () => dialTimes.Zip(dialTimes.Skip(1)).Any(times => times.Second - times.First > 1_000),
+            "the backoff exceeds one second"
         );
         proxy.Stop();
-        await taking;
+        await accepting;
 
-        async Task TakeAsync()
+        async Task AcceptAsync()
         {
             try
             {
                 while (true)
                 {
-                    using var taken = await proxy.AcceptSocketAsync(Cancellation);
-                    dialled.Enqueue(Environment.TickCount64);
+                    using var accepted = await proxy.AcceptSocketAsync(Cancellation);
+                    dialTimes.Enqueue(Environment.TickCount64);
                 }
             }
             catch (SocketException)
             {
-                // Stopped.
+                // The listener was stopped.
             }
         }
     }
 
     [Fact]
-    public async Task A_new_member_joins_after_the_log_was_cut()
+    public async Task A_new_member_joins_after_the_log_was_truncated()
     {
         await using var cluster = await StartAsync(1, spare: 1);
         for (var i = 0; i < 1_500; i += 50)
             await Task.WhenAll(Enumerable.Range(i, 50).Select(n => PutAsync(cluster[0], $"k{n}", "v")));
-        await StoreNodeTests.CutLogAsync(cluster[0]);
+        await StoreNodeTests.TruncateLogAsync(cluster[0]);
         var id = MemberIds.Member([cluster.Url(1)], "added later");
-        var added = await StoreNodeTests.Change(
+        var added = await StoreNodeTests.ChangeMembershipAsync(
             cluster[0],
             ConfigChangeKind.AddLearner,
             new()
@@ -213,12 +221,12 @@ public sealed class PeerConnectionTests
                 InitialClusterState = InitialClusterState.Existing,
             }
         );
-        await UntilAsync(() => Count(cluster[1]) == 1_500, "the state has arrived");
+        await UntilAsync(() => Count(cluster[1]) == 1_500, "the snapshot is installed");
         Assert.True(cluster[1].Loop.Status.FirstIndex > new LogIndex(1_000));
         await cluster.StopAsync(1);
         await cluster.StartAsync(1);
         Assert.Equal(1_500, Count(cluster[1]));
         await PutAsync(cluster[0], "after", "v");
-        await UntilAsync(() => Count(cluster[1]) == 1_501, "the log goes on behind the snapshot");
+        await UntilAsync(() => Count(cluster[1]) == 1_501, "replication continues after the snapshot");
     }
 }

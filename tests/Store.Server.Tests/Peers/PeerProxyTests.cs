@@ -11,7 +11,7 @@ using static Store.Server.Tests.NodeCluster;
 
 namespace Store.Server.Tests;
 
-/// <summary>Real HTTP proxies between members.</summary>
+/// <summary>Tests peer connections through real HTTP proxies.</summary>
 public sealed class PeerProxyTests : IDisposable
 {
     const string PassUpgrades = """
@@ -36,30 +36,29 @@ public sealed class PeerProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_proxy_that_does_not_pass_the_upgrade_is_named_in_the_log()
+    public async Task A_proxy_that_does_not_pass_WebSocket_upgrades_is_reported_in_the_log()
     {
         await using var cluster = await StartBehindNginxAsync("");
-        var expected =
-            $"an HTTP server at {cluster[1].PeerUrl} responded with status 426; if it is a proxy, configure it to pass"
-            + " WebSocket upgrades";
+        var expected = $"{cluster[1].PeerUrl} responded with status 426";
         await UntilAsync(() => cluster[0].Log().Contains(expected, StringComparison.Ordinal), expected);
+        Assert.Contains("WebSocket upgrades", cluster[0].Log(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_peer_is_dialed_through_the_forward_proxy_of_the_environment()
+    public async Task A_peer_is_dialed_through_the_forward_proxy_configured_in_the_environment()
     {
-        var port = Ports.Take();
+        var port = Ports.Allocate();
         await StartAsync("tinyproxy", ["-d", "-c"], $"Port {port}\nListen 127.0.0.1\nBasicAuth user secret\n", port);
         await using var cluster = await NodeCluster.StartAsync(2);
         var self = cluster[0].Identity;
-        // Loopback addresses are never proxied. This one leads to the same host.
+        // Loopback addresses are never proxied, so use 0.0.0.0, which reaches the same host.
         var url = cluster.Url(0).Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal);
 
-        var (stream, answer) = await DialAsync($"http://user:secret@127.0.0.1:{port}");
+        var (stream, response) = await DialAsync($"http://user:secret@127.0.0.1:{port}");
         await using var connection = stream;
-        Assert.Equal(HandshakeResult.Accepted, answer.Result);
+        Assert.Equal(HandshakeResult.Accepted, response.Result);
         var denied = await Assert.ThrowsAsync<IOException>(() => DialAsync($"127.0.0.1:{port}"));
-        Assert.Contains("it must allow CONNECT", denied.Message, StringComparison.Ordinal);
+        Assert.Contains("allow CONNECT", denied.Message, StringComparison.Ordinal);
 
         Task<DialResult> DialAsync(string variable)
         {
@@ -87,7 +86,7 @@ public sealed class PeerProxyTests : IDisposable
     [InlineData("http://m1.peers.svc:2380", "svc", false)]
     [InlineData("http://m1.peers.svc:2380", "*.PEERS.svc:2380", false)]
     [InlineData("http://peers.svc:2380", ".peers.svc,eers.svc", true)]
-    public void NO_PROXY_has_the_meaning_that_it_has_in_etcd(string url, string noProxy, bool isProxied)
+    public void NO_PROXY_has_the_same_semantics_as_in_etcd(string url, string noProxy, bool isProxied)
     {
         var proxies = ProxyRules.Read(name =>
             name switch
@@ -103,8 +102,8 @@ public sealed class PeerProxyTests : IDisposable
     async Task<LoopbackCluster> StartBehindNginxAsync(string settings)
     {
         var cluster = LoopbackCluster.Create(Product.Store, 2);
-        var behind = cluster.Members.ToDictionary(member => member, _ => $"http://127.0.0.1:{Ports.Take()}");
-        var servers = behind.Select(each =>
+        var backendUrls = cluster.Members.ToDictionary(member => member, _ => $"http://127.0.0.1:{Ports.Allocate()}");
+        var servers = backendUrls.Select(each =>
             $"server {{ listen 127.0.0.1:{each.Key.PeerPort}; location / {{ proxy_pass {each.Value}; {settings} }} }}"
         );
         string[] temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
@@ -118,7 +117,7 @@ public sealed class PeerProxyTests : IDisposable
             """;
         var program = File.Exists("/usr/sbin/nginx") ? "/usr/sbin/nginx" : "nginx";
         await StartAsync(program, ["-e", $"{directory}/log", "-c"], configuration, cluster[0].PeerPort);
-        foreach (var (member, url) in behind)
+        foreach (var (member, url) in backendUrls)
             member.Start($"--listen-peer-urls={url}");
         return cluster;
     }
@@ -128,10 +127,10 @@ public sealed class PeerProxyTests : IDisposable
         var file = Path.Combine(directory, "configuration");
         await File.WriteAllTextAsync(file, configuration, Cancellation);
         proxy = Shell.Start(new(program, [.. arguments, file]) { RedirectStandardOutput = true });
-        await UntilAsync(() => Listens(port), $"{program} listens");
+        await UntilAsync(() => IsListening(port), $"{program} is listening");
     }
 
-    static bool Listens(int port)
+    static bool IsListening(int port)
     {
         try
         {

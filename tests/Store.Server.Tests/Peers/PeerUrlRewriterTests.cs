@@ -11,8 +11,8 @@ public sealed class PeerUrlRewriterTests
     [InlineData("http://etcd.example.com:2380", "http://etcd.example.com:2380")]
     [InlineData("http://10.1.2.3:2380", "http://10.1.2.3:2380")]
     [InlineData("http://localhost:2380", "http://localhost:2380")]
-    public void Members_of_a_namespace_are_looked_for_in_the_one_that_they_were_brought_to(
-        string logged,
-        string dialled
-    ) => Assert.Equal(dialled, PeerUrlRewriter.Move(logged, "trial"));
+    public void Pod_DNS_names_are_rewritten_to_the_namespace_of_the_restored_cluster(
+        string original,
+        string expected
+    ) => Assert.Equal(expected, PeerUrlRewriter.Rewrite(original, "trial"));
 }

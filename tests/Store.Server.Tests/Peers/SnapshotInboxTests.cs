@@ -13,38 +13,38 @@ namespace Store.Server.Tests;
 
 public sealed class SnapshotInboxTests : IDisposable
 {
-    static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    readonly string folder = Directory.CreateTempSubdirectory("store-inbox-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-inbox-").FullName;
     readonly FakeTimeProvider time = new();
 
-    static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task A_silent_sender_gives_up_its_place_within_seconds() =>
+    public Task A_stalled_sender_releases_the_transfer_slot_after_the_liveness_timeout() =>
         WithInboxAsync(
             async (inbox, _) =>
             {
                 var (silent, next) = (await BeginAsync(term: 50), await BeginAsync(term: 50));
-                var first = inbox.ReceiveAsync(new(2), silent.Reader, new Pipe().Writer, Cancelled);
+                var first = inbox.ReceiveAsync(new(2), silent.Reader, new Pipe().Writer, Token);
                 await next.Writer.CompleteAsync();
-                var second = inbox.ReceiveAsync(new(3), next.Reader, new Pipe().Writer, Cancelled);
+                var second = inbox.ReceiveAsync(new(3), next.Reader, new Pipe().Writer, Token);
                 Assert.False(second.IsCompleted);
-                time.Advance(PeerLink.SilenceMax);
-                await Task.WhenAll(first, second).WaitAsync(WaitMax, Cancelled);
+                time.Advance(PeerLink.LivenessTimeout);
+                await Task.WhenAll(first, second).WaitAsync(WaitTimeout, Token);
             }
         );
 
     [Fact]
-    public Task A_later_term_cancels_a_transfer_before_any_time_passes() =>
+    public Task A_later_term_cancels_a_transfer_immediately() =>
         WithInboxAsync(
             async (inbox, loop) =>
             {
                 var stalled = await BeginAsync(term: 50);
-                var transfer = inbox.ReceiveAsync(new(2), stalled.Reader, new Pipe().Writer, Cancelled);
+                var transfer = inbox.ReceiveAsync(new(2), stalled.Reader, new Pipe().Writer, Token);
                 Assert.False(transfer.IsCompleted);
                 loop.Receive([new Message.HeartbeatReply(new(3), loop.Status.Id, new(51), 0)]);
-                await transfer.WaitAsync(WaitMax, Cancelled);
+                await transfer.WaitAsync(WaitTimeout, Token);
             }
         );
 
@@ -52,33 +52,33 @@ public sealed class SnapshotInboxTests : IDisposable
     {
         var (pipe, frame) = (new Pipe(), new FrameBuffer());
         frame.BeginFrame(FrameType.SnapshotBegin);
-        frame.WriteLong(term);
+        frame.WriteUInt64(term);
         frame.EndFrame();
-        await pipe.Writer.WriteAsync(frame.WrittenMemory, Cancelled);
+        await pipe.Writer.WriteAsync(frame.WrittenMemory, Token);
         return pipe;
     }
 
     [Fact]
-    public Task What_comes_is_counted_also_when_it_is_of_no_use() =>
+    public Task Received_bytes_are_counted_even_if_the_transfer_is_discarded() =>
         WithInboxAsync(
             async (inbox, _) =>
             {
-                var (sender, incoming, answers) = (new NodeId(4712), await BeginAsync(term: 50), new Pipe());
+                var (sender, incoming, responses) = (new NodeId(4712), await BeginAsync(term: 50), new Pipe());
                 var frame = new FrameBuffer();
-                frame.BeginFrame(FrameType.SnapshotPiece);
+                frame.BeginFrame(FrameType.SnapshotChunk);
                 frame.Write(new byte[1_000]);
                 frame.EndFrame();
-                await incoming.Writer.WriteAsync(frame.WrittenMemory, Cancelled);
+                await incoming.Writer.WriteAsync(frame.WrittenMemory, Token);
                 await incoming.Writer.CompleteAsync();
-                await inbox.ReceiveAsync(sender, incoming.Reader, answers.Writer, Cancelled);
-                Assert.Equal(frame.Count, PeerMetrics.ReceivedBytes.Of(("From", sender.ToString())).Value);
+                await inbox.ReceiveAsync(sender, incoming.Reader, responses.Writer, Token);
+                Assert.Equal(frame.Count, PeerMetrics.ReceivedBytes.WithLabels(("From", sender.ToString())).Value);
             }
         );
 
     async Task WithInboxAsync(Func<SnapshotInbox, ReplicaLoop, Task> test)
     {
         await using var cluster = await NodeCluster.StartAsync(1);
-        using var data = DataDirectory.Open(folder);
+        using var data = DataDirectory.Open(directory);
         var storage = data.OpenStorage(new(1, new(1)), new(), new());
         using var engine = storage.Engine;
         using var log = storage.Log;
@@ -86,5 +86,5 @@ public sealed class SnapshotInboxTests : IDisposable
         await test(inbox, cluster[0].Loop);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 }

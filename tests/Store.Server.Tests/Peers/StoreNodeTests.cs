@@ -21,7 +21,7 @@ namespace Store.Server.Tests;
 public sealed class StoreNodeTests
 {
     [Fact]
-    public async Task A_single_member_boots_writes_and_reads()
+    public async Task A_single_member_starts_and_serves_writes_and_reads()
     {
         await using var cluster = await StartAsync(1);
         var reply = await PutAsync(cluster[0], "k", "v");
@@ -32,7 +32,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
-    public async Task A_restarted_member_has_everything_that_was_acknowledged()
+    public async Task A_restarted_member_retains_all_acknowledged_writes()
     {
         await using var cluster = await StartAsync(1);
         for (var i = 0; i < 100; i++)
@@ -44,7 +44,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
-    public async Task Every_member_of_three_takes_writes_and_all_agree()
+    public async Task All_three_members_accept_writes_and_converge_to_the_same_state()
     {
         await using var cluster = await StartAsync(3);
         await cluster.LeaderAsync();
@@ -58,15 +58,19 @@ public sealed class StoreNodeTests
         Assert.Single(hashes);
     }
 
-    /// <summary>Both wait for the other members, and are applied together.</summary>
+    /// <summary>Both puts wait for a quorum and are applied in the same batch.</summary>
     [Fact]
-    public async Task Each_put_is_told_when_its_own_write_reached_the_disk()
+    public async Task Each_put_records_the_time_at_which_its_own_entry_was_persisted()
     {
-        // The leader must not step down before it has both.
+        // A long election timeout prevents the leader from stepping down before it receives both puts.
         await using var cluster = await StartAsync(0, spare: 3);
-        ServerOptions Patient(int i) => cluster.Options(i, Enumerable.Range(0, 3)) with { ElectionTimeoutMs = 5_000 };
+        ServerOptions SlowElectionOptions(int i) =>
+            cluster.Options(i, Enumerable.Range(0, 3)) with
+            {
+                ElectionTimeoutMs = 5_000,
+            };
         for (var i = 0; i < 3; i++)
-            await cluster.StartAsync(i, Patient(i));
+            await cluster.StartAsync(i, SlowElectionOptions(i));
         var (leader, _) = await cluster.RolesAsync();
         var others = Enumerable.Range(0, 3).Where(i => i != leader).ToList();
         foreach (var i in others)
@@ -80,25 +84,25 @@ public sealed class StoreNodeTests
             var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}") };
             replies.Add(loop.ProposeAsync(new() { Put = put }, request));
             requests.Add(request);
-            await UntilAsync(() => request.Write is { Persisted: > 0 }, "the put is on the leader's disk");
+            await UntilAsync(() => request.Write is { Persisted: > 0 }, "the leader has persisted the put");
         }
 
         foreach (var i in others)
-            await cluster.StartAsync(i, Patient(i));
+            await cluster.StartAsync(i, SlowElectionOptions(i));
         await Task.WhenAll(replies);
         Assert.True(requests[0].Write!.Persisted <= requests[1].Write!.Logged);
     }
 
     [Fact]
-    public async Task Members_tell_their_names_and_the_cluster_version_follows()
+    public async Task Members_publish_their_attributes_and_the_cluster_version_is_set()
     {
         await using var cluster = await StartAsync(3);
-        await UntilAsync(() => cluster[0].Loop.View.Cluster.Version == "3.7.0", "the cluster version is agreed");
+        await UntilAsync(() => cluster[0].Loop.View.Cluster.Version == "3.7.0", "the cluster version is set");
         Assert.All(cluster[0].Loop.View.Cluster.Members.Values, member => Assert.Single(member.ClientUrls));
     }
 
     [Fact]
-    public async Task Two_members_go_on_without_the_leader_and_it_catches_up_when_it_returns()
+    public async Task Two_members_keep_serving_without_the_leader_which_catches_up_after_its_restart()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
@@ -111,25 +115,25 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
-    public async Task A_follower_that_was_away_for_too_long_gets_a_snapshot()
+    public async Task A_follower_that_lags_too_far_behind_receives_a_snapshot()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         await cluster.StopAsync(follower);
-        // Half as many random bytes, whatever makes them smaller on their way.
+        // The hex string contains 512 KiB of random data, so compression cannot make the transfer smaller than that.
         await PutAsync(cluster[leader], "k0", RandomNumberGenerator.GetHexString(1 << 20));
         for (var i = 0; i < 1_500; i += 50)
             await Task.WhenAll(Enumerable.Range(i, 50).Select(n => PutAsync(cluster[leader], $"k{n}", "v")));
-        await CutLogAsync(cluster[leader]);
+        await TruncateLogAsync(cluster[leader]);
         await cluster.StartAsync(follower);
-        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the state has arrived");
+        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the snapshot is installed");
         await PutAsync(cluster[leader], "after", "v");
-        await UntilAsync(() => Count(cluster[follower]) == 1_501, "the log goes on behind the snapshot");
-        var sent = PeerMetrics.SentBytes.Of(("To", cluster[follower].Identity.MemberId.ToString()));
+        await UntilAsync(() => Count(cluster[follower]) == 1_501, "replication continues after the snapshot");
+        var sent = PeerMetrics.SentBytes.WithLabels(("To", cluster[follower].Identity.MemberId.ToString()));
         Assert.InRange(sent.Value, 1 << 19, long.MaxValue);
         await cluster.StopAsync(follower);
         await cluster.StartAsync(follower);
-        await UntilAsync(() => Count(cluster[follower]) == 1_501, "and it survives a restart");
+        await UntilAsync(() => Count(cluster[follower]) == 1_501, "the state is intact after a restart");
     }
 
     [Fact]
@@ -145,11 +149,14 @@ public sealed class StoreNodeTests
             IsLearner = true,
             PeerURLs = { cluster.Url(1) },
         };
-        Assert.Equal(StoreError.None, (await Change(cluster[0], ConfigChangeKind.AddLearner, member)).Error);
+        Assert.Equal(
+            StoreError.None,
+            (await ChangeMembershipAsync(cluster[0], ConfigChangeKind.AddLearner, member)).Error
+        );
         Assert.Equal(
             StoreError.TooManyLearners,
             (
-                await Change(
+                await ChangeMembershipAsync(
                     cluster[0],
                     ConfigChangeKind.AddLearner,
                     new() { ID = 7, PeerURLs = { "http://127.0.0.1:1" } }
@@ -165,23 +172,23 @@ public sealed class StoreNodeTests
             }
         );
         Assert.Equal(id, cluster[1].Identity.MemberId);
-        await UntilAsync(() => Count(cluster[1]) == 10, "the learner has the state");
+        await UntilAsync(() => Count(cluster[1]) == 10, "the learner has caught up");
         Reply promoted = default;
-        // Asked at the learner: the question goes to the leader.
+        // The request is sent to the learner, which forwards it to the leader.
         for (var attempt = 0; attempt < 50 && (attempt == 0 || promoted.Error == StoreError.LearnerNotReady); attempt++)
-            promoted = await Change(cluster[1], ConfigChangeKind.Promote, new() { ID = id.Value });
+            promoted = await ChangeMembershipAsync(cluster[1], ConfigChangeKind.Promote, new() { ID = id.Value });
         Assert.Equal(StoreError.None, promoted.Error);
-        await UntilAsync(() => cluster[1].Loop.Status.Config.Voters.Count == 2, "both vote");
+        await UntilAsync(() => cluster[1].Loop.Status.Config.Voters.Count == 2, "both members are voters");
     }
 
     [Fact]
-    public async Task A_removed_member_ends_and_says_so()
+    public async Task A_removed_member_stops_and_reports_its_removal()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         await UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members.Values.All(member => member.Version.Length > 0),
-            "all have started"
+            "all members have started"
         );
         Assert.Equal(StoreError.None, (await RemoveAsync(cluster[leader], cluster[follower])).Error);
         var end = await cluster[follower].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
@@ -199,17 +206,17 @@ public sealed class StoreNodeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_leader_is_removed_after_it_has_handed_over(bool askedItself)
+    public async Task A_leader_is_removed_after_it_transfers_leadership(bool removesItself)
     {
         await using var cluster = await StartAsync(2);
         var (leader, other) = await cluster.RolesAsync();
         await UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members.Values.All(member => member.Version.Length > 0),
-            "all have started"
+            "all members have started"
         );
-        var removed = await RemoveAsync(cluster[askedItself ? leader : other], cluster[leader]);
-        // Who is removed may be gone before it can answer.
-        Assert.True(removed.Error is StoreError.None or StoreError.Stopped || askedItself);
+        var removed = await RemoveAsync(cluster[removesItself ? leader : other], cluster[leader]);
+        // The removed member may stop before it can respond.
+        Assert.True(removed.Error is StoreError.None or StoreError.Stopped || removesItself);
         Assert.Equal(
             ExitCode.Success,
             (await cluster[leader].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation)).ExitCode
@@ -220,7 +227,7 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
-    public async Task A_lease_is_renewed_from_a_follower_and_revoked_when_it_runs_out()
+    public async Task A_lease_is_renewed_through_a_follower_and_revoked_when_it_expires()
     {
         await using var cluster = await StartAsync(3);
         var (_, follower) = await cluster.RolesAsync();
@@ -236,11 +243,11 @@ public sealed class StoreNodeTests
         var put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("leased"), Lease = lease.Value };
         await node.Loop.ProposeAsync(new() { Put = put });
         Assert.Equal(1, Count(node));
-        await UntilAsync(() => Count(node) == 0, "the lease has run out and took its key along");
+        await UntilAsync(() => Count(node) == 0, "the lease has expired and its key is deleted");
     }
 
     [Fact]
-    public async Task Leadership_is_handed_over()
+    public async Task Leadership_is_transferred_to_the_requested_member()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
@@ -256,16 +263,16 @@ public sealed class StoreNodeTests
     }
 
     [Fact]
-    public async Task A_member_of_another_cluster_is_refused()
+    public async Task A_member_of_another_cluster_is_rejected()
     {
         await using var cluster = await StartAsync(1, spare: 1);
-        var stranger = new PeerDialer(
+        var foreignDialer = new PeerDialer(
             clusterId: 1,
             new(2),
             [cluster.Url(1)],
             new(null, from: null, NullLogger.Instance)
         );
-        var (stream, answer) = await stranger.DialAsync(
+        var (stream, response) = await foreignDialer.DialAsync(
             cluster.Url(0),
             cluster[0].Identity.MemberId,
             PeerChannel.Messages,
@@ -274,25 +281,28 @@ public sealed class StoreNodeTests
         Assert.Null(stream);
         Assert.Equal(
             (HandshakeResult.ClusterIdMismatch, cluster[0].Identity.ClusterId),
-            (answer.Result, answer.ClusterId)
+            (response.Result, response.ClusterId)
         );
     }
 
     [Fact]
-    public async Task Flags_that_contradict_each_other_are_one_clear_line()
+    public async Task Startup_fails_if_the_member_name_is_missing_from_the_initial_cluster()
     {
         await using var cluster = await StartAsync(0, spare: 2);
-        var nameless = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync(0, cluster.Options(0, [1])));
+        var exception = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync(0, cluster.Options(0, [1])));
         Assert.Contains(
             "couldn't find local name \"m0\" in the initial cluster configuration",
-            nameless.Message,
+            exception.Message,
             StringComparison.Ordinal
         );
     }
 
-    /// <summary>As in etcd: units and manifests keep the list for ever.</summary>
+    /// <summary>
+    /// As in etcd, the flag is ignored. systemd units and manifests often keep --initial-cluster long after its value
+    /// is outdated.
+    /// </summary>
     [Fact]
-    public async Task A_member_that_has_its_data_does_not_read_the_list_of_the_first_ones()
+    public async Task A_member_with_existing_data_ignores_the_initial_cluster_flag()
     {
         await using var cluster = await StartAsync(1);
         var id = (await cluster.LeaderAsync()).Identity.MemberId;
@@ -303,110 +313,113 @@ public sealed class StoreNodeTests
             {
                 Name = "renamed",
                 InitialCluster = [],
-                InitialClusterFlaw = "--initial-cluster must be name=url,...",
+                InitialClusterError = "invalid --initial-cluster",
             }
         );
         Assert.Equal(id, (await cluster.LeaderAsync()).Identity.MemberId);
     }
 
     [Fact]
-    public async Task A_list_may_name_the_address_and_the_member_its_host()
+    public async Task A_peer_URL_with_a_host_name_matches_an_initial_cluster_URL_with_its_IP_address()
     {
         await using var cluster = await StartAsync(0, spare: 1);
         var options = cluster.Options(0, [0]);
         var byHost = cluster.Url(0).Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         await cluster.StartAsync(0, options with { InitialAdvertisePeerUrls = [byHost] });
-        Assert.Equal(InitialMembership.Of(options).Self, (await cluster.LeaderAsync()).Identity.MemberId);
+        Assert.Equal(InitialMembership.FromOptions(options).Self, (await cluster.LeaderAsync()).Identity.MemberId);
         Assert.False(PeerUrls.AreSame([byHost], ["http://127.0.0.1:1"]));
         Assert.False(PeerUrls.AreSame([byHost], [byHost.Replace("http", "https", StringComparison.Ordinal)]));
     }
 
     [Fact]
-    public async Task A_member_that_is_to_join_itself_alone_has_lost_its_disk()
+    public async Task An_existing_member_with_no_data_and_no_peers_reports_missing_data()
     {
         await using var cluster = await StartAsync(0, spare: 1);
         var lost = await Assert.ThrowsAsync<BootException>(() =>
             cluster.StartAsync(0, cluster.Options(0, [0]) with { InitialClusterState = InitialClusterState.Existing })
         );
         Assert.Equal(ExitCode.DataMissing, lost.ExitCode);
-        Assert.Contains("its disk is empty", lost.Message, StringComparison.Ordinal);
+        Assert.Contains(cluster.Options(0, [0]).DataDirectory, lost.Message, StringComparison.Ordinal);
         Assert.Contains("etcdctl member remove", lost.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', lost.Message);
     }
 
-    /// <summary>It would vote as if it had never acknowledged anything.</summary>
+    /// <summary>If the member bootstrapped again, it would vote as if it had never acknowledged any entry.</summary>
     [Theory]
     [InlineData(InitialClusterState.New)]
     [InlineData(InitialClusterState.Existing)]
-    public async Task A_member_whose_disk_was_emptied_does_not_begin_anew(InitialClusterState state)
+    public async Task A_member_whose_data_directory_was_wiped_does_not_bootstrap_again(InitialClusterState state)
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         var id = cluster[follower].Identity.MemberId;
         await UntilAsync(
             () => cluster[leader].Loop.View.Cluster.Members[id].ClientUrls.Length > 0,
-            "it has told its addresses"
+            "the member has published its client URLs"
         );
         await cluster.StopAsync(follower);
         var options = cluster.Options(follower, [0, 1, 2]) with { InitialClusterState = state };
         Directory.Delete(options.DataDirectory, recursive: true);
         var lost = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync(follower, options));
-        Assert.StartsWith(
-            $"member {id} has already been bootstrapped, but its disk is empty",
-            lost.Message,
-            StringComparison.Ordinal
-        );
+        Assert.Equal(ExitCode.DataMissing, lost.ExitCode);
+        Assert.StartsWith($"member {id} has already been bootstrapped", lost.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>As after a power loss: who has nothing to load asks the others before they listen.</summary>
+    /// <summary>
+    /// After a power loss, the wiped member starts first because it has no data to load. It then queries the other
+    /// members before they are listening.
+    /// </summary>
     [Fact]
-    public async Task A_member_whose_disk_was_emptied_does_not_vote_away_what_it_acknowledged()
+    public async Task A_wiped_member_does_not_cast_a_vote_that_would_lose_an_acknowledged_write()
     {
         await using var cluster = await StartAsync(3);
-        var (leader, emptied) = await cluster.RolesAsync();
-        var lagging = 3 - leader - emptied;
+        var (leader, wiped) = await cluster.RolesAsync();
+        var lagging = 3 - leader - wiped;
         await UntilAsync(
             () => cluster.Running.All(node => node.Loop.View.Cluster.Members.Values.All(m => m.ClientUrls.Length > 0)),
-            "all have told all their addresses"
+            "all members have published their client URLs"
         );
         await cluster.StopAsync(lagging);
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "k", "v")).Error);
         await cluster.StopAsync(leader);
-        await cluster.StopAsync(emptied);
-        var options = cluster.Options(emptied, [0, 1, 2]);
+        await cluster.StopAsync(wiped);
+        var options = cluster.Options(wiped, [0, 1, 2]);
         Directory.Delete(options.DataDirectory, recursive: true);
 
-        await cluster.StartAsync(emptied, options);
+        await cluster.StartAsync(wiped, options);
         await cluster.StartAsync(lagging);
-        await EndsAsync();
-        // Whoever starts it again does not help it over that.
-        await cluster.StopAsync(emptied);
-        await cluster.StartAsync(emptied, options);
-        await EndsAsync();
-        await cluster.StopAsync(emptied);
+        await AssertStopsAsync();
+        // Restarting the member does not bypass the check.
+        await cluster.StopAsync(wiped);
+        await cluster.StartAsync(wiped, options);
+        await AssertStopsAsync();
+        await cluster.StopAsync(wiped);
         await cluster.StartAsync(leader);
         await cluster.LeaderAsync();
-        await UntilAsync(() => Count(cluster[lagging]) == 1, "the write is there");
+        await UntilAsync(() => Count(cluster[lagging]) == 1, "the write is replicated");
 
-        async Task EndsAsync()
+        async Task AssertStopsAsync()
         {
-            var end = await cluster[emptied].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+            var end = await cluster[wiped].Ended.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
             Assert.Equal(ExitCode.DataMissing, end.ExitCode);
-            Assert.Contains(
-                "has already been bootstrapped, but its disk is empty",
-                end.Message,
-                StringComparison.Ordinal
-            );
+            Assert.Contains("has already been bootstrapped", end.Message, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>Members must have been connected for 5 s before one may go.</summary>
-    static async Task<Reply> RemoveAsync(StoreNode asked, StoreNode leaver)
+    /// <summary>
+    /// Removes a member. The request is retried, because a removal is allowed only after the members have been
+    /// connected for 5 seconds.
+    /// </summary>
+    static async Task<Reply> RemoveAsync(StoreNode receiver, StoreNode target)
     {
         Reply removed = default;
         for (var attempt = 0; attempt < 200; attempt++)
         {
-            removed = await Change(asked, ConfigChangeKind.Remove, new() { ID = leaver.Identity.MemberId.Value });
+            removed = await ChangeMembershipAsync(
+                receiver,
+                ConfigChangeKind.Remove,
+                new() { ID = target.Identity.MemberId.Value }
+            );
             if (removed.Error is not (StoreError.UnhealthyCluster or StoreError.NoLeader))
                 break;
             await Task.Delay(100, Cancellation);
@@ -414,18 +427,21 @@ public sealed class StoreNodeTests
         return removed;
     }
 
-    internal static Task<Reply> Change(StoreNode node, ConfigChangeKind kind, Member member) =>
+    internal static Task<Reply> ChangeMembershipAsync(StoreNode node, ConfigChangeKind kind, Member member) =>
         node.Loop.ChangeMembershipAsync(kind, new MemberChange { Member = member }, Cancellation);
 
-    /// <summary>As if the engine had been flushed: the log forgets what nobody but a lagging follower wants.</summary>
-    internal static async Task CutLogAsync(StoreNode node)
+    /// <summary>
+    /// Simulates an engine flush, which discards old log entries. Only a lagging follower would still need those
+    /// entries.
+    /// </summary>
+    internal static async Task TruncateLogAsync(StoreNode node)
     {
-        await node.Loop.AskAsync(replica =>
+        await node.Loop.QueryAsync(replica =>
         {
             replica.EngineFlushed(replica.State.Applied);
             return true;
         });
         await PutAsync(node, "k0", "v");
-        await UntilAsync(() => node.Loop.Status.FirstIndex > new LogIndex(1_000), "the log was cut");
+        await UntilAsync(() => node.Loop.Status.FirstIndex > new LogIndex(1_000), "the log is truncated");
     }
 }

@@ -4,16 +4,18 @@ using System.Text;
 
 namespace Store.Server.Tests;
 
-/// <summary>A wire between members that can be cut, and mended, while both ends live.</summary>
+/// <summary>
+/// Proxies TCP connections between members and simulates network partitions while both members keep running.
+/// </summary>
 sealed class TcpProxy : IAsyncDisposable
 {
     readonly TcpListener listener;
     readonly int target;
     readonly Lock gate = new();
-    readonly List<Wire> open = [];
+    readonly List<ProxiedConnection> open = [];
     readonly Task accepting;
-    string? cut;
-    bool drops;
+    string? partitionMarker;
+    bool dropsTraffic;
 
     public TcpProxy(int port, int target)
     {
@@ -23,90 +25,96 @@ sealed class TcpProxy : IAsyncDisposable
         accepting = AcceptAsync();
     }
 
-    /// <summary>Closes all current and future connections whose first bytes contain the text.</summary>
-    public void Cut(string text = "")
+    /// <summary>Closes all current and future connections whose first bytes contain <paramref name="text"/>.</summary>
+    public void Partition(string text = "")
     {
         lock (gate)
         {
-            cut = text;
-            open.FindAll(IsCut).ForEach(wire => wire.Dispose());
-            open.RemoveAll(IsCut);
+            partitionMarker = text;
+            open.FindAll(IsPartitioned).ForEach(connection => connection.Dispose());
+            open.RemoveAll(IsPartitioned);
         }
     }
 
-    /// <summary>The connection that was opened last stays open and carries nothing any more, as when a firewall has
-    /// forgotten it.</summary>
+    /// <summary>
+    /// Keeps the most recent connection open but discards its traffic, as a firewall does after it loses the
+    /// connection's state.
+    /// </summary>
     public void SilenceNewest()
     {
         lock (gate)
             open[^1].IsSilent = true;
     }
 
-    /// <summary>Discards everything from now on, also on new connections, and closes none.</summary>
+    /// <summary>Discards all further traffic, including on new connections, without closing any connection.</summary>
     public void Drop()
     {
         lock (gate)
         {
-            drops = true;
-            open.ForEach(wire => wire.IsSilent = true);
+            dropsTraffic = true;
+            open.ForEach(connection => connection.IsSilent = true);
         }
     }
 
-    public void Mend()
+    public void Heal()
     {
         lock (gate)
-            cut = null;
+            partitionMarker = null;
     }
 
-    bool IsCut(Wire wire) => cut is not null && wire.FirstBytes.Contains(cut, StringComparison.Ordinal);
+    bool IsPartitioned(ProxiedConnection connection) =>
+        partitionMarker is not null && connection.FirstBytes.Contains(partitionMarker, StringComparison.Ordinal);
 
     async Task AcceptAsync()
     {
         try
         {
             while (true)
-                _ = CarryAsync(await listener.AcceptTcpClientAsync());
+                _ = ForwardAsync(await listener.AcceptTcpClientAsync());
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
         {
-            // Disposed.
+            // The proxy was disposed.
         }
     }
 
-    async Task CarryAsync(TcpClient near)
+    async Task ForwardAsync(TcpClient downstream)
     {
-        using var wire = new Wire(near, new());
+        using var connection = new ProxiedConnection(downstream, new());
         try
         {
             var first = new byte[4096];
-            var count = await near.Client.ReceiveAsync(first, SocketFlags.Peek);
-            wire.FirstBytes = Encoding.Latin1.GetString(first, 0, count);
+            var count = await downstream.Client.ReceiveAsync(first, SocketFlags.Peek);
+            connection.FirstBytes = Encoding.Latin1.GetString(first, 0, count);
             lock (gate)
             {
-                if (IsCut(wire))
+                if (IsPartitioned(connection))
                     return;
-                wire.IsSilent = drops;
-                open.Add(wire);
+                connection.IsSilent = dropsTraffic;
+                open.Add(connection);
             }
-            await wire.Far.ConnectAsync(IPAddress.Loopback, target);
-            await Task.WhenAny(wire.CopyAsync(near, wire.Far), wire.CopyAsync(wire.Far, near));
+            await connection.Upstream.ConnectAsync(IPAddress.Loopback, target);
+            await Task.WhenAny(
+                connection.CopyAsync(downstream, connection.Upstream),
+                connection.CopyAsync(connection.Upstream, downstream)
+            );
         }
         catch (Exception e)
             when (e is SocketException or IOException or ObjectDisposedException or InvalidOperationException)
         {
-            // Cut, or one end is gone.
+            // The proxy or one of the members closed the connection.
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        Cut();
+        Partition();
         listener.Stop();
         await accepting;
         listener.Dispose();
     }
 
-    sealed record Wire(TcpClient Near, TcpClient Far) : IDisposable
+    sealed record ProxiedConnection(TcpClient Downstream, TcpClient Upstream) : IDisposable
     {
         public volatile bool IsSilent;
         public string FirstBytes = "";
@@ -121,8 +129,8 @@ sealed class TcpProxy : IAsyncDisposable
 
         public void Dispose()
         {
-            Near.Dispose();
-            Far.Dispose();
+            Downstream.Dispose();
+            Upstream.Dispose();
         }
     }
 }

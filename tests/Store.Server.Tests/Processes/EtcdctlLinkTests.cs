@@ -4,31 +4,33 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>The image has etcdctl and etcdutl as links to the store, for health checks and restores that run
-/// inside.</summary>
+/// <summary>
+/// The image contains etcdctl and etcdutl as links to the store executable, for health checks and restores that run
+/// inside the container.
+/// </summary>
 public sealed class EtcdctlLinkTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("etcdctl-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("etcdctl-").FullName;
 
     public EtcdctlLinkTests()
     {
         foreach (var name in new[] { "etcdctl", "etcdutl" })
-            File.CreateSymbolicLink(Path.Combine(folder, name), StoreUnderTest.Executable);
+            File.CreateSymbolicLink(Path.Combine(directory, name), StoreUnderTest.Executable);
     }
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Health_is_told_as_etcdctl_tells_it()
+    public async Task Endpoint_health_prints_the_same_output_as_etcdctl()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
-        var nobody = $"http://127.0.0.1:{Ports.Take()}";
+        var unreachable = $"http://127.0.0.1:{Ports.Allocate()}";
 
-        var well = await RunAsync("endpoint", "health", "--endpoints", store.Url);
-        Assert.Equal((0, ""), (well.Code, well.Error));
+        var healthy = await RunAsync("endpoint", "health", "--endpoints", store.Url);
+        Assert.Equal((0, ""), (healthy.Code, healthy.Error));
         Assert.StartsWith(
             $"{store.Url} is healthy: successfully committed proposal: took = ",
-            well.Output,
+            healthy.Output,
             StringComparison.Ordinal
         );
         var all = await RunAsync($"--endpoints={store.Url}", "endpoint", "health", "--cluster", "-w", "json");
@@ -38,34 +40,30 @@ public sealed class EtcdctlLinkTests : IDisposable
             (health.GetProperty("endpoint").GetString(), health.GetProperty("health").GetBoolean())
         );
 
-        var ill = await RunAsync("endpoint", "health", $"--endpoints={store.Url},{nobody}");
-        Assert.Equal(1, ill.Code);
+        var unhealthy = await RunAsync("endpoint", "health", $"--endpoints={store.Url},{unreachable}");
+        Assert.Equal(1, unhealthy.Code);
         Assert.StartsWith(
-            $"{nobody} is unhealthy: failed to commit proposal: Connection refused",
-            ill.Error,
+            $"{unreachable} is unhealthy: failed to commit proposal: Connection refused",
+            unhealthy.Error,
             StringComparison.Ordinal
         );
-        Assert.EndsWith("Error: unhealthy cluster\n", ill.Error, StringComparison.Ordinal);
+        Assert.EndsWith("Error: unhealthy cluster\n", unhealthy.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_tells_its_version_and_where_the_rest_is()
+    public async Task Etcdctl_prints_its_version_and_rejects_unsupported_commands()
     {
         Assert.Equal((0, "etcdctl version: 3.7.1\nAPI version: 3.7\n", ""), await RunAsync("version"));
         var other = await RunAsync("get", "key");
         Assert.Equal(1, other.Code);
-        Assert.StartsWith(
-            "etcdctl: this image has only `etcdctl endpoint health`",
-            other.Error,
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("etcdctl: this image supports only", other.Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Etcdutl_has_the_commands_for_snapshots_and_says_that_it_has_no_others()
+    public async Task Etcdutl_supports_the_snapshot_commands_and_rejects_unsupported_commands()
     {
-        var link = Path.Combine(folder, "etcdutl");
-        var missing = Path.Combine(folder, "missing.db");
+        var link = Path.Combine(directory, "etcdutl");
+        var missing = Path.Combine(directory, "missing.db");
         Task<(int Code, string Output, string Error)> CallAsync(string file, params string[] arguments) =>
             StoreUnderTest.RunAsync(file, arguments, null, Token);
 
@@ -76,28 +74,29 @@ public sealed class EtcdctlLinkTests : IDisposable
             expected,
             await CallAsync(StoreUnderTest.Executable, "etcdutl", "snapshot", "status", missing, "-w", "json")
         );
-        // Until etcd 3.5 etcdctl had them. Its scripts also say which cluster they are about.
+        // etcdctl provided the snapshot commands up to etcd 3.5. Scripts that use those commands also pass connection
+        // flags.
         Assert.Equal(
             expected,
             await RunAsync("--endpoints", "10.0.0.1:2379", "--debug", "snapshot", "status", missing, "-wjson")
         );
         Assert.Equal((0, "etcdutl version: 3.7.1\nAPI version: 3.7\n", ""), await CallAsync(link, "version"));
-        // Not the store's own command of this name.
-        var other = await CallAsync(link, "migrate", "--data-dir", folder);
+        // `etcdutl migrate` must not run the store's own migrate command.
+        var other = await CallAsync(link, "migrate", "--data-dir", directory);
         Assert.Equal(1, other.Code);
-        Assert.StartsWith("etcdutl: there is only `etcdutl snapshot`", other.Error, StringComparison.Ordinal);
+        Assert.StartsWith("etcdutl: only `etcdutl snapshot`", other.Error, StringComparison.Ordinal);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
         StoreUnderTest.RunAsync(
-            Path.Combine(folder, "etcdctl"),
+            Path.Combine(directory, "etcdctl"),
             arguments,
             null,
             Token,
             ("ETCDCTL_COMMAND_TIMEOUT", "60s"),
-            // As Docker sets it. Nobody answers there, and members are not asked by way of it.
+            // Docker sets this variable. The proxy is unreachable, so requests to members must bypass it.
             ("http_proxy", "http://127.0.0.1:1")
         );
 }

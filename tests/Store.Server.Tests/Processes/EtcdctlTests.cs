@@ -4,7 +4,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>etcd's own command line client on one member: 3.5, and 3.4, which many machines still have.</summary>
+/// <summary>
+/// Runs etcd's command-line client against one member. The tests use version 3.5 and version 3.4, which is still widely
+/// installed.
+/// </summary>
 public class EtcdctlTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -40,7 +43,7 @@ public class EtcdctlTests
     [Theory]
     [InlineData("3.4")]
     [InlineData("3.5")]
-    public async Task A_transaction_takes_the_branch_that_its_compares_choose(string version)
+    public async Task A_transaction_runs_the_branch_that_its_comparisons_select(string version)
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         const string txn = "value(\"a\") = \"1\"\n\nput a 2\nget a\n\nget b\n\n";
@@ -52,7 +55,7 @@ public class EtcdctlTests
     [Theory]
     [InlineData("3.4")]
     [InlineData("3.5")]
-    public async Task Compaction_refuses_older_reads_with_etcds_text(string version)
+    public async Task Reads_of_compacted_revisions_are_rejected_with_the_error_text_of_etcd(string version)
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         for (var i = 0; i < 4; i++)
@@ -83,7 +86,7 @@ public class EtcdctlTests
     [Theory]
     [InlineData("3.4")]
     [InlineData("3.5")]
-    public async Task Members_status_and_hashes_are_told(string version)
+    public async Task Etcdctl_prints_the_member_list_status_and_hashes(string version)
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         await RunAsync(version, store, "put", "a", "1");

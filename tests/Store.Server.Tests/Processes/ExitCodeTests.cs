@@ -3,7 +3,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Real processes exit with the documented codes. The numbers are literals: they are a contract.</summary>
+/// <summary>
+/// Verifies that real processes exit with the documented codes. The tests use literal numbers because the codes are a
+/// public contract.
+/// </summary>
 public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     : IClassFixture<ExitCodeTests.StoppedMember>,
         IDisposable
@@ -16,56 +19,57 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     [InlineData("--no-such-flag")]
     [InlineData("--election-timeout=1")]
     [InlineData("--log-outputs=/dev/null/log")]
-    public async Task An_invalid_flag_is_a_configuration_error(string flag) => await ExitsAsync(2, flags: [flag]);
+    public async Task An_invalid_flag_is_a_configuration_error(string flag) =>
+        await AssertExitCodeAsync(2, flags: [flag]);
 
     [Fact]
     public async Task An_existing_member_with_an_empty_directory_reports_missing_data()
     {
         Directory.Delete(Path.Combine(directory, "member"), recursive: true);
-        await ExitsAsync(10, flags: ["--initial-cluster-state=existing"]);
+        await AssertExitCodeAsync(10, flags: ["--initial-cluster-state=existing"]);
     }
 
     [Theory]
     [InlineData("*.wal", 520)]
     [InlineData("MANIFEST-*", 12)]
-    public async Task A_checksum_mismatch_is_corruption(string file, int offset)
+    public async Task A_checksum_mismatch_is_reported_as_corruption(string file, int offset)
     {
         var bytes = await File.ReadAllBytesAsync(Find(file), Token);
         bytes[offset] ^= 0xFF;
         await File.WriteAllBytesAsync(Find(file), bytes, Token);
-        await ExitsAsync(11);
+        await AssertExitCodeAsync(11);
     }
 
     [Theory]
     [InlineData("*.sst")]
     [InlineData("MANIFEST-*")]
     [InlineData("current")]
-    public async Task A_lost_file_is_corruption(string file)
+    public async Task A_missing_file_is_reported_as_corruption(string file)
     {
         File.Delete(Find(file));
-        await ExitsAsync(11);
+        await AssertExitCodeAsync(11);
     }
 
     [Fact]
-    public async Task A_data_directory_of_etcd_is_incompatible()
+    public async Task An_etcd_data_directory_is_reported_as_incompatible()
     {
         var snap = Directory.CreateDirectory(Path.Combine(directory, "member", "snap"));
         await File.WriteAllTextAsync(Path.Combine(snap.FullName, "db"), "", Token);
-        await ExitsAsync(12);
+        await AssertExitCodeAsync(12);
     }
 
     [Fact]
-    public async Task A_directory_that_another_process_uses_is_locked()
+    public async Task A_data_directory_in_use_by_another_process_is_reported_as_locked()
     {
         using var held = File.OpenHandle(Find("lock"), FileMode.Open, FileAccess.ReadWrite, FileShare.None);
-        await ExitsAsync(13);
+        await AssertExitCodeAsync(13);
     }
 
     [Fact]
-    public async Task A_full_disk_is_not_corruption()
+    public async Task A_full_disk_is_not_reported_as_corruption()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system needs root");
-        await ExitsAsync(14, InMountNamespace($"mount -t tmpfs -o size=16k none {directory}"));
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system requires root");
+        await AssertExitCodeAsync(14, InMountNamespace($"mount -t tmpfs -o size=16k none {directory}"));
     }
 
     [Theory]
@@ -77,31 +81,31 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     [InlineData("engine-*", "500")]
     [InlineData("MANIFEST-*", "000")]
     [InlineData("*.sst", "000")]
-    public async Task Denied_access_is_not_corruption(string entry, string mode)
+    public async Task A_permission_error_is_not_reported_as_corruption(string entry, string mode)
     {
         Shell.Run("chmod", mode, Find(entry)).Succeeded();
-        // Without these capabilities, file modes apply to root too.
-        await ExitsAsync(
+        // Without these Linux capabilities, file permissions also apply to the root user.
+        await AssertExitCodeAsync(
             15,
             Environment.IsPrivilegedProcess ? ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] : []
         );
     }
 
-    /// <summary>Reading a directory fails with EISDIR, an error that has no exit code of its own.</summary>
+    /// <summary>Reading a directory fails with EISDIR, which has no dedicated exit code.</summary>
     [Fact]
     public async Task A_failed_read_in_RocksDB_is_an_IO_error()
     {
         var manifest = Find("MANIFEST-*");
         File.Delete(manifest);
         Directory.CreateDirectory(manifest);
-        await ExitsAsync(16);
+        await AssertExitCodeAsync(16);
     }
 
     [Fact]
     public async Task A_read_only_file_system_is_an_IO_error()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system needs root");
-        await ExitsAsync(16, InMountNamespace($"mount --bind -o ro {directory} {directory}"));
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system requires root");
+        await AssertExitCodeAsync(16, InMountNamespace($"mount --bind -o ro {directory} {directory}"));
     }
 
     public void Dispose()
@@ -116,9 +120,9 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
     string Find(string pattern) =>
         Directory.GetFileSystemEntries(directory, pattern, SearchOption.AllDirectories).Order().First();
 
-    async Task ExitsAsync(int expected, string[]? wrapper = null, string[]? flags = null)
+    async Task AssertExitCodeAsync(int expected, string[]? wrapper = null, string[]? flags = null)
     {
-        var (client, peer) = ($"http://127.0.0.1:{Ports.Take()}", $"http://127.0.0.1:{Ports.Take()}");
+        var (client, peer) = ($"http://127.0.0.1:{Ports.Allocate()}", $"http://127.0.0.1:{Ports.Allocate()}");
         var (code, _, error) = await StoreUnderTest.RunAsync(
             "timeout",
             [
@@ -140,7 +144,7 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
         Assert.True(code == expected, $"exit code {code}: {error}");
     }
 
-    /// <summary>The data directory of a member that has run and was stopped.</summary>
+    /// <summary>Provides the data directory of a member that was started and then stopped.</summary>
     public sealed class StoppedMember : IAsyncLifetime
     {
         StoreUnderTest store = null!;
@@ -154,7 +158,7 @@ public sealed class ExitCodeTests(ExitCodeTests.StoppedMember member)
         public string Copy()
         {
             var copy = Directory.CreateTempSubdirectory("store-exit-").FullName;
-            Shell.Run("cp", "-a", "--sparse=always", Path.Combine(store.Folder, "member"), copy).Succeeded();
+            Shell.Run("cp", "-a", "--sparse=always", Path.Combine(store.DirectoryPath, "member"), copy).Succeeded();
             return copy;
         }
 

@@ -7,13 +7,13 @@ using ServingStatus = Store.Protocol.GrpcHealth.HealthCheckResponse.Types.Servin
 
 namespace Store.Server.Tests;
 
-/// <summary>What every gRPC tool may ask of any server.</summary>
+/// <summary>Tests the standard gRPC health and reflection services.</summary>
 public class HealthAndReflectionTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_server_and_each_service_tell_that_they_serve()
+    public async Task The_server_and_each_service_report_the_serving_status()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
@@ -24,22 +24,25 @@ public class HealthAndReflectionTests
                 (await health.CheckAsync(new() { Service = service }, cancellationToken: Token)).Status
             );
         var unknown = await Assert.ThrowsAsync<RpcException>(async () =>
-            await health.CheckAsync(new() { Service = "nobody" }, cancellationToken: Token)
+            await health.CheckAsync(new() { Service = "no.such.Service" }, cancellationToken: Token)
         );
         Assert.Equal((StatusCode.NotFound, "unknown service"), (unknown.StatusCode, unknown.Status.Detail));
     }
 
     [Fact]
-    public async Task A_corrupt_alarm_that_somebody_raised_stops_writes_and_leaves_reads()
+    public async Task A_manually_raised_CORRUPT_alarm_blocks_writes_but_allows_reads()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
         await RaiseCorruptAsync(channel);
         var (kv, key) = (new Protocol.Etcdserverpb.KV.KVClient(channel), ByteString.CopyFromUtf8("a"));
-        var refused = await Assert.ThrowsAsync<RpcException>(async () =>
+        var rejected = await Assert.ThrowsAsync<RpcException>(async () =>
             await kv.PutAsync(new() { Key = key }, cancellationToken: Token)
         );
-        Assert.Equal((StatusCode.DataLoss, "etcdserver: corrupt cluster"), (refused.StatusCode, refused.Status.Detail));
+        Assert.Equal(
+            (StatusCode.DataLoss, "etcdserver: corrupt cluster"),
+            (rejected.StatusCode, rejected.Status.Detail)
+        );
         await kv.RangeAsync(new() { Key = key }, cancellationToken: Token);
         await kv.TxnAsync(
             new() { Success = { new Protocol.Etcdserverpb.RequestOp { RequestRange = new() { Key = key } } } },
@@ -53,39 +56,42 @@ public class HealthAndReflectionTests
     }
 
     [Fact]
-    public async Task A_member_that_is_not_ready_lists_its_checks_as_etcd_does()
+    public async Task A_member_that_is_not_ready_lists_its_checks_in_the_format_of_etcd()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
         await RaiseCorruptAsync(channel);
         using var http = new HttpClient();
-        using var answer = await http.GetAsync(store.Url + "/readyz", Token);
-        Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+        using var response = await http.GetAsync(store.Url + "/readyz", Token);
+        Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, response.StatusCode);
         Assert.Equal(
             "[-]data_corruption failed: alarm activated: CORRUPT\n[+]serializable_read"
                 + " ok\n[+]linearizable_read ok\n[+]non_learner ok\n\n",
-            await answer.Content.ReadAsStringAsync(Token)
+            await response.Content.ReadAsStringAsync(Token)
         );
     }
 
     [Fact]
-    public async Task A_tool_learns_the_services_by_reflection_old_and_new()
+    public async Task Both_versions_of_the_reflection_API_describe_the_services()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = GrpcChannel.ForAddress(store.Url);
-        using var old = new global::Grpc.Reflection.V1Alpha.ServerReflection.ServerReflectionClient(
+        using var v1Alpha = new global::Grpc.Reflection.V1Alpha.ServerReflection.ServerReflectionClient(
             channel
         ).ServerReflectionInfo(cancellationToken: Token);
-        await old.RequestStream.WriteAsync(new() { ListServices = "" }, Token);
-        Assert.True(await old.ResponseStream.MoveNext(Token));
-        Assert.Contains("etcdserverpb.KV", old.ResponseStream.Current.ListServicesResponse.Service.Select(s => s.Name));
+        await v1Alpha.RequestStream.WriteAsync(new() { ListServices = "" }, Token);
+        Assert.True(await v1Alpha.ResponseStream.MoveNext(Token));
+        Assert.Contains(
+            "etcdserverpb.KV",
+            v1Alpha.ResponseStream.Current.ListServicesResponse.Service.Select(s => s.Name)
+        );
 
-        using var now = new global::Grpc.Reflection.V1.ServerReflection.ServerReflectionClient(
+        using var v1 = new global::Grpc.Reflection.V1.ServerReflection.ServerReflectionClient(
             channel
         ).ServerReflectionInfo(cancellationToken: Token);
-        await now.RequestStream.WriteAsync(new() { FileContainingSymbol = "etcdserverpb.KV" }, Token);
-        Assert.True(await now.ResponseStream.MoveNext(Token));
-        Assert.NotEmpty(now.ResponseStream.Current.FileDescriptorResponse.FileDescriptorProto);
+        await v1.RequestStream.WriteAsync(new() { FileContainingSymbol = "etcdserverpb.KV" }, Token);
+        Assert.True(await v1.ResponseStream.MoveNext(Token));
+        Assert.NotEmpty(v1.ResponseStream.Current.FileDescriptorResponse.FileDescriptorProto);
     }
 
     static async Task RaiseCorruptAsync(GrpcChannel channel) =>

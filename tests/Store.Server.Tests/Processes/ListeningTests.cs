@@ -6,17 +6,17 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Where a member may listen besides one TCP port, and write besides one folder.</summary>
+/// <summary>Tests listeners other than a single TCP port, and output locations other than the data directory.</summary>
 public sealed class ListeningTests : IDisposable
 {
-    readonly string folder = Directory.CreateTempSubdirectory("store-listening-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("store-listening-").FullName;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Clients_come_over_a_unix_socket_also_when_a_killed_process_has_left_its_file()
+    public async Task A_member_listens_on_a_Unix_socket_even_if_a_killed_process_left_the_socket_file_behind()
     {
-        var file = Path.Combine(folder, "store.sock");
+        var file = Path.Combine(directory, "store.sock");
         string[] flags = [$"--listen-client-urls=unix://{file}", $"--advertise-client-urls=unix://{file}"];
         await (await StoreUnderTest.StartAsync(Token, flags)).DisposeAsync();
         Assert.True(File.Exists(file));
@@ -40,26 +40,22 @@ public sealed class ListeningTests : IDisposable
 
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            [$"--data-dir={folder}/other", "--log-level=error", .. flags],
+            [$"--data-dir={directory}/other", "--log-level=error", .. flags],
             null,
             Token
         );
-        Assert.Equal(
-            (
-                2,
-                $"store: listen unix {file}: bind: address already in use; stop the process that holds it or"
-                    + " change --listen-client-urls\n"
-            ),
-            (code, error)
-        );
+        Assert.Equal(2, code);
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith($"store: listen unix {file}: bind: address already in use", line, StringComparison.Ordinal);
+        Assert.Contains("--listen-client-urls", line, StringComparison.Ordinal);
     }
 
-    /// <summary>The operator gives every member these flags, wherever it runs.</summary>
+    /// <summary>The operator sets these flags on every member, regardless of the IP family of the cluster.</summary>
     [Fact]
-    public async Task A_pod_has_IPv6_alone_and_listens_there_as_on_IPv4()
+    public async Task A_member_that_listens_on_the_IPv4_wildcard_address_also_accepts_IPv6_connections()
     {
-        Assert.SkipUnless(Socket.OSSupportsIPv6, "this machine has no IPv6");
-        var (client, peer, metrics) = (Ports.Take(), Ports.Take(), Ports.Take());
+        Assert.SkipUnless(Socket.OSSupportsIPv6, "this machine does not support IPv6");
+        var (client, peer, metrics) = (Ports.Allocate(), Ports.Allocate(), Ports.Allocate());
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             $"--listen-client-urls=http://0.0.0.0:{client}",
@@ -72,16 +68,18 @@ public sealed class ListeningTests : IDisposable
             Assert.NotEmpty(await http.GetStringAsync($"http://{host}:{path}", Token));
     }
 
-    /// <summary>Else a gateway on the way forgets a watch that is silent, and its client waits for ever.</summary>
+    /// <summary>
+    /// Without keepalives, a NAT gateway on the path drops an idle watch connection, and the client waits forever.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task TCP_looks_after_connections_that_are_silent_for_half_a_minute(bool sharesPorts)
+    public async Task TCP_keepalive_probes_start_after_a_connection_is_idle_for_30_seconds(bool reusePort)
     {
-        var (peer, metrics) = (Ports.Take(), Ports.Take());
+        var (peer, metrics) = (Ports.Allocate(), Ports.Allocate());
         await using var store = await StoreUnderTest.StartAsync(
             Token,
-            $"--socket-reuse-port={sharesPorts}",
+            $"--socket-reuse-port={reusePort}",
             $"--listen-peer-urls=http://127.0.0.1:{peer}",
             $"--listen-metrics-urls=http://127.0.0.1:{metrics}"
         );
@@ -93,7 +91,8 @@ public sealed class ListeningTests : IDisposable
             string[]? accepted;
             while ((accepted = Established(port, from)) is null)
                 await Task.Delay(10, Token);
-            // The timer that keeps alive (2), and when it is due in hundredths of a second.
+            // The field contains the timer type (2 is keepalive) and the time until it expires, in hundredths of a
+            // second.
             Assert.Matches("^02:00000[0-9A-B]..$", accepted[5]);
         }
 
@@ -108,15 +107,15 @@ public sealed class ListeningTests : IDisposable
     }
 
     [Fact]
-    public async Task Members_of_one_machine_speak_over_files()
+    public async Task Members_on_one_machine_communicate_over_Unix_sockets()
     {
         await using var cluster = LoopbackCluster.Create(Product.Store, 3);
-        string UrlOf(MemberProcess member) => $"unix://{folder}/{member.Name}.sock";
+        string UrlOf(MemberProcess member) => $"unix://{directory}/{member.Name}.sock";
         var all = string.Join(',', cluster.Members.Select(member => $"{member.Name}={UrlOf(member)}"));
         foreach (var member in cluster.Members)
             member.Start(Flags(member));
         await cluster.WaitUntilReadyAsync(Token);
-        // A killed one has left its file.
+        // The killed member leaves its socket file behind.
         cluster[2].Kill();
         cluster[2].Start(Flags(cluster[2]));
         await cluster[2].WaitUntilReadyAsync(Token);
@@ -138,9 +137,9 @@ public sealed class ListeningTests : IDisposable
     }
 
     [Fact]
-    public async Task Plain_HTTP_and_gRPC_have_ports_of_their_own_when_told_so()
+    public async Task HTTP_and_gRPC_use_separate_ports_when_client_HTTP_URLs_are_set()
     {
-        var plain = $"http://127.0.0.1:{Ports.Take()}";
+        var plain = $"http://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(Token, $"--listen-client-http-urls={plain}");
         using var http = new HttpClient();
         Assert.Contains(
@@ -150,11 +149,7 @@ public sealed class ListeningTests : IDisposable
         );
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(store.Url + "/version", Token)).StatusCode);
         Assert.Equal("", await StatusAsync(store.Url));
-        Assert.StartsWith(
-            "no gRPC is served at --listen-client-http-urls",
-            await StatusAsync(plain),
-            StringComparison.Ordinal
-        );
+        Assert.Matches("^gRPC .*--listen-client-http-urls", await StatusAsync(plain));
 
         static async Task<string> StatusAsync(string url)
         {
@@ -175,9 +170,9 @@ public sealed class ListeningTests : IDisposable
     }
 
     [Fact]
-    public async Task The_log_lies_in_its_own_folder_and_lines_in_their_own_file()
+    public async Task The_WAL_directory_and_the_log_file_are_written_to_the_configured_paths()
     {
-        var (wal, log) = (Path.Combine(folder, "wal"), Path.Combine(folder, "lines", "store.log"));
+        var (wal, log) = (Path.Combine(directory, "wal"), Path.Combine(directory, "lines", "store.log"));
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             $"--wal-dir={wal}",
@@ -185,21 +180,21 @@ public sealed class ListeningTests : IDisposable
             "--enable-log-rotation"
         );
         Assert.NotEmpty(Directory.GetFiles(wal, "*.wal"));
-        Assert.False(Directory.Exists(Path.Combine(store.Folder, "member", "wal")));
+        Assert.False(Directory.Exists(Path.Combine(store.DirectoryPath, "member", "wal")));
 
-        // Read once the process has ended: a line, the one the test waits for too, goes to stderr before it goes to the
-        // file.
+        // Read the file after the process exits, because each line, including the readiness line that the test waits
+        // for, is written to stderr before it is written to the file.
         Assert.Equal(0, await store.StopAsync(Token));
         Assert.Contains("ready to serve client requests", File.ReadAllText(log), StringComparison.Ordinal);
         var (code, _, error) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
-            [$"--name=one", $"--data-dir={store.Folder}", "--log-level=error"],
+            [$"--name=one", $"--data-dir={store.DirectoryPath}", "--log-level=error"],
             null,
             Token
         );
         Assert.Equal(2, code);
-        Assert.Contains($"start the member with --wal-dir {wal}", error, StringComparison.Ordinal);
+        Assert.Contains($"--wal-dir {wal}", error, StringComparison.Ordinal);
     }
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 }

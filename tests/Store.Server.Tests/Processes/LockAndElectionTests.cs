@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>etcd's Lock and Election services on one real member.</summary>
+/// <summary>Tests etcd's Lock and Election services on one real member.</summary>
 public class LockAndElectionTests : IAsyncLifetime
 {
     StoreUnderTest store = null!;
@@ -36,7 +36,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lock_is_a_key_of_name_and_lease_and_goes_to_who_came_next()
+    public async Task A_lock_key_consists_of_the_name_and_lease_and_waiters_acquire_the_lock_in_order()
     {
         var (first, second, third) = (await GrantAsync(), await GrantAsync(), await GrantAsync());
         var held = await Locks.LockAsync(new() { Name = Bytes("l"), Lease = first }, cancellationToken: Token);
@@ -56,7 +56,7 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_holds_a_lock_gets_it_again_with_the_same_lease()
+    public async Task The_lock_holder_reacquires_the_lock_with_the_same_lease()
     {
         var lease = await GrantAsync();
         var once = await Locks.LockAsync(new() { Name = Bytes("l"), Lease = lease }, cancellationToken: Token);
@@ -66,22 +66,22 @@ public class LockAndElectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_gives_up_waiting_leaves_no_key_and_holds_up_nobody()
+    public async Task A_canceled_lock_request_deletes_its_key()
     {
         var held = await Locks.LockAsync(new() { Name = Bytes("l") }, cancellationToken: Token);
-        using var giveUp = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var waiting = Locks
-            .LockAsync(new() { Name = Bytes("l"), Lease = await GrantAsync() }, cancellationToken: giveUp.Token)
+            .LockAsync(new() { Name = Bytes("l"), Lease = await GrantAsync() }, cancellationToken: cancellation.Token)
             .ResponseAsync;
         await UntilAsync(async () => await CountAsync("l/") == 2);
-        await giveUp.CancelAsync();
+        await cancellation.CancelAsync();
         await Assert.ThrowsAsync<RpcException>(() => waiting);
         await UntilAsync(async () => await CountAsync("l/") == 1);
         Assert.NotNull(await GetAsync(held.Key));
     }
 
     [Fact]
-    public async Task A_lock_falls_to_the_next_when_its_lease_is_revoked_and_is_refused_when_ones_own_is()
+    public async Task Revoking_the_holder_lease_passes_the_lock_on_and_revoking_a_waiter_lease_fails_its_request()
     {
         var (first, second, third) = (await GrantAsync(), await GrantAsync(), await GrantAsync());
         await Locks.LockAsync(new() { Name = Bytes("l"), Lease = first }, cancellationToken: Token);
@@ -94,12 +94,15 @@ public class LockAndElectionTests : IAsyncLifetime
         await RevokeAsync(second);
         await RevokeAsync(first);
         Assert.Equal($"l/{third:x}", (await next).Key.ToStringUtf8());
-        await AssertRefusedAsync("mutex: session is expired", () => expiring);
+        await AssertRejectedAsync("mutex: session is expired", () => expiring);
     }
 
-    /// <summary>etcd says that it is elected, once whoever stands before it has gone.</summary>
+    /// <summary>
+    /// etcd behaves differently: it reports the candidate as elected once all earlier candidates are gone, even though
+    /// the candidate's key was deleted.
+    /// </summary>
     [Fact]
-    public async Task A_candidate_whose_own_key_is_deleted_is_refused_at_once()
+    public async Task A_candidate_whose_key_is_deleted_is_rejected_immediately()
     {
         var (first, second) = (await GrantAsync(), await GrantAsync());
         await Elections.CampaignAsync(new() { Name = Bytes("e"), Lease = first }, cancellationToken: Token);
@@ -108,40 +111,40 @@ public class LockAndElectionTests : IAsyncLifetime
             .ResponseAsync;
         await UntilAsync(async () => await CountAsync("e/") == 2);
         await Keys.DeleteRangeAsync(new() { Key = Bytes($"e/{second:x}") }, cancellationToken: Token);
-        await AssertRefusedAsync("election: not leader", () => waiting);
+        await AssertRejectedAsync("election: not leader", () => waiting);
         Assert.Equal(1, await CountAsync("e/"));
     }
 
     [Fact]
-    public async Task Errors_have_etcds_texts_and_code_unknown()
+    public async Task Errors_have_the_texts_of_etcd_and_the_status_code_Unknown()
     {
-        await AssertRefusedAsync("etcdserver: requested lease not found", () =>
+        await AssertRejectedAsync("etcdserver: requested lease not found", () =>
             Locks.LockAsync(new() { Name = Bytes("l"), Lease = 77 }, cancellationToken: Token).ResponseAsync
         );
-        await AssertRefusedAsync("election: no leader", () =>
+        await AssertRejectedAsync("election: no leader", () =>
             Elections.LeaderAsync(new() { Name = Bytes("e") }, cancellationToken: Token).ResponseAsync
         );
-        await AssertRefusedAsync("\"leader\" field must be provided", () =>
+        await AssertRejectedAsync("\"leader\" field must be provided", () =>
             Elections.ProclaimAsync(new(), cancellationToken: Token).ResponseAsync
         );
-        await AssertRefusedAsync("\"leader\" field must be provided", () =>
+        await AssertRejectedAsync("\"leader\" field must be provided", () =>
             Elections.ResignAsync(new(), cancellationToken: Token).ResponseAsync
         );
-        var stranger = new LeaderKey
+        var nonLeader = new LeaderKey
         {
             Name = Bytes("e"),
             Key = Bytes("e/1"),
             Rev = 5,
             Lease = await GrantAsync(),
         };
-        await AssertRefusedAsync("election: not leader", () =>
-            Elections.ProclaimAsync(new() { Leader = stranger }, cancellationToken: Token).ResponseAsync
+        await AssertRejectedAsync("election: not leader", () =>
+            Elections.ProclaimAsync(new() { Leader = nonLeader }, cancellationToken: Token).ResponseAsync
         );
-        await Elections.ResignAsync(new() { Leader = stranger }, cancellationToken: Token);
+        await Elections.ResignAsync(new() { Leader = nonLeader }, cancellationToken: Token);
     }
 
     [Fact]
-    public async Task Observers_hear_of_each_leader_and_of_what_it_proclaims()
+    public async Task Observers_receive_each_new_leader_and_each_proclaimed_value()
     {
         using var observing = Elections.Observe(new() { Name = Bytes("e") }, cancellationToken: Token);
         var one = await Elections.CampaignAsync(
@@ -153,7 +156,7 @@ public class LockAndElectionTests : IAsyncLifetime
             },
             cancellationToken: Token
         );
-        Assert.Equal("one", await HeardAsync(observing));
+        Assert.Equal("one", await NextValueAsync(observing));
         var waiting = Elections
             .CampaignAsync(
                 new()
@@ -170,7 +173,7 @@ public class LockAndElectionTests : IAsyncLifetime
             new() { Leader = one.Leader, Value = Bytes("still one") },
             cancellationToken: Token
         );
-        Assert.Equal("still one", await HeardAsync(observing));
+        Assert.Equal("still one", await NextValueAsync(observing));
         Assert.Equal(
             "still one",
             (await Elections.LeaderAsync(new() { Name = Bytes("e") }, cancellationToken: Token)).Kv.Value.ToStringUtf8()
@@ -178,11 +181,11 @@ public class LockAndElectionTests : IAsyncLifetime
 
         await Elections.ResignAsync(new() { Leader = one.Leader }, cancellationToken: Token);
         Assert.Equal(waiting, await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromSeconds(30), Token)));
-        Assert.Equal("two", await HeardAsync(observing));
+        Assert.Equal("two", await NextValueAsync(observing));
     }
 
     [Fact]
-    public async Task Campaigning_again_with_the_same_lease_keeps_the_place_and_proclaims()
+    public async Task Campaigning_again_with_the_same_lease_keeps_the_leader_key_and_updates_the_value()
     {
         var lease = await GrantAsync();
         var once = await Elections.CampaignAsync(
@@ -212,13 +215,13 @@ public class LockAndElectionTests : IAsyncLifetime
 
     static ByteString Bytes(string text) => ByteString.CopyFrom(text, Encoding.UTF8);
 
-    static async Task AssertRefusedAsync(string text, Func<Task> call)
+    static async Task AssertRejectedAsync(string text, Func<Task> call)
     {
-        var refused = await Assert.ThrowsAsync<RpcException>(call);
-        Assert.Equal(new Status(StatusCode.Unknown, text), new(refused.StatusCode, refused.Status.Detail));
+        var rejected = await Assert.ThrowsAsync<RpcException>(call);
+        Assert.Equal(new Status(StatusCode.Unknown, text), new(rejected.StatusCode, rejected.Status.Detail));
     }
 
-    static async Task<string> HeardAsync(AsyncServerStreamingCall<LeaderResponse> observing)
+    static async Task<string> NextValueAsync(AsyncServerStreamingCall<LeaderResponse> observing)
     {
         Assert.True(await observing.ResponseStream.MoveNext(Token).WaitAsync(TimeSpan.FromSeconds(30), Token));
         return observing.ResponseStream.Current.Kv.Value.ToStringUtf8();
@@ -226,10 +229,10 @@ public class LockAndElectionTests : IAsyncLifetime
 
     static async Task UntilAsync(Func<Task<bool>> condition)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        timeout.CancelAfter(TimeSpan.FromSeconds(30));
         while (!await condition())
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, timeout.Token);
     }
 
     async Task<long> GrantAsync() =>

@@ -6,7 +6,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Snapshots with intact pages and a correct hash, but a row that neither etcd nor the store writes.</summary>
+/// <summary>
+/// Tests snapshots that have intact pages and a correct hash, but contain a row that neither etcd nor the store would
+/// write.
+/// </summary>
 public sealed class MalformedSnapshotTests : IDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("snapshot-").FullName;
@@ -19,7 +22,11 @@ public sealed class MalformedSnapshotTests : IDisposable
     [InlineData("meta", "scheduledCompactRev", "00")]
     [InlineData("auth", "authEnabled", "0101")]
     [InlineData("lease", "\0\0\0\0\0\0\0\u0002", "10ffffffffffffffff7f")]
-    public async Task Status_and_restore_name_the_row_and_write_nothing(string bucket, string key, string value)
+    public async Task Status_and_restore_report_the_malformed_row_and_write_no_files(
+        string bucket,
+        string key,
+        string value
+    )
     {
         Save(bucket, key, value);
         string[][] commands =

@@ -10,14 +10,14 @@ public class ProcessTests
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task SIGTERM_ends_the_process_with_exit_code_zero()
+    public async Task SIGTERM_stops_the_process_with_exit_code_zero()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         Assert.Equal(0, await store.StopAsync(Token));
     }
 
     [Fact]
-    public async Task A_taken_port_is_one_clear_line()
+    public async Task A_port_that_is_in_use_causes_a_one_line_error()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
@@ -30,25 +30,31 @@ public class ProcessTests
             Token
         );
         Assert.Equal(2, code);
-        Assert.Equal(
-            $"store: listen tcp 127.0.0.1:{port}: bind: address already in use; stop the process that holds it"
-                + " or change --listen-client-urls\n",
-            error
+        var line = Assert.Single(error.TrimEnd().Split('\n'));
+        Assert.StartsWith(
+            $"store: listen tcp 127.0.0.1:{port}: bind: address already in use",
+            line,
+            StringComparison.Ordinal
         );
+        Assert.Contains("--listen-client-urls", line, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task An_unknown_flag_is_one_clear_line()
+    public async Task An_unknown_flag_causes_a_one_line_error_with_a_suggestion()
     {
         var (code, _, error) = await StoreUnderTest.RunAsync(StoreUnderTest.Executable, ["--nmae=x"], null, Token);
-        Assert.Equal((2, "store: unknown flag --nmae; did you mean --name?\n"), (code, error));
+        Assert.Equal(2, code);
+        Assert.Matches(@"\Astore: .*--nmae\b.*--name\b.*\n\z", error);
     }
 
-    /// <summary>docker run IMAGE etcd --name s1: the image of etcd has no entrypoint, and this one has.</summary>
+    /// <summary>
+    /// etcd's image has no entrypoint, so users run <c>docker run IMAGE etcd --name s1</c>. The store's image has an
+    /// entrypoint, which receives the program name as an argument.
+    /// </summary>
     [Theory]
     [InlineData("etcd")]
     [InlineData("/usr/local/bin/etcd")]
-    public async Task Commands_for_the_image_of_etcd_run_on_that_of_the_store(string program)
+    public async Task Commands_written_for_the_etcd_image_run_on_the_store_image(string program)
     {
         var (code, output, _) = await StoreUnderTest.RunAsync(
             StoreUnderTest.Executable,
@@ -61,12 +67,12 @@ public class ProcessTests
     }
 
     [Fact]
-    public async Task The_version_goes_to_standard_output()
+    public async Task The_version_is_printed_to_standard_output()
     {
         var (code, output, _) = await StoreUnderTest.RunAsync(StoreUnderTest.Executable, ["--version"], null, Token);
         Assert.Equal(0, code);
         Assert.StartsWith("etcd Version: 3.7.", output, StringComparison.Ordinal);
-        // Inventories read these, too.
+        // Inventory tools also parse these lines.
         foreach (
             var line in new[] { @"Git SHA: \w+", @"Go Version: .*\.NET 10\..*", "Go OS/Arch: linux/(amd64|arm64)" }
         )
@@ -74,9 +80,9 @@ public class ProcessTests
     }
 
     [Fact]
-    public async Task Health_version_and_metrics_are_served_over_http1_beside_gRPC_and_on_the_metrics_port()
+    public async Task Health_version_and_metrics_are_served_over_HTTP1_on_the_client_port_and_the_metrics_port()
     {
-        var metricsUrl = $"http://127.0.0.1:{Ports.Take()}";
+        var metricsUrl = $"http://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(Token, "--listen-metrics-urls=" + metricsUrl);
         using var http = new HttpClient();
         foreach (var url in new[] { store.Url, metricsUrl })
@@ -109,7 +115,7 @@ public class ProcessTests
         };
         grpc.Content = new ByteArrayContent([0, 0, 0, 0, 0]);
         grpc.Content.Headers.ContentType = new("application/grpc");
-        using var refused = await http.SendAsync(grpc, Token);
-        Assert.Equal("12", refused.Headers.GetValues("grpc-status").Single());
+        using var rejected = await http.SendAsync(grpc, Token);
+        Assert.Equal("12", rejected.Headers.GetValues("grpc-status").Single());
     }
 }

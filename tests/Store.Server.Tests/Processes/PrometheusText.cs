@@ -3,8 +3,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Reads Prometheus' text format and compares names, types and labels with what etcd's dashboards and alerts
-/// ask for.</summary>
+/// <summary>
+/// Parses the Prometheus text format and checks for the metric names, types and labels that etcd dashboards and alerts
+/// use.
+/// </summary>
 static partial class PrometheusText
 {
     static readonly (string Name, string Type)[] Expected =

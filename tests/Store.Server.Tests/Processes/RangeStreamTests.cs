@@ -6,13 +6,13 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>RangeStream and large unary ranges over the wire.</summary>
+/// <summary>Tests RangeStream and large unary ranges over gRPC.</summary>
 public class RangeStreamTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Chunks_merge_to_the_unary_answer_and_only_the_last_one_has_a_header()
+    public async Task Chunks_merge_into_the_unary_response_and_only_the_last_chunk_has_a_header()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = Open(store);
@@ -40,7 +40,7 @@ public class RangeStreamTests
     }
 
     [Fact]
-    public async Task What_a_stream_cannot_do_is_told_in_etcds_words()
+    public async Task Invalid_and_unsupported_requests_fail_with_the_error_texts_of_etcd()
     {
         await using var store = await StoreUnderTest.StartAsync(Token);
         using var channel = Open(store);

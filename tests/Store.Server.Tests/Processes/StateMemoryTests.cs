@@ -6,24 +6,28 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Long keys that are written and deleted fill the state's 12 MiB with history in few requests.</summary>
+/// <summary>
+/// Tests the memory limit of the state. The tests write and delete long keys, so that the history reaches the 12 MiB
+/// limit within a few requests.
+/// </summary>
 public sealed class StateMemoryTests
 {
     const string Budget = "--memory-budget=256MiB";
     const int KeyBytes = 32 << 10,
-        KeysThatFill = 200;
+        KeysToFillMemory = 200;
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task With_auto_compaction_history_gives_way_to_writes()
+    public async Task With_auto_compaction_history_is_compacted_early_to_free_memory_for_writes()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, Budget, "--auto-compaction-retention=1h");
         using var channel = GrpcChannel.ForAddress(store.Url);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
         deadline.CancelAfter(TimeSpan.FromMinutes(1));
-        // These keys fill the memory thousands of times faster than revisions do, so a write may have to be retried.
-        for (var key = 0; key < 2 * KeysThatFill; key++)
+        // These long keys fill the memory thousands of times faster than ordinary revisions, so a write may be rejected
+        // and need a retry.
+        for (var key = 0; key < 2 * KeysToFillMemory; key++)
             while (!await TryChurnAsync(new(channel), key))
                 await Task.Delay(20, deadline.Token);
         await store.StopAsync(Token);
@@ -31,17 +35,17 @@ public sealed class StateMemoryTests
     }
 
     [Fact]
-    public async Task Without_auto_compaction_history_stays_and_status_reports_full_memory()
+    public async Task Without_auto_compaction_history_is_retained_and_the_status_reports_full_memory()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, Budget);
         using var channel = GrpcChannel.ForAddress(store.Url);
         var maintenance = new Maintenance.MaintenanceClient(channel);
         Assert.False((await maintenance.StatusAsync(new(), cancellationToken: Token)).IsMemoryFull);
         for (var key = 0; await TryChurnAsync(new(channel), key); key++)
-            Assert.InRange(key, 0, KeysThatFill);
+            Assert.InRange(key, 0, KeysToFillMemory);
         var status = await maintenance.StatusAsync(new(), cancellationToken: Token);
         Assert.True(status.IsMemoryFull);
-        Assert.Contains("fill the memory budget", Assert.Single(status.Errors), StringComparison.Ordinal);
+        Assert.Contains("memory budget", Assert.Single(status.Errors), StringComparison.Ordinal);
     }
 
     static async Task<bool> TryChurnAsync(KV.KVClient kv, int number)

@@ -6,37 +6,37 @@ using LocalCluster;
 
 namespace Store.Server.Tests;
 
-/// <summary>A real `store` process with a data directory of its own.</summary>
+/// <summary>Runs a real <c>store</c> process with its own data directory.</summary>
 sealed partial class StoreUnderTest : IAsyncDisposable
 {
     const int SigTerm = 15;
-    static readonly TimeSpan StartTimeMax = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
     readonly StringBuilder log = new();
     readonly TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Process process;
 
     StoreUnderTest(
-        string folder,
+        string directory,
         int clientPort,
         int peerPort,
         string[] flags,
         params ReadOnlySpan<(string Name, string Value)> environment
     )
     {
-        Folder = folder;
+        DirectoryPath = directory;
         ClientPort = clientPort;
-        var secured = flags.Any(flag =>
+        var useTls = flags.Any(flag =>
             flag.StartsWith("--cert-file", StringComparison.Ordinal) || flag == "--auto-tls"
         );
-        Url = $"{(secured ? "https" : "http")}://127.0.0.1:{clientPort}";
+        Url = $"{(useTls ? "https" : "http")}://127.0.0.1:{clientPort}";
         process = new()
         {
             StartInfo = new(
                 Executable,
                 [
                     "--name=one",
-                    $"--data-dir={folder}",
+                    $"--data-dir={directory}",
                     $"--listen-client-urls={Url}",
                     $"--advertise-client-urls={Url}",
                     $"--listen-peer-urls=http://127.0.0.1:{peerPort}",
@@ -50,18 +50,18 @@ sealed partial class StoreUnderTest : IAsyncDisposable
         };
         foreach (var (name, value) in environment)
             process.StartInfo.Environment[name] = value;
-        process.ErrorDataReceived += (_, line) => Take(line.Data);
+        process.ErrorDataReceived += (_, line) => OnLogLine(line.Data);
         process.Start();
         process.BeginErrorReadLine();
     }
 
     public static string Executable => Binaries.Store;
 
-    public string Folder { get; }
+    public string DirectoryPath { get; }
 
     public int ClientPort { get; }
 
-    /// <summary>https when the flags bring a certificate.</summary>
+    /// <summary>The client URL. The scheme is https if the flags configure a certificate.</summary>
     public string Url { get; }
 
     public string Output
@@ -76,7 +76,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
     public static Task<StoreUnderTest> StartAsync(CancellationToken cancellationToken, params string[] flags) =>
         StartAsync(("STORE_TEST", ""), cancellationToken, flags);
 
-    /// <param name="variable">Of its environment.</param>
+    /// <summary>Starts a member with an additional environment variable.</summary>
     public static Task<StoreUnderTest> StartAsync(
         (string Name, string Value) variable,
         CancellationToken cancellationToken,
@@ -91,19 +91,19 @@ sealed partial class StoreUnderTest : IAsyncDisposable
     {
         var store = new StoreUnderTest(
             Directory.CreateTempSubdirectory("store-test-").FullName,
-            Ports.Take(),
-            Ports.Take(),
+            Ports.Allocate(),
+            Ports.Allocate(),
             flags,
             environment
         );
         await Task.WhenAny(store.ready.Task, store.process.WaitForExitAsync(cancellationToken))
-            .WaitAsync(StartTimeMax, cancellationToken);
+            .WaitAsync(StartTimeout, cancellationToken);
         return store.ready.Task.IsCompleted
             ? store
             : throw new InvalidOperationException("the store did not start:\n" + store.Output);
     }
 
-    /// <summary>SIGTERM; the exit code.</summary>
+    /// <summary>Sends SIGTERM, waits for the process to exit and returns its exit code.</summary>
     public async Task<int> StopAsync(CancellationToken cancellationToken)
     {
         _ = Kill(process.Id, SigTerm);
@@ -111,7 +111,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
         return process.ExitCode;
     }
 
-    /// <summary>Runs the executable to its end.</summary>
+    /// <summary>Runs an executable and waits for it to exit.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(
         string file,
         string[] arguments,
@@ -140,7 +140,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
         return (process.ExitCode, await output, await error);
     }
 
-    /// <summary>Runs a command of the store on a terminal, whose output has errors, too.</summary>
+    /// <summary>Runs a store command on a pseudoterminal. The returned output includes standard error.</summary>
     public static Task<(int ExitCode, string Output, string Error)> OnTerminalAsync(
         string command,
         string input,
@@ -155,7 +155,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
             [("TERM", "xterm"), .. environment]
         );
 
-    void Take(string? line)
+    void OnLogLine(string? line)
     {
         if (line is null)
             return;
@@ -171,7 +171,7 @@ sealed partial class StoreUnderTest : IAsyncDisposable
             process.Kill();
         await process.WaitForExitAsync();
         process.Dispose();
-        Directory.Delete(Folder, recursive: true);
+        Directory.Delete(DirectoryPath, recursive: true);
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

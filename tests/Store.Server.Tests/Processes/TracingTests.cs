@@ -11,17 +11,17 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Spans, as they reach a collector.</summary>
+/// <summary>Tests the spans that an OpenTelemetry collector receives.</summary>
 public class TracingTests
 {
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_collector_hears_of_each_call_and_of_the_trace_that_it_belongs_to()
+    public async Task A_sampled_call_is_exported_to_the_collector_with_its_trace_ID()
     {
         var received = new MemoryStream();
-        var address = $"127.0.0.1:{Ports.Take()}";
-        await using var collector = await CollectAsync(address, received);
+        var address = $"127.0.0.1:{Ports.Allocate()}";
+        await using var collector = await StartCollectorAsync(address, received);
         var traceId = Guid.NewGuid().ToString("N");
         await using (
             var store = await StoreUnderTest.StartAsync(
@@ -35,7 +35,7 @@ public class TracingTests
         {
             using var channel = GrpcChannel.ForAddress(store.Url);
             var kv = new KV.KVClient(channel);
-            // Only this call asks to be traced: without a rate nothing else is.
+            // Only this call has a sampled parent trace. Without a sampling rate, no other call is traced.
             await kv.PutAsync(
                 new() { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") },
                 new Metadata { { "traceparent", $"00-{traceId}-00f067aa0ba902b7-01" } },
@@ -54,8 +54,8 @@ public class TracingTests
         Assert.Contains(Encoding.Latin1.GetString(Convert.FromHexString(traceId)), text, StringComparison.Ordinal);
     }
 
-    /// <summary>Takes what is exported and says that all is well.</summary>
-    static async Task<WebApplication> CollectAsync(string address, MemoryStream received)
+    /// <summary>Starts a collector that records each export request and responds with success.</summary>
+    static async Task<WebApplication> StartCollectorAsync(string address, MemoryStream received)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder

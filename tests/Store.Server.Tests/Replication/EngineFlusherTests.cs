@@ -9,15 +9,20 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>A large store has a saved index whenever it starts, so that it never reads all of its values.</summary>
+/// <summary>
+/// Verifies that a large store always has a saved index at startup, so that it never has to read all of its values.
+/// </summary>
 public sealed class EngineFlusherTests : IDisposable
 {
-    const int KeysOfEntry = 100;
+    const int KeysPerEntry = 100;
 
-    /// <summary>More than a start may read, however many keys there are.</summary>
-    const int ManyKeys = (int)IndexAge.RowsToReadMax * 6 / 5;
+    /// <summary>
+    /// A number of keys that is large enough to require a saved index. It exceeds the number of rows that a member may
+    /// read at startup, including the extra rows that are allowed for larger stores.
+    /// </summary>
+    const int ManyKeys = (int)IndexAge.MaxRowsToRead * 6 / 5;
 
-    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory();
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory();
     readonly RocksEngine engine;
     readonly StateMachine state;
     readonly EngineFlusher flusher;
@@ -25,7 +30,7 @@ public sealed class EngineFlusherTests : IDisposable
 
     public EngineFlusherTests()
     {
-        engine = RocksEngine.Open(folder.FullName, new());
+        engine = RocksEngine.Open(directory.FullName, new());
         state = StateMachine.Open(engine, new());
         flusher = new(engine, state.View, TimeProvider.System, _ => { }, e => failure = e, e => failure = e);
         flusher.Start();
@@ -35,39 +40,39 @@ public sealed class EngineFlusherTests : IDisposable
     {
         flusher.Dispose();
         engine.Dispose();
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
     }
 
     [Fact]
-    public async Task Compaction_deletes_nothing_until_an_index_is_saved_that_does_not_need_it()
+    public async Task Compaction_deletes_no_rows_until_an_index_that_does_not_need_them_is_saved()
     {
         Write(ManyKeys);
         CompactAll();
         Assert.Equal(Revision.None, flusher.DeletableUpTo());
-        await SavedAsync();
+        await WaitUntilSavedAsync();
         Delete();
 
         Assert.False(state.IsCompacting);
-        Assert.Equal(0, RowsReadByAStart());
+        Assert.Equal(0, RowsReadAtStartup());
     }
 
     [Fact]
-    public async Task Compactions_that_follow_each_other_delete_up_to_the_saved_index()
+    public async Task Consecutive_compactions_delete_rows_only_up_to_the_saved_index()
     {
         Write(ManyKeys);
         CompactAll();
-        await SavedAsync();
+        await WaitUntilSavedAsync();
         flusher.Dispose();
-        Write(KeysOfEntry);
+        Write(KeysPerEntry);
         CompactAll();
         Delete();
 
         Assert.Equal((ManyKeys, true), (state.CompactionVisits, state.IsCompacting));
-        Assert.Equal(KeysOfEntry, RowsReadByAStart());
+        Assert.Equal(KeysPerEntry, RowsReadAtStartup());
     }
 
     [Fact]
-    public void Compaction_of_a_small_store_does_not_wait()
+    public void Compaction_of_a_small_store_does_not_wait_for_a_saved_index()
     {
         Write(1_000);
         CompactAll();
@@ -75,18 +80,18 @@ public sealed class EngineFlusherTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_stops_in_order_reads_no_rows_at_its_next_start()
+    public void A_member_reads_no_rows_at_startup_after_a_graceful_shutdown()
     {
         Write(ManyKeys);
         flusher.Dispose();
         flusher.SaveForNextStart();
 
-        Assert.Equal(0, RowsReadByAStart());
+        Assert.Equal(0, RowsReadAtStartup());
     }
 
     void CompactAll() => Apply(new() { Compaction = new() { Revision = state.View.Revision.Value } });
 
-    async Task SavedAsync()
+    async Task WaitUntilSavedAsync()
     {
         while (flusher.DeletableUpTo() is not null && failure is null)
             await Task.Delay(1, TestContext.Current.CancellationToken);
@@ -94,14 +99,14 @@ public sealed class EngineFlusherTests : IDisposable
 
     void Delete()
     {
-        while (state.CompactSome(10_000, flusher.DeletableUpTo())) { }
+        while (state.CompactBatch(10_000, flusher.DeletableUpTo())) { }
         engine.Flush();
     }
 
-    long RowsReadByAStart()
+    long RowsReadAtStartup()
     {
         Assert.Null(failure);
-        using var durable = RocksEngine.OpenReadOnly(folder.FullName, new());
+        using var durable = RocksEngine.OpenReadOnly(directory.FullName, new());
         var view = StateMachine.Open(durable, new()).View;
         Assert.Equal(ManyKeys, view.KeyCount);
         return view.RowsIndexed;
@@ -109,7 +114,7 @@ public sealed class EngineFlusherTests : IDisposable
 
     void Write(int keys)
     {
-        foreach (var numbers in Enumerable.Range(0, keys).Chunk(KeysOfEntry))
+        foreach (var numbers in Enumerable.Range(0, keys).Chunk(KeysPerEntry))
         {
             var puts = numbers.Select(n => new RequestOp
             {
@@ -122,6 +127,6 @@ public sealed class EngineFlusherTests : IDisposable
     void Apply(Command command)
     {
         state.Apply([new(new(1), state.Applied.Next, EntryKind.Normal, command.ToByteArray())]);
-        flusher.Applied(state.View);
+        flusher.OnApplied(state.View);
     }
 }

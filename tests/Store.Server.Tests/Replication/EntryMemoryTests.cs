@@ -3,37 +3,41 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Memory of entries is nobody else's, however many take some at once.</summary>
+/// <summary>
+/// Verifies that memory blocks allocated for log entries never overlap, even when they are allocated concurrently.
+/// </summary>
 public sealed class EntryMemoryTests
 {
     [Fact]
-    public void What_many_threads_take_at_once_overlaps_nowhere()
+    public void Concurrent_allocations_do_not_overlap()
     {
-        var taken = new Memory<byte>[8][];
-        Parallel.For(0, taken.Length, thread =>
+        var allocations = new Memory<byte>[8][];
+        Parallel.For(0, allocations.Length, thread =>
         {
-            var chance = new Random(thread);
-            taken[thread] =
+            var random = new Random(thread);
+            allocations[thread] =
             [
                 .. Enumerable
                     .Range(0, 2_000)
                     .Select(_ =>
-                        Take(
-                            chance.Next(4) == 0 ? chance.Next(EntryMemory.LargestBytes + 10) : chance.Next(2_000),
+                        AllocateFilled(
+                            random.Next(4) == 0
+                                ? random.Next(EntryMemory.MaxSlabAllocationBytes + 10)
+                                : random.Next(2_000),
                             (byte)thread
                         )
                     ),
             ];
         });
 
-        for (var thread = 0; thread < taken.Length; thread++)
-            Assert.All(taken[thread], memory => Assert.False(memory.Span.ContainsAnyExcept((byte)thread)));
+        for (var thread = 0; thread < allocations.Length; thread++)
+            Assert.All(allocations[thread], memory => Assert.False(memory.Span.ContainsAnyExcept((byte)thread)));
 
-        static Memory<byte> Take(int length, byte filled)
+        static Memory<byte> AllocateFilled(int length, byte value)
         {
-            var memory = EntryMemory.Take(length);
+            var memory = EntryMemory.Allocate(length);
             Assert.Equal(length, memory.Length);
-            memory.Span.Fill(filled);
+            memory.Span.Fill(value);
             return memory;
         }
     }

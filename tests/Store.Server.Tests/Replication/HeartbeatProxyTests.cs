@@ -13,28 +13,28 @@ public sealed class HeartbeatProxyTests
     readonly List<Message> sent = [];
 
     [Fact]
-    public void A_leader_that_is_busy_for_longer_than_a_heartbeat_interval_is_spoken_for()
+    public void The_proxy_sends_heartbeats_for_a_leader_that_is_busy_for_longer_than_the_interval()
     {
-        using var signs = Signs(RaftRole.Leader);
+        using var proxy = CreateProxy(RaftRole.Leader);
         time.Advance(5 * Interval);
         Assert.Empty(sent);
 
-        signs.Begin();
+        proxy.Begin();
         time.Advance(3 * Interval);
         Assert.Equal([new NodeId(2), new NodeId(3)], sent.Select(message => message.To).Distinct());
         Assert.All(sent, message => Assert.IsType<Message.Heartbeat>(message));
 
-        signs.End();
+        proxy.End();
         sent.Clear();
         time.Advance(5 * Interval);
         Assert.Empty(sent);
     }
 
     [Fact]
-    public void A_busy_follower_answers_its_leader_but_not_for_ever()
+    public void The_proxy_sends_heartbeat_replies_for_a_busy_follower_for_a_limited_time()
     {
-        using var signs = Signs(RaftRole.Follower);
-        signs.Begin();
+        using var proxy = CreateProxy(RaftRole.Follower);
+        proxy.Begin();
         time.Advance(3 * Interval);
         Assert.All(sent, message => Assert.Equal(new Message.HeartbeatReply(new(1), new(2), new(7), 0), message));
         Assert.NotEmpty(sent);
@@ -45,7 +45,7 @@ public sealed class HeartbeatProxyTests
         Assert.Empty(sent);
     }
 
-    HeartbeatProxy Signs(RaftRole role) =>
+    HeartbeatProxy CreateProxy(RaftRole role) =>
         new(
             time,
             Interval,

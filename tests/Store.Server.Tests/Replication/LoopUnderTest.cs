@@ -10,8 +10,10 @@ using Store.Storage;
 
 namespace Store.Server.Tests;
 
-/// <summary>A member's loop with its log, and no sockets. The test sees the reads and writes of its engine. No value is
-/// cached.</summary>
+/// <summary>
+/// Runs a member's replica loop and WAL without sockets. Tests can observe the engine's reads and writes. The value
+/// cache is disabled.
+/// </summary>
 sealed class LoopUnderTest : IAsyncDisposable
 {
     readonly BootedStorage storage;
@@ -70,10 +72,10 @@ sealed class LoopUnderTest : IAsyncDisposable
     {
         int rowsRead;
 
-        /// <summary>Single rows of keys, on any thread.</summary>
+        /// <summary>The number of point reads from the revisions table, across all threads.</summary>
         public int RowsRead => Volatile.Read(ref rowsRead);
 
-        /// <summary>Called on the loop's thread before each write.</summary>
+        /// <summary>A callback that runs on the loop's thread before each write.</summary>
         public Action Writing { get; set; } = () => { };
 
         public long AllocatedBytes => engine.AllocatedBytes;
@@ -96,8 +98,8 @@ sealed class LoopUnderTest : IAsyncDisposable
 
         public IEngineSnapshot Snapshot() => engine.Snapshot();
 
-        public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => engine.Save(pieces);
+        public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks) => engine.Save(chunks);
 
-        public IEnumerable<byte[]> Saved() => engine.Saved();
+        public IEnumerable<byte[]> ReadSaved() => engine.ReadSaved();
     }
 }

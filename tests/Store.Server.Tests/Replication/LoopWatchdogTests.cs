@@ -16,18 +16,18 @@ public sealed class LoopWatchdogTests
     readonly FakeTimeProvider time = new();
 
     [Fact]
-    public void A_long_turn_that_uses_cpu_is_progress_but_an_endless_one_is_not()
+    public void A_long_iteration_that_uses_CPU_counts_as_progress_until_the_maximum_iteration_time()
     {
         var cpu = TimeSpan.Zero;
         using var watchdog = new LoopWatchdog(time, Interval, () => cpu += Interval / 10);
-        time.Advance(LoopWatchdog.TurnMax - Interval);
+        time.Advance(LoopWatchdog.MaxIterationTime - Interval);
         Assert.Equal(TimeSpan.Zero, watchdog.Stalled);
         time.Advance(10 * Interval);
         Assert.Equal(10 * Interval, watchdog.Stalled);
     }
 
     [Fact]
-    public void The_cpu_clock_of_a_working_thread_advances()
+    public void The_CPU_clock_of_a_busy_thread_advances()
     {
         var clock = new ThreadCpuClock();
         clock.Attach();
@@ -37,7 +37,7 @@ public sealed class LoopWatchdogTests
 
     /// <summary>The member's only peer is down, so it has no quorum.</summary>
     [Fact]
-    public async Task Livez_fails_while_the_loop_is_blocked_but_not_for_a_lost_quorum()
+    public async Task Livez_fails_while_the_loop_is_blocked_but_not_on_quorum_loss()
     {
         await using var cluster = await StartAsync(0, spare: 2);
         await using var member = await LoopUnderTest.StartAsync(cluster.Options(0, [0, 1]), time);
@@ -45,7 +45,7 @@ public sealed class LoopWatchdogTests
         for (var passed = TimeSpan.Zero; passed < 2 * member.Options.RequestTimeout; passed += 10 * Interval)
         {
             time.Advance(10 * Interval);
-            await member.Loop.AskAsync(_ => true);
+            await member.Loop.QueryAsync(_ => true);
         }
         Assert.Equal(200, await LivezAsync());
 
@@ -66,8 +66,8 @@ public sealed class LoopWatchdogTests
             released.SetResult();
         }
 
-        await member.Loop.AskAsync(_ => true);
-        await member.Loop.AskAsync(_ => true);
+        await member.Loop.QueryAsync(_ => true);
+        await member.Loop.QueryAsync(_ => true);
         time.Advance(Interval);
         Assert.Equal(200, await LivezAsync());
 

@@ -11,11 +11,11 @@ public sealed class MemorySharesTests
 {
     const int ValueBytes = 50_000;
 
-    /// <summary>Its shares differ from each other, and from what each part takes when it is told nothing.</summary>
+    /// <summary>A memory budget in which every component gets a distinct limit that differs from its default.</summary>
     static readonly MemoryBudget Budget = new(640 << 20);
 
     [Fact]
-    public async Task Values_and_events_fill_their_shares_of_the_budget_and_no_more()
+    public async Task Values_and_events_fill_but_do_not_exceed_their_shares_of_the_memory_budget()
     {
         await using var cluster = await StartAsync(0, spare: 1);
         await cluster.StartAsync(0, cluster.Options(0, [0]) with { Memory = Budget, UnsafeNoSync = true });
@@ -27,15 +27,15 @@ public sealed class MemorySharesTests
             Assert.Equal(StoreError.None, (await loop.ProposeAsync(new() { Put = put })).Error);
         }
 
-        AssertFills(Budget.Values, await loop.AskAsync(replica => replica.State.CachedBytes));
+        AssertFillsShare(Budget.Values, await loop.QueryAsync(replica => replica.State.CachedBytes));
         var view = loop.View;
         var events = Enumerable.Range(1, (int)view.Revision.Value).Count(n => view.Events.InMemory(new(n)));
-        AssertFills(Budget.Events, (long)events * ValueBytes);
+        AssertFillsShare(Budget.Events, (long)events * ValueBytes);
     }
 
-    /// <summary>RocksDB begins its own log with the options that it runs with.</summary>
+    /// <summary>RocksDB writes its effective options at the start of its LOG file.</summary>
     [Fact]
-    public async Task RocksDB_gets_its_shares_of_the_budget()
+    public async Task RocksDB_is_configured_with_its_shares_of_the_memory_budget()
     {
         await using var cluster = await StartAsync(0, spare: 1);
         var options = cluster.Options(0, [0]) with { Memory = Budget };
@@ -47,5 +47,5 @@ public sealed class MemorySharesTests
         Assert.Contains($"capacity : {Budget.Blocks}\n", log, StringComparison.Ordinal);
     }
 
-    static void AssertFills(long share, long bytes) => Assert.InRange(bytes, share * 9 / 10, share * 21 / 20);
+    static void AssertFillsShare(long share, long bytes) => Assert.InRange(bytes, share * 9 / 10, share * 21 / 20);
 }

@@ -10,15 +10,15 @@ namespace Store.Server.Tests;
 public sealed class ReplacedStateTests
 {
     [Fact]
-    public async Task A_reader_and_a_watcher_that_outlast_the_replaced_engine_get_their_answers()
+    public async Task Reads_and_watches_on_an_old_view_succeed_after_the_engine_is_replaced()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
         var first = (await PutAsync(cluster[follower], "k", "first")).Result!.Revision;
         await PutAsync(cluster[follower], "k", "second");
-        var old = await ViewFromBeforeASnapshotAsync(cluster, leader, follower);
-        var folder = Path.Combine(cluster.Options(follower, []).DataDirectory, "member", "state", "engine-00000001");
-        await UntilAsync(() => !Directory.Exists(folder), "the replaced engine is closed and deleted");
+        var old = await GetViewBeforeSnapshotAsync(cluster, leader, follower);
+        var directory = Path.Combine(cluster.Options(follower, []).DataDirectory, "member", "state", "engine-00000001");
+        await UntilAsync(() => !Directory.Exists(directory), "the replaced engine is closed and deleted");
 
         var range = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = first.Value };
         Assert.Equal("first", ValueOf(Assert.Single(old.Range(range).KeyValues)));
@@ -32,15 +32,15 @@ public sealed class ReplacedStateTests
         Assert.Equal("first", ValueOf(old.Events.Previous(events[1])!.Value));
     }
 
-    /// <summary>It has an index of all keys and a cache of its own.</summary>
+    /// <summary>The state holds an index of all keys and its own cache, so leaking it would be expensive.</summary>
     [Fact]
-    public async Task The_state_that_a_member_started_with_leaves_the_memory_when_it_is_replaced()
+    public async Task The_initial_state_is_garbage_collected_after_a_snapshot_replaces_it()
     {
         await using var cluster = await StartAsync(3);
         var (leader, follower) = await cluster.RolesAsync();
-        var old = new WeakReference((await ViewFromBeforeASnapshotAsync(cluster, leader, follower)).Events);
-        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the state has arrived");
-        await UntilAsync(IsCollected, "the old state is collected", seconds: 2);
+        var old = new WeakReference((await GetViewBeforeSnapshotAsync(cluster, leader, follower)).Events);
+        await UntilAsync(() => Count(cluster[follower]) == 1_500, "the snapshot is installed");
+        await UntilAsync(IsCollected, "the old state is garbage collected", seconds: 2);
 
         bool IsCollected()
         {
@@ -49,8 +49,11 @@ public sealed class ReplacedStateTests
         }
     }
 
-    /// <summary>The follower is restarted, so this view has neither values nor events in memory.</summary>
-    static async Task<StateView> ViewFromBeforeASnapshotAsync(NodeCluster cluster, int leader, int follower)
+    /// <summary>
+    /// Returns a view of the follower's state that was acquired before the follower installed a snapshot. The follower
+    /// is restarted first, so the view has no values or events in memory.
+    /// </summary>
+    static async Task<StateView> GetViewBeforeSnapshotAsync(NodeCluster cluster, int leader, int follower)
     {
         await cluster.StopAsync(follower);
         var viewTaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -58,7 +61,7 @@ public sealed class ReplacedStateTests
         loop.SendSnapshot = id => _ = viewTaken.Task.ContinueWith(_ => loop.Post(_ => send(id)), TaskScheduler.Default);
         for (var i = 0; i < 1_500; i += 50)
             await Task.WhenAll(Enumerable.Range(i, 50).Select(n => PutAsync(cluster[leader], $"k{n}", "v")));
-        await StoreNodeTests.CutLogAsync(cluster[leader]);
+        await StoreNodeTests.TruncateLogAsync(cluster[leader]);
         await cluster.StartAsync(follower);
         var view = cluster[follower].Loop.View;
         viewTaken.SetResult();

@@ -10,9 +10,12 @@ namespace Store.Server.Tests;
 
 public sealed class CompactionHashesTests
 {
-    /// <summary>Each reads everything. Somebody who compacts again and again would leave no thread to others.</summary>
+    /// <summary>
+    /// Computing a hash reads the entire keyspace. Without a limit, a client that compacts repeatedly would exhaust the
+    /// thread pool.
+    /// </summary>
     [Fact]
-    public async Task Few_hashes_are_summed_up_at_a_time_however_many_compactions_there_are()
+    public async Task The_number_of_concurrent_hash_computations_is_limited()
     {
         const int Compactions = 8;
         var state = StateMachine.Open(new MemoryEngine(), new());
@@ -21,20 +24,24 @@ public sealed class CompactionHashesTests
         for (var i = 0; i < Compactions; i++)
             Run(new() { Compaction = new() { Revision = 2 + i } });
         var hashes = new CompactionHashes(TimeProvider.System);
-        // Somebody is interested in them.
-        Assert.Empty(Kept());
+        // This lookup also enables hashing. The member computes hashes only after a client has requested one.
+        Assert.Empty(CachedHashes());
 
-        for (var most = CompactionHashes.RunningMax; most <= Compactions; most += CompactionHashes.RunningMax)
+        for (
+            var expected = CompactionHashes.MaxConcurrentHashes;
+            expected <= Compactions;
+            expected += CompactionHashes.MaxConcurrentHashes
+        )
         {
-            hashes.Follow(state.View);
-            Assert.Equal(most, Kept().Count);
-            await Task.WhenAll(Kept());
+            hashes.OnViewPublished(state.View);
+            Assert.Equal(expected, CachedHashes().Count);
+            await Task.WhenAll(CachedHashes());
         }
 
         void Run(Command command) =>
             state.Apply([new(new(1), state.Applied.Next, EntryKind.Normal, command.ToByteArray())]);
 
-        List<Task<HashResult>> Kept() =>
+        List<Task<HashResult>> CachedHashes() =>
             [
                 .. Enumerable
                     .Range(2, Compactions)

@@ -7,14 +7,14 @@ namespace Store.Server.Tests;
 public sealed class HealthBodyTests
 {
     [Fact]
-    public void A_healthy_member_answers_etcds_very_words() =>
+    public void A_healthy_member_returns_the_same_body_as_etcd() =>
         Assert.Equal("""{"health":"true","reason":""}""", HealthChecks.HealthBody(null));
 
     [Theory]
     [InlineData("RAFT NO LEADER")]
     [InlineData("RANGE ERROR:cannot read \"/data/a\"")]
     [InlineData("first line\nC:\\second")]
-    public void Any_reason_makes_one_readable_object(string reason)
+    public void Any_failure_reason_produces_valid_JSON(string reason)
     {
         using var body = JsonDocument.Parse(HealthChecks.HealthBody(reason));
         Assert.Equal("false", body.RootElement.GetProperty("health").GetString());

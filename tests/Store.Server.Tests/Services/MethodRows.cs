@@ -6,14 +6,16 @@ using Store.Rpc.Calls;
 
 namespace Store.Server.Tests;
 
-/// <summary>The method table without a member. Its columns can be read, but its handlers cannot be called.</summary>
+/// <summary>
+/// Provides the method table without a running member. Tests can read its metadata but cannot call its handlers.
+/// </summary>
 static class MethodRows
 {
     public static MethodTable Table { get; } =
         new([
             .. from type in new[] { typeof(EtcdMethods), typeof(HistoryMethods) }
             from rows in type.GetMethods(BindingFlags.Public | BindingFlags.Static)
-            where rows.Name == "Rows"
+            where rows.Name == nameof(EtcdMethods.Methods)
             let services = rows.GetParameters()
                 .Select(each => RuntimeHelpers.GetUninitializedObject(each.ParameterType))
             from row in (RpcMethod[])rows.Invoke(null, [.. services])!

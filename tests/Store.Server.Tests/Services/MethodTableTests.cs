@@ -12,12 +12,12 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Walks the method table, and calls every row on every kind of listener that serves it.</summary>
+/// <summary>Calls every method in the method table on every kind of listener that serves it.</summary>
 public sealed class MethodTableTests : IDisposable
 {
     const string Anonymous = "etcdserver: user name is empty";
 
-    readonly string folder = Directory.CreateTempSubdirectory("methods-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("methods-").FullName;
     readonly HttpClient http = new();
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -25,7 +25,7 @@ public sealed class MethodTableTests : IDisposable
     static IEnumerable<RpcMethod> Rows => MethodRows.Table.Methods;
 
     [Fact]
-    public void Every_RPC_of_the_proto_files_has_a_row()
+    public void Every_RPC_in_the_proto_files_is_in_the_method_table()
     {
         var declared = typeof(RpcReflection)
             .Assembly.GetTypes()
@@ -42,9 +42,12 @@ public sealed class MethodTableTests : IDisposable
         );
     }
 
-    /// <summary>Both are security decisions, so a change has to be made here as well.</summary>
+    /// <summary>
+    /// Making a method public or exempting it from auditing is a security decision, so it must also be recorded in this
+    /// test.
+    /// </summary>
     [Fact]
-    public void Only_the_expected_rows_are_public_or_not_audited()
+    public void Only_the_expected_methods_are_public_or_exempt_from_auditing()
     {
         string[] health = ["Health/Check", "Health/Watch"];
         Assert.Equal(health, Names(row => row.Audit == AuditPolicy.None));
@@ -63,10 +66,10 @@ public sealed class MethodTableTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_method_is_denied_without_credentials_unless_its_row_is_public(bool separateHttpPort)
+    public async Task Every_method_that_is_not_public_is_denied_without_credentials(bool separateHttpPort)
     {
         var (flags, httpUrl) = ListenerFlags(separateHttpPort);
-        await using var store = await GuardedStore.StartAsync(flags);
+        await using var store = await AuthEnabledStore.StartAsync(flags);
         var wrong = new List<string>();
         foreach (var row in Rows)
         {
@@ -84,14 +87,16 @@ public sealed class MethodTableTests : IDisposable
         }
     }
 
-    /// <summary>Authentication is disabled here, because lines for denied calls are rate limited.</summary>
+    /// <summary>
+    /// Authentication is disabled in this test, because audit events for denied calls are rate limited.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_method_is_audited_unless_its_row_says_otherwise(bool separateHttpPort)
+    public async Task Every_method_that_is_not_exempt_is_audited(bool separateHttpPort)
     {
         var (flags, httpUrl) = ListenerFlags(separateHttpPort);
-        var path = Path.Combine(folder, "audit.log");
+        var path = Path.Combine(directory, "audit.log");
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [.. flags, "--bcrypt-cost=4", $"--audit-log-path={path}"]
@@ -117,7 +122,7 @@ public sealed class MethodTableTests : IDisposable
             .Select(line => JsonDocument.Parse(line).RootElement)
             .Where(line => line.GetProperty("stage").GetString() == "ResponseComplete")
             .Select(line => $"{line.GetProperty("via")} {line.GetProperty("method")}");
-        // The harness makes calls of its own.
+        // The test harness makes additional calls, so the counts are lower bounds.
         Assert.Empty(
             expected.CountBy(call => call).Where(call => audited.Count(line => line == call.Key) < call.Value)
         );
@@ -127,23 +132,23 @@ public sealed class MethodTableTests : IDisposable
     public void Dispose()
     {
         http.Dispose();
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 
     static (string[] Flags, string? HttpUrl) ListenerFlags(bool separateHttpPort)
     {
-        var url = separateHttpPort ? $"http://127.0.0.1:{Ports.Take()}" : null;
+        var url = separateHttpPort ? $"http://127.0.0.1:{Ports.Allocate()}" : null;
         return (url is null ? [] : [$"--listen-client-http-urls={url}"], url);
     }
 
-    /// <summary>A request that passes validation, which comes before authentication.</summary>
+    /// <summary>Creates a request that passes validation, which runs before authentication.</summary>
     static IMessage Sample(MessageDescriptor type)
     {
         var message = type.Parser.ParseFrom(ByteString.Empty);
         foreach (var field in type.Fields.InDeclarationOrder())
         {
             if (field is { Name: "key", FieldType: FieldType.Bytes })
-                field.Accessor.SetValue(message, GuardedStore.Text("k"));
+                field.Accessor.SetValue(message, AuthEnabledStore.Text("k"));
             else if (field is { Name: "leader" or "create_request" or "request_put", FieldType: FieldType.Message })
                 field.Accessor.SetValue(message, Sample(field.MessageType));
             else if (field.Name is "success" or "peerURLs")
@@ -154,7 +159,7 @@ public sealed class MethodTableTests : IDisposable
         return message;
     }
 
-    /// <summary>Returns the call's error, or else its first response.</summary>
+    /// <summary>Returns the error message of the call, or its first response if it succeeds.</summary>
     static async Task<string> CallAsync(GrpcChannel channel, RpcMethod row, IMessage request, CancellationToken token)
     {
         var bytes = Marshallers.Create(message => message, message => message);
@@ -175,7 +180,7 @@ public sealed class MethodTableTests : IDisposable
         }
         catch (RpcException)
         {
-            // The call has ended already; its outcome follows.
+            // The call has already completed. Its status is read below.
         }
         try
         {

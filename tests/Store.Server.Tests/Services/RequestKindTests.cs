@@ -6,7 +6,7 @@ namespace Store.Server.Tests;
 
 public class RequestKindTests
 {
-    /// <summary>The values of the label "type" that dashboards for etcd ask for.</summary>
+    /// <summary>etcd dashboards query these values of the "type" label.</summary>
     [Theory]
     [InlineData("KV/Range", true, "Range")]
     [InlineData("KV/DeleteRange", false, "DeleteRange")]
@@ -17,9 +17,9 @@ public class RequestKindTests
     [InlineData("Maintenance/Alarm", false, "Alarm")]
     [InlineData("Auth/Authenticate", false, "Authenticate")]
     [InlineData("Auth/UserAdd", false, "AuthUserAdd")]
-    public void Times_of_requests_stand_under_etcds_names(string method, bool onlyRead, string type)
+    public void Request_durations_use_the_type_labels_of_etcd(string method, bool isReadOnly, string type)
     {
-        MethodRows.Table.Find("/etcdserverpb." + method)!.Metrics!.Ended(TimeSpan.Zero, StatusCode.OK, onlyRead);
-        Assert.NotEqual(0, TrafficMetrics.RequestSeconds.Of(("type", type), ("success", "true")).Count);
+        MethodRows.Table.Find("/etcdserverpb." + method)!.Metrics!.Ended(TimeSpan.Zero, StatusCode.OK, isReadOnly);
+        Assert.NotEqual(0, TrafficMetrics.RequestSeconds.WithLabels(("type", type), ("success", "true")).Count);
     }
 }

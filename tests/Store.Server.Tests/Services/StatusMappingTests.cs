@@ -7,8 +7,8 @@ namespace Store.Server.Tests;
 
 public class StatusMappingTests
 {
-    /// <summary>Errors that etcd does not have. A new one of ours belongs here.</summary>
-    static readonly StoreError[] NotEtcds =
+    /// <summary>The errors that are not in etcd's error table. Add new StoreCluster-specific errors here.</summary>
+    static readonly StoreError[] NonEtcdErrors =
     [
         StoreError.None,
         StoreError.StreamSorted,
@@ -16,7 +16,7 @@ public class StatusMappingTests
         StoreError.NoPasswordUser,
         StoreError.PasswordTooLong,
         StoreError.TokenVerifyOnly,
-        StoreError.AnswerTooLarge,
+        StoreError.ResponseTooLarge,
         StoreError.LeaseTooLarge,
         StoreError.StateMemoryFull,
         StoreError.TooManyDeletions,
@@ -29,16 +29,16 @@ public class StatusMappingTests
     ];
 
     [Fact]
-    public void Every_error_has_its_own_text_and_a_code()
+    public void Every_error_has_a_unique_message_and_a_status_code()
     {
-        var rows = Enum.GetValues<StoreError>().Except(NotEtcds).Select(StatusMapping.ToStatus).ToList();
+        var rows = Enum.GetValues<StoreError>().Except(NonEtcdErrors).Select(StatusMapping.ToStatus).ToList();
         Assert.Equal(64, rows.Count);
         Assert.Equal(64, rows.Select(r => r.Detail).Distinct().Count());
         Assert.All(rows, row => Assert.StartsWith("etcdserver: ", row.Detail, StringComparison.Ordinal));
         Assert.DoesNotContain(rows, row => row.StatusCode is StatusCode.OK or StatusCode.Internal);
     }
 
-    /// <summary>Codes and texts as etcd's clients compare them, byte for byte.</summary>
+    /// <summary>The status codes and messages of etcd's errors. etcd clients compare them byte for byte.</summary>
     const string Table = """
         InvalidArgument    etcdserver: key is not provided
         InvalidArgument    etcdserver: key not found
@@ -54,7 +54,7 @@ public class StatusMappingTests
         NotFound           etcdserver: requested lease not found
         FailedPrecondition etcdserver: lease already exists
         OutOfRange         etcdserver: too large lease TTL
-        Cancelled           etcdserver: watch canceled
+        Cancelled          etcdserver: watch canceled
         FailedPrecondition etcdserver: member ID already exist
         FailedPrecondition etcdserver: Peer URLs already exists
         Unknown            etcdserver: re-configuration failed due to not enough started members
@@ -102,12 +102,12 @@ public class StatusMappingTests
         FailedPrecondition etcdserver: cluster has a downgrade job in progress
         FailedPrecondition etcdserver: no inflight downgrade job
         Unknown            etcdserver: unknown method
-        Cancelled           etcdserver: request canceled
+        Cancelled          etcdserver: request canceled
         DeadlineExceeded   etcdserver: context deadline exceeded
         """;
 
     [Fact]
-    public void The_table_is_etcds_byte_for_byte()
+    public void The_error_table_matches_etcd_byte_for_byte()
     {
         var expected = Table
             .Split('\n')
@@ -116,7 +116,7 @@ public class StatusMappingTests
             .Order(StringComparer.Ordinal)
             .ToList();
         var found = Enum.GetValues<StoreError>()
-            .Except(NotEtcds)
+            .Except(NonEtcdErrors)
             .Select(StatusMapping.ToStatus)
             .Select(row => $"{row.StatusCode} {row.Detail}")
             .Order(StringComparer.Ordinal);
@@ -135,7 +135,7 @@ public class StatusMappingTests
     [InlineData(
         StoreError.MemberRebuilding,
         StatusCode.Unavailable,
-        "etcdserver: the state of this member is corrupt and is being rebuilt; use another member"
+        "etcdserver: this member's database is corrupt and is being rebuilt; use another member"
     )]
     [InlineData(StoreError.WatchCanceled, StatusCode.Cancelled, "etcdserver: watch canceled")]
     [InlineData(StoreError.StreamSorted, StatusCode.Unimplemented, "RangeStream does not support custom sort orders")]
@@ -148,6 +148,9 @@ public class StatusMappingTests
     )]
     [InlineData(StoreError.PasswordTooLong, StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes")]
     [InlineData(StoreError.TokenVerifyOnly, StatusCode.Unknown, "auth: token signing attempted with verify-only key")]
-    public void The_texts_are_those_of_etcd(StoreError error, StatusCode code, string text) =>
-        Assert.Equal(new Status(code, text), StatusMapping.ToStatus(error));
+    public void Each_error_maps_to_the_expected_status_code_and_message(
+        StoreError error,
+        StatusCode code,
+        string text
+    ) => Assert.Equal(new Status(code, text), StatusMapping.ToStatus(error));
 }

@@ -13,49 +13,49 @@ public sealed class ChainValidatorTests
     static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
 
     static readonly Issuer Root = new("root", null),
-        Middle = new("middle", Root);
+        Intermediate = new("middle", Root);
 
     [Fact]
-    public void A_certificate_of_the_authority_is_trusted_with_all_that_stands_between()
+    public void A_certificate_is_trusted_if_a_complete_chain_leads_to_a_trusted_CA()
     {
-        Assert.Equal(ChainError.None, Judge(Root.Sign(), [Root]));
-        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Root], Middle));
-        Assert.Equal(ChainError.Untrusted, Judge(Middle.Sign(), [Root]));
-        Assert.Equal(ChainError.Untrusted, Judge(new Issuer("other", null).Sign(), [Root]));
+        Assert.Equal(ChainError.None, Validate(Root.Sign(), [Root]));
+        Assert.Equal(ChainError.None, Validate(Intermediate.Sign(), [Root], Intermediate));
+        Assert.Equal(ChainError.Untrusted, Validate(Intermediate.Sign(), [Root]));
+        Assert.Equal(ChainError.Untrusted, Validate(new Issuer("other", null).Sign(), [Root]));
     }
 
     [Fact]
-    public void An_intermediate_authority_is_enough_whether_its_own_is_shown_or_not()
+    public void A_trusted_intermediate_CA_is_sufficient_whether_or_not_its_root_is_presented()
     {
-        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Middle]));
-        Assert.Equal(ChainError.None, Judge(Middle.Sign(), [Middle], Root));
-        Assert.Equal(ChainError.Untrusted, Judge(Root.Sign(), [Middle], Root));
+        Assert.Equal(ChainError.None, Validate(Intermediate.Sign(), [Intermediate]));
+        Assert.Equal(ChainError.None, Validate(Intermediate.Sign(), [Intermediate], Root));
+        Assert.Equal(ChainError.Untrusted, Validate(Root.Sign(), [Intermediate], Root));
     }
 
     [Fact]
-    public void Whoever_is_no_authority_signs_for_nobody()
+    public void A_certificate_signed_by_a_non_CA_certificate_is_rejected()
     {
-        var leaf = new Issuer("leaf", Root, isAuthority: false);
-        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(), [Root], leaf));
-        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(), [leaf]));
+        var leaf = new Issuer("leaf", Root, isCA: false);
+        Assert.NotEqual(ChainError.None, Validate(leaf.Sign(), [Root], leaf));
+        Assert.NotEqual(ChainError.None, Validate(leaf.Sign(), [leaf]));
     }
 
     [Fact]
-    public void Dates_count_for_the_certificate_and_for_every_authority_up_to_the_trusted_one()
+    public void Expiry_is_checked_for_the_leaf_and_for_every_CA_up_to_the_trusted_CA()
     {
-        Assert.Equal(ChainError.Expired, Judge(Root.Sign(days: -1), [Root]));
+        Assert.Equal(ChainError.Expired, Validate(Root.Sign(days: -1), [Root]));
         var expired = new Issuer("expired", Root, days: -1);
-        Assert.Equal(ChainError.Expired, Judge(expired.Sign(), [Root], expired));
-        Assert.Equal(ChainError.Expired, Judge(expired.Sign(), [expired]));
+        Assert.Equal(ChainError.Expired, Validate(expired.Sign(), [Root], expired));
+        Assert.Equal(ChainError.Expired, Validate(expired.Sign(), [expired]));
         var old = new Issuer("old", null, days: -1);
-        Assert.Equal(ChainError.Expired, Judge(old.Sign(), [old]));
+        Assert.Equal(ChainError.Expired, Validate(old.Sign(), [old]));
     }
 
     [Fact]
-    public void A_servers_certificate_is_no_clients_and_the_other_way_round()
+    public void Server_and_client_certificates_are_not_interchangeable()
     {
-        Assert.Equal(ChainError.WrongUsage, Judge(Root.Sign(purposes: Servers), [Root]));
-        Assert.Equal(ChainError.None, Judge(Root.Sign(purposes: [Servers, Clients]), [Root]));
+        Assert.Equal(ChainError.WrongUsage, Validate(Root.Sign(purposes: Servers), [Root]));
+        Assert.Equal(ChainError.None, Validate(Root.Sign(purposes: [Servers, Clients]), [Root]));
         var policy = ChainValidator.Policy([Root.Certificate], Servers);
         Assert.Equal(
             ChainError.WrongUsage,
@@ -63,92 +63,100 @@ public sealed class ChainValidatorTests
         );
     }
 
-    /// <summary>While one replaces the other; certificates that do not say whose key has signed them come from many
-    /// tools.</summary>
+    /// <summary>
+    /// Two CAs share a subject during CA rotation, and many tools issue certificates without an authority key
+    /// identifier.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Of_two_authorities_with_one_name_either_may_have_signed(bool saysWhoseKey)
+    public void Either_of_two_CAs_with_the_same_subject_is_accepted_as_the_issuer(bool includeKeyId)
     {
-        Issuer[] both = [new("authority", null), new("authority", null)];
+        Issuer[] both = [new("test-ca", null), new("test-ca", null)];
         foreach (var issuer in both)
         {
-            Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), both));
-            Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey), [.. both.Reverse()]));
+            Assert.Equal(ChainError.None, Validate(issuer.Sign(includeKeyId: includeKeyId), both));
+            Assert.Equal(ChainError.None, Validate(issuer.Sign(includeKeyId: includeKeyId), [.. both.Reverse()]));
         }
 
-        Assert.Equal(ChainError.Untrusted, Judge(both[0].Sign(saysWhoseKey: saysWhoseKey), [both[1]]));
-        Assert.Equal(ChainError.Untrusted, Judge(new Issuer("authority", null).Sign(saysWhoseKey: saysWhoseKey), both));
+        Assert.Equal(ChainError.Untrusted, Validate(both[0].Sign(includeKeyId: includeKeyId), [both[1]]));
+        Assert.Equal(
+            ChainError.Untrusted,
+            Validate(new Issuer("test-ca", null).Sign(includeKeyId: includeKeyId), both)
+        );
     }
 
     [Fact]
-    public void Hundreds_of_authorities_with_one_name_are_not_tried_one_by_one()
+    public void Hundreds_of_CAs_with_the_same_subject_are_not_tried_individually()
     {
-        Issuer[] crowd = [.. Enumerable.Range(0, 300).Select(_ => new Issuer("authority", null))];
-        X509Certificate2Collection authorities = [.. crowd.Select(issuer => issuer.Certificate)];
-        var policy = ChainValidator.Policy(authorities, Clients);
-        var verdict = ChainValidator.Validate(new Issuer("authority", null).Sign(), policy, authorities);
-        Assert.False(verdict.IsTrusted);
-        Assert.Contains("300 of the trusted authorities share their names", verdict.Reason, StringComparison.Ordinal);
+        Issuer[] issuers = [.. Enumerable.Range(0, 300).Select(_ => new Issuer("test-ca", null))];
+        X509Certificate2Collection trustedCAs = [.. issuers.Select(issuer => issuer.Certificate)];
+        var policy = ChainValidator.Policy(trustedCAs, Clients);
+        var result = ChainValidator.Validate(new Issuer("test-ca", null).Sign(), policy, trustedCAs);
+        Assert.False(result.IsTrusted);
+        Assert.Contains("300 trusted CAs", result.Reason, StringComparison.Ordinal);
     }
 
-    /// <summary>Tools that make all certificates of one cluster often give them all one name.</summary>
+    /// <summary>Tools that generate all certificates for a cluster often give them the same subject.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_certificate_may_have_the_name_of_its_authority(bool saysWhoseKey)
+    public void A_certificate_may_have_the_same_subject_as_its_CA(bool includeKeyId)
     {
         var issuer = new Issuer("etcd", null);
-        Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
-        Assert.Equal(ChainError.None, Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [Root, issuer]));
+        Assert.Equal(ChainError.None, Validate(issuer.Sign(includeKeyId: includeKeyId, name: "etcd"), [issuer]));
+        Assert.Equal(ChainError.None, Validate(issuer.Sign(includeKeyId: includeKeyId, name: "etcd"), [Root, issuer]));
         Assert.Equal(
             ChainError.Expired,
-            Judge(issuer.Sign(days: -1, saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer])
+            Validate(issuer.Sign(days: -1, includeKeyId: includeKeyId, name: "etcd"), [issuer])
         );
         Assert.Equal(
             ChainError.WrongUsage,
-            Judge(issuer.Sign(saysWhoseKey: saysWhoseKey, name: "etcd", purposes: Servers), [issuer])
+            Validate(issuer.Sign(includeKeyId: includeKeyId, name: "etcd", purposes: Servers), [issuer])
         );
-        var stranger = new Issuer("etcd", null);
-        Assert.Equal(ChainError.Untrusted, Judge(stranger.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [issuer]));
-        Assert.Equal(ChainError.Untrusted, Judge(stranger.Certificate, [issuer]));
-        var leaf = new Issuer("etcd", issuer, isAuthority: false);
-        Assert.NotEqual(ChainError.None, Judge(leaf.Sign(saysWhoseKey: saysWhoseKey, name: "etcd"), [leaf]));
+        var untrusted = new Issuer("etcd", null);
+        Assert.Equal(
+            ChainError.Untrusted,
+            Validate(untrusted.Sign(includeKeyId: includeKeyId, name: "etcd"), [issuer])
+        );
+        Assert.Equal(ChainError.Untrusted, Validate(untrusted.Certificate, [issuer]));
+        var leaf = new Issuer("etcd", issuer, isCA: false);
+        Assert.NotEqual(ChainError.None, Validate(leaf.Sign(includeKeyId: includeKeyId, name: "etcd"), [leaf]));
     }
 
-    static ChainError Judge(X509Certificate2 certificate, Issuer[] trusted, params Issuer[] sent)
+    static ChainError Validate(X509Certificate2 certificate, Issuer[] trusted, params Issuer[] sent)
     {
-        X509Certificate2Collection authorities = [.. trusted.Select(issuer => issuer.Certificate)];
-        var policy = ChainValidator.Policy(authorities, Clients);
+        X509Certificate2Collection trustedCAs = [.. trusted.Select(issuer => issuer.Certificate)];
+        var policy = ChainValidator.Policy(trustedCAs, Clients);
         foreach (var issuer in sent)
             policy.ExtraStore.Add(issuer.Certificate);
-        return ChainValidator.Validate(certificate, policy, authorities).Error;
+        return ChainValidator.Validate(certificate, policy, trustedCAs).Error;
     }
 
     sealed class Issuer
     {
         readonly ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-        public Issuer(string name, Issuer? above, bool isAuthority = true, int days = 5)
+        public Issuer(string name, Issuer? parent, bool isCA = true, int days = 5)
         {
             var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-            request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
+            request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCA, false, 0, true));
             request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-            Certificate = (above ?? this).Sign(request, new X500DistinguishedName($"CN={name}"), above is null, days);
+            Certificate = (parent ?? this).Sign(request, new X500DistinguishedName($"CN={name}"), parent is null, days);
         }
 
         public X509Certificate2 Certificate { get; }
 
         public X509Certificate2 Sign(
             int days = 5,
-            bool saysWhoseKey = true,
-            string name = "somebody",
+            bool includeKeyId = true,
+            string name = "leaf-certificate",
             params string[] purposes
         )
         {
             using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var request = new CertificateRequest($"CN={name}", pair, HashAlgorithmName.SHA256);
-            if (saysWhoseKey)
+            if (includeKeyId)
                 request.CertificateExtensions.Add(
                     X509AuthorityKeyIdentifierExtension.CreateFromCertificate(Certificate, true, false)
                 );
@@ -159,9 +167,9 @@ public sealed class ChainValidatorTests
             return Sign(request, Certificate.SubjectName, false, days);
         }
 
-        X509Certificate2 Sign(CertificateRequest request, X500DistinguishedName own, bool isOwn, int days) =>
+        X509Certificate2 Sign(CertificateRequest request, X500DistinguishedName subject, bool isSelfSigned, int days) =>
             request.Create(
-                isOwn ? own : Certificate.SubjectName,
+                isSelfSigned ? subject : Certificate.SubjectName,
                 X509SignatureGenerator.CreateForECDsa(key),
                 Now.AddDays(-10),
                 Now.AddDays(days),

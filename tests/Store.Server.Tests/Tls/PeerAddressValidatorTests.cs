@@ -7,21 +7,23 @@ namespace Store.Server.Tests;
 
 public sealed class PeerAddressValidatorTests : IDisposable
 {
-    readonly TestAuthority authority = new("authority");
+    readonly TestCA ca = new("test-ca");
 
-    /// <summary>As the command openssl makes them for outgoing connections (--peer-client-cert-file).</summary>
+    /// <summary>
+    /// Certificates for outbound connections (--peer-client-cert-file) can lack SANs when they are created with the
+    /// openssl command.
+    /// </summary>
     [Fact]
-    public async Task A_certificate_that_names_nobody_is_good_from_everywhere()
+    public async Task A_certificate_without_SANs_is_accepted_from_any_address()
     {
-        using var nameless = authority.SignClient("peer");
-        using var elsewhere = authority.Sign("peer", null, "192.0.2.1");
+        using var withoutSans = ca.SignClient("peer");
+        using var otherAddress = ca.Sign("peer", null, "192.0.2.1");
         var options = new TlsOptions { FlagPrefix = "peer-", DialCertFile = "given" };
         var from = IPAddress.Parse("192.0.2.9");
-        Assert.Null(await PeerAddressValidator.ValidateAsync(nameless, from, options, Cancellation));
-        Assert.Contains(
-            "(192.0.2.1) is 192.0.2.9; let members come from there with --peer-skip-client-san-verification",
-            await PeerAddressValidator.ValidateAsync(elsewhere, from, options, Cancellation),
-            StringComparison.Ordinal
+        Assert.Null(await PeerAddressValidator.ValidateAsync(withoutSans, from, options, Cancellation));
+        Assert.Matches(
+            @"192\.0\.2\.1.*192\.0\.2\.9.*--peer-skip-client-san-verification",
+            await PeerAddressValidator.ValidateAsync(otherAddress, from, options, Cancellation)
         );
     }
 
@@ -31,10 +33,10 @@ public sealed class PeerAddressValidatorTests : IDisposable
     [InlineData(true, "*.example.com", "s2.example.com")]
     [InlineData(false, "*.example.com", "example.com")]
     [InlineData(false, "*.example.com", "s2.badexample.com")]
-    public void An_address_may_have_the_name_in_the_certificate(bool expected, string host, string name) =>
-        Assert.Equal(expected, PeerAddressValidator.Names(host, name));
+    public void Host_names_are_matched_case_insensitively_and_with_wildcards(bool expected, string host, string name) =>
+        Assert.Equal(expected, PeerAddressValidator.MatchesName(host, name));
 
-    public void Dispose() => authority.Dispose();
+    public void Dispose() => ca.Dispose();
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 }

@@ -12,29 +12,29 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>A real process whose client port speaks TLS.</summary>
+/// <summary>Tests a real process that uses TLS on its client port.</summary>
 public sealed class TlsClientTests : IDisposable
 {
-    readonly TestAuthority authority = new("authority");
-    readonly TestAuthority stranger = new("stranger");
-    readonly CertificateFolder files = new();
+    readonly TestCA ca = new("test-ca");
+    readonly TestCA untrustedCA = new("untrusted-ca");
+    readonly CertificateDirectory files = new();
 
     public TlsClientTests()
     {
-        files.Write("server", authority.Sign("server"));
-        files.Write("ca.crt", authority.Pem);
+        files.Write("server", ca.Sign("server"));
+        files.Write("ca.crt", ca.Pem);
     }
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    string[] Mutual => [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]];
+    string[] MutualTlsFlags => [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]];
 
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task ALPN_chooses_the_version_on_the_client_port_and_on_the_metrics_port(string version)
+    public async Task ALPN_selects_the_HTTP_version_on_the_client_port_and_on_the_metrics_port(string version)
     {
-        var metricsUrl = $"https://127.0.0.1:{Ports.Take()}";
+        var metricsUrl = $"https://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [.. files.Flags("server"), "--listen-metrics-urls=" + metricsUrl]
@@ -42,8 +42,8 @@ public sealed class TlsClientTests : IDisposable
         using var http = Http(null, Version.Parse(version));
         foreach (var url in new[] { store.Url, metricsUrl })
         {
-            using var answer = await http.GetAsync(url + "/health", Token);
-            Assert.Equal((HttpStatusCode.OK, Version.Parse(version)), (answer.StatusCode, answer.Version));
+            using var response = await http.GetAsync(url + "/health", Token);
+            Assert.Equal((HttpStatusCode.OK, Version.Parse(version)), (response.StatusCode, response.Version));
         }
 
         Assert.Contains("serving client traffic securely", store.Output, StringComparison.Ordinal);
@@ -52,15 +52,18 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task One_process_serves_clients_in_clear_and_over_TLS_at_once_also_on_one_port(bool one)
+    public async Task A_member_serves_plaintext_and_TLS_clients_on_separate_ports_or_on_the_same_port(bool samePort)
     {
-        var port = Ports.Take();
-        var (secured, clear) = ($"https://127.0.0.1:{port}", $"http://127.0.0.1:{(one ? port : Ports.Take())}");
+        var port = Ports.Allocate();
+        var (secured, plaintext) = (
+            $"https://127.0.0.1:{port}",
+            $"http://127.0.0.1:{(samePort ? port : Ports.Allocate())}"
+        );
         await using var store = await StoreUnderTest.StartAsync(
             Token,
-            [.. files.Flags("server"), $"--listen-client-urls={secured},{clear}"]
+            [.. files.Flags("server"), $"--listen-client-urls={secured},{plaintext}"]
         );
-        using var writing = GrpcChannel.ForAddress(clear);
+        using var writing = GrpcChannel.ForAddress(plaintext);
         await new KV.KVClient(writing).PutAsync(
             new() { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFromUtf8("v") },
             cancellationToken: Token
@@ -83,22 +86,22 @@ public sealed class TlsClientTests : IDisposable
                 .Value.ToStringUtf8()
         );
         using var http = Http(null, HttpVersion.Version11);
-        foreach (var url in new[] { secured, clear })
+        foreach (var url in new[] { secured, plaintext })
             Assert.Contains("true", await http.GetStringAsync(url + "/health", Token), StringComparison.Ordinal);
-        if (!one)
+        if (!samePort)
             await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
                 http.GetAsync(secured.Replace("https", "http", StringComparison.Ordinal) + "/health", Token)
             );
     }
 
-    /// <summary>How kubelets and Prometheus ask, which have no certificate of ours.</summary>
+    /// <summary>Kubelets and Prometheus use this port, because they have no client certificate.</summary>
     [Fact]
-    public async Task Health_and_metrics_are_served_in_clear_on_a_port_of_their_own_beside_clients_with_certificates()
+    public async Task Health_and_metrics_are_served_in_plaintext_on_a_separate_port_when_clients_require_mTLS()
     {
-        var metricsUrl = $"http://127.0.0.1:{Ports.Take()}";
+        var metricsUrl = $"http://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(
             Token,
-            [.. Mutual, "--listen-metrics-urls=" + metricsUrl]
+            [.. MutualTlsFlags, "--listen-metrics-urls=" + metricsUrl]
         );
         using var http = new HttpClient();
         Assert.Equal("""{"health":"true","reason":""}""", await http.GetStringAsync(metricsUrl + "/health", Token));
@@ -109,48 +112,48 @@ public sealed class TlsClientTests : IDisposable
             await http.GetStringAsync(metricsUrl + "/metrics", Token),
             StringComparison.Ordinal
         );
-        // Nothing else: it would be a way in without a certificate.
+        // The port must not serve gRPC, which would allow access without a certificate.
         using var call = new HttpRequestMessage(HttpMethod.Post, metricsUrl + "/etcdserverpb.KV/Range")
         {
             Content = new ByteArrayContent(new byte[5]) { Headers = { ContentType = new("application/grpc") } },
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        using var answer = await http.SendAsync(call, Token);
+        using var response = await http.SendAsync(call, Token);
         Assert.False(
-            answer.TrailingHeaders.TryGetValues("grpc-status", out var status) && status.Single() == "0",
-            $"{answer}"
+            response.TrailingHeaders.TryGetValues("grpc-status", out var status) && status.Single() == "0",
+            $"{response}"
         );
     }
 
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task The_gateway_answers_behind_the_same_certificates(string version)
+    public async Task The_gateway_serves_clients_that_authenticate_with_mTLS(string version)
     {
-        using var known = authority.Sign("known");
-        await using var store = await StoreUnderTest.StartAsync(Token, Mutual);
+        using var known = ca.Sign("known");
+        await using var store = await StoreUnderTest.StartAsync(Token, MutualTlsFlags);
         using var http = Http(known, Version.Parse(version));
-        async Task<string> AskAsync(string path, string body)
+        async Task<string> PostAsync(string path, string body)
         {
-            using var answer = await http.PostAsync(store.Url + path, new StringContent(body), Token);
-            return await answer.Content.ReadAsStringAsync(Token);
+            using var response = await http.PostAsync(store.Url + path, new StringContent(body), Token);
+            return await response.Content.ReadAsStringAsync(Token);
         }
 
         Assert.Contains(
             "\"revision\":\"2\"",
-            await AskAsync("/v3/kv/put", """{"key":"YQ==","value":"Yg=="}"""),
+            await PostAsync("/v3/kv/put", """{"key":"YQ==","value":"Yg=="}"""),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "\"value\":\"Yg==\"",
-            await AskAsync("/v3/kv/range", """{"key":"YQ=="}"""),
+            await PostAsync("/v3/kv/range", """{"key":"YQ=="}"""),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task A_client_without_TLS_is_not_served_on_a_port_with_it()
+    public async Task A_plaintext_client_is_rejected_on_a_TLS_port()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
         using var http = new HttpClient();
@@ -162,39 +165,39 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_clients_of_the_trusted_authority_are_let_in_and_each_refusal_is_one_line()
+    public async Task Only_clients_of_the_trusted_CA_are_accepted_and_each_rejection_is_logged_once()
     {
-        using var known = authority.Sign("known");
-        using var late = authority.Sign("late", TimeSpan.FromHours(-1));
-        using var unknown = stranger.Sign("unknown");
-        await using var store = await StoreUnderTest.StartAsync(Token, Mutual);
+        using var known = ca.Sign("known");
+        using var expired = ca.Sign("late", TimeSpan.FromHours(-1));
+        using var unknown = untrustedCA.Sign("unknown");
+        await using var store = await StoreUnderTest.StartAsync(Token, MutualTlsFlags);
 
         Assert.Contains("true", await HealthAsync(store, known), StringComparison.Ordinal);
-        await RefusedAsync(store, null, "\"server-name\":\"\",\"error\":\"tls: client didn't provide a certificate\"");
-        await RefusedAsync(store, unknown, "certificate of \\\"CN=unknown\\\"");
-        await RefusedAsync(store, late, "certificate of \\\"CN=late\\\"");
+        await AssertRejectedAsync(
+            store,
+            null,
+            "\"server-name\":\"\",\"error\":\"tls: client didn't provide a certificate\""
+        );
+        await AssertRejectedAsync(store, unknown, "certificate of \\\"CN=unknown\\\"");
+        await AssertRejectedAsync(store, expired, "certificate of \\\"CN=late\\\"");
     }
 
     [Fact]
-    public async Task Clients_must_carry_one_of_the_allowed_hosts()
+    public async Task A_client_certificate_must_match_an_allowed_hostname()
     {
-        using var allowed = authority.Sign("allowed", null, "app.example.com");
-        using var other = authority.Sign("other", null, "web.example.com");
+        using var allowed = ca.Sign("allowed", null, "app.example.com");
+        using var other = ca.Sign("other", null, "web.example.com");
         await using var store = await StoreUnderTest.StartAsync(
             Token,
-            [.. Mutual, "--client-cert-allowed-hostname=x.example.com,app.example.com"]
+            [.. MutualTlsFlags, "--client-cert-allowed-hostname=x.example.com,app.example.com"]
         );
 
         Assert.Contains("true", await HealthAsync(store, allowed), StringComparison.Ordinal);
-        await RefusedAsync(
-            store,
-            other,
-            "client certificate authentication failed: it is for none of the hosts in --client-cert-allowed-hostname"
-        );
+        await AssertRejectedAsync(store, other, "any host in --client-cert-allowed-hostname");
     }
 
     [Fact]
-    public async Task A_silent_client_is_cut_off_and_keeps_nobody_waiting()
+    public async Task A_stalled_handshake_times_out_and_does_not_block_other_clients()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
         using var silent = new TcpClient();
@@ -210,11 +213,11 @@ public sealed class TlsClientTests : IDisposable
                 .AsTask()
                 .WaitAsync(2 * TlsOptions.HandshakeTimeout, Token)
         );
-        await Until(() => store.Output.Contains("it took too long", StringComparison.Ordinal));
+        await Until(() => store.Output.Contains("handshake timed out", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Versions_and_cipher_suites_are_those_of_the_flags()
+    public async Task The_TLS_version_and_cipher_suite_follow_the_flags()
     {
         await using var store = await StoreUnderTest.StartAsync(
             Token,
@@ -237,13 +240,13 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_is_made_when_auto_tls_asks_for_one_and_kept_for_the_next_start()
+    public async Task Auto_TLS_generates_a_certificate_and_stores_it_in_the_data_directory()
     {
         await using var store = await StoreUnderTest.StartAsync(Token, "--auto-tls", "--self-signed-cert-validity=2");
         using var http = Http(null);
         Assert.Contains("true", await http.GetStringAsync(store.Url + "/health", Token), StringComparison.Ordinal);
         using var certificate = X509CertificateLoader.LoadCertificateFromFile(
-            Path.Combine(store.Folder, "fixtures", "client", "cert.pem")
+            Path.Combine(store.DirectoryPath, "fixtures", "client", "cert.pem")
         );
         Assert.InRange(certificate.NotAfter, DateTime.Now.AddDays(729), DateTime.Now.AddDays(733));
         Assert.True(certificate.MatchesHostname("127.0.0.1"));
@@ -255,7 +258,7 @@ public sealed class TlsClientTests : IDisposable
         return await http.GetStringAsync(store.Url + "/health", Token);
     }
 
-    static async Task RefusedAsync(StoreUnderTest store, X509Certificate2? certificate, string reason)
+    static async Task AssertRejectedAsync(StoreUnderTest store, X509Certificate2? certificate, string reason)
     {
         var exception = await Record.ExceptionAsync(() => HealthAsync(store, certificate));
         Assert.IsAssignableFrom<HttpRequestException>(exception);
@@ -281,12 +284,12 @@ public sealed class TlsClientTests : IDisposable
         };
     }
 
-    internal static async Task Until(Func<bool> holds)
+    internal static async Task Until(Func<bool> condition)
     {
         var deadline = DateTime.UtcNow.AddSeconds(60);
-        while (!holds())
+        while (!condition())
         {
-            Assert.True(DateTime.UtcNow < deadline, "the condition did not come to hold");
+            Assert.True(DateTime.UtcNow < deadline, "timed out waiting for the condition");
             await Task.Delay(20, Token);
         }
     }
@@ -294,7 +297,7 @@ public sealed class TlsClientTests : IDisposable
     public void Dispose()
     {
         files.Dispose();
-        authority.Dispose();
-        stranger.Dispose();
+        ca.Dispose();
+        untrustedCA.Dispose();
     }
 }

@@ -11,29 +11,29 @@ using static Store.Server.Tests.NodeCluster;
 
 namespace Store.Server.Tests;
 
-/// <summary>Whole members whose peer ports speak TLS.</summary>
+/// <summary>Tests in-process members that use TLS on their peer ports.</summary>
 public sealed class TlsPeerTests : IDisposable
 {
-    readonly TestAuthority authority = new("authority");
-    readonly TestAuthority stranger = new("stranger");
-    readonly CertificateFolder files = new();
+    readonly TestCA ca = new("test-ca");
+    readonly TestCA untrustedCA = new("untrusted-ca");
+    readonly CertificateDirectory files = new();
     readonly MemoryStream log = new();
     readonly ILogger logger;
 
     public TlsPeerTests()
     {
-        files.Write("ca.crt", authority.Pem);
-        files.Write("peer", authority.Sign("peer"));
+        files.Write("ca.crt", ca.Pem);
+        files.Write("peer", ca.Sign("peer"));
         logger = new EtcdLoggerProvider([new StreamOutput(log)], new(), TimeProvider.System).CreateLogger("Store");
     }
 
-    TlsOptions Mutual =>
+    TlsOptions MutualTls =>
         new()
         {
             FlagPrefix = "peer-",
             CertFile = files["peer.crt"],
             KeyFile = files["peer.key"],
-            TrustedCaFile = files["ca.crt"],
+            TrustedCAFile = files["ca.crt"],
             ClientCertAuth = true,
             AllowedCommonNames = ["other", "peer"],
         };
@@ -41,28 +41,28 @@ public sealed class TlsPeerTests : IDisposable
     string Output => Encoding.UTF8.GetString(log.ToArray());
 
     [Fact]
-    public async Task Members_with_certificates_elect_replicate_and_come_back()
+    public async Task Members_with_mTLS_elect_a_leader_replicate_and_rejoin_after_a_restart()
     {
-        await using var cluster = await NodeCluster.StartAsync(3, tls: Mutual, logger: logger);
+        await using var cluster = await NodeCluster.StartAsync(3, tls: MutualTls, logger: logger);
         var (leader, follower) = await cluster.RolesAsync();
         Assert.Equal(StoreError.None, (await PutAsync(cluster[leader], "a", "1")).Error);
-        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "everybody has it");
+        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "all members have the key");
         await cluster.StopAsync(follower);
         for (var i = 0; i < 100; i++)
             await PutAsync(cluster[leader], $"b{i}", "2");
         await cluster.StartAsync(follower, cluster.Options(follower, Enumerable.Range(0, 3)));
-        await UntilAsync(() => Count(cluster[follower]) == 101, "the member has caught up by a snapshot or by the log");
+        await UntilAsync(() => Count(cluster[follower]) == 101, "the member has caught up from a snapshot or the log");
     }
 
     [Fact]
-    public async Task Only_allowed_names_of_the_trusted_authority_reach_the_peer_port_HTTP_included()
+    public async Task The_peer_port_accepts_only_allowed_common_names_from_the_trusted_CA_even_for_HTTP()
     {
-        await using var cluster = await NodeCluster.StartAsync(1, tls: Mutual, logger: logger);
-        using var known = authority.Sign("peer");
-        using var misnamed = authority.Sign("intruder");
-        using var unknown = stranger.Sign("peer");
-        using var elsewhere = authority.Sign("peer", null, "192.0.2.1");
-        using var client = authority.SignClient("peer");
+        await using var cluster = await NodeCluster.StartAsync(1, tls: MutualTls, logger: logger);
+        using var known = ca.Sign("peer");
+        using var misnamed = ca.Sign("intruder");
+        using var unknown = untrustedCA.Sign("peer");
+        using var otherHost = ca.Sign("peer", null, "192.0.2.1");
+        using var client = ca.SignClient("peer");
         using var http = TlsClientTests.Http(known, new(1, 1));
         Assert.Contains(
             "etcdserver",
@@ -70,26 +70,23 @@ public sealed class TlsPeerTests : IDisposable
             StringComparison.Ordinal
         );
 
-        await RefusedAsync(
-            misnamed,
-            "client certificate authentication failed: its common name is not among --peer-cert-allowed-cn"
-        );
-        await RefusedAsync(
+        await AssertRejectedAsync(misnamed, "listed in --peer-cert-allowed-cn");
+        await AssertRejectedAsync(
             unknown,
             "certificate of \\\"CN=peer\\\" (serial " + unknown.SerialNumber.ToLowerInvariant()
         );
-        await RefusedAsync(elsewhere, "none of its names (192.0.2.1) is 127.0.0.1");
-        await RefusedAsync(client, "it is for clients only, and a member's is for servers, too");
-        await RefusedAsync(null, "tls: client didn't provide a certificate");
+        await AssertRejectedAsync(otherHost, "(192.0.2.1) matches 127.0.0.1");
+        await AssertRejectedAsync(client, "only for client authentication");
+        await AssertRejectedAsync(null, "tls: client didn't provide a certificate");
 
-        async Task RefusedAsync(
+        async Task AssertRejectedAsync(
             System.Security.Cryptography.X509Certificates.X509Certificate2? certificate,
             string reason
         )
         {
-            using var refused = TlsClientTests.Http(certificate, new(1, 1));
+            using var rejected = TlsClientTests.Http(certificate, new(1, 1));
             await Assert.ThrowsAsync<HttpRequestException>(() =>
-                refused.GetStringAsync(cluster.Url(0) + "/version", Cancellation)
+                rejected.GetStringAsync(cluster.Url(0) + "/version", Cancellation)
             );
             await UntilAsync(() => Output.Contains(reason, StringComparison.Ordinal), reason);
             Assert.All(Output.Split('\n').Where(line => line.Contains(reason, StringComparison.Ordinal)), line =>
@@ -99,36 +96,35 @@ public sealed class TlsPeerTests : IDisposable
     }
 
     [Fact]
-    public async Task Peers_must_carry_one_of_the_allowed_hosts_and_must_not_be_revoked()
+    public async Task A_peer_certificate_must_match_an_allowed_hostname_and_must_not_be_revoked()
     {
-        using var known = authority.Sign("known", null, "127.0.0.1", "localhost");
-        using var elsewhere = authority.Sign("elsewhere", null, "127.0.0.1");
-        using var revoked = authority.Sign("revoked", null, "127.0.0.1", "localhost");
-        files.Write("crl.pem", authority.Revoke());
-        var options = Mutual with
+        using var known = ca.Sign("known", null, "127.0.0.1", "localhost");
+        using var otherHost = ca.Sign("elsewhere", null, "127.0.0.1");
+        using var revoked = ca.Sign("revoked", null, "127.0.0.1", "localhost");
+        files.Write("crl.pem", ca.Revoke());
+        var options = MutualTls with
         {
             AllowedCommonNames = [],
             AllowedHostNames = ["peer.example.com", "localhost"],
             CrlFile = files["crl.pem"],
         };
         await using var cluster = await NodeCluster.StartAsync(1, tls: options, logger: logger);
-        await AnswersAsync(known);
-        await AnswersAsync(revoked);
-        files.Write("crl.pem", authority.Revoke(revoked));
-        await AnswersAsync(known);
-        await Assert.ThrowsAsync<HttpRequestException>(() => AnswersAsync(revoked));
-        await Assert.ThrowsAsync<HttpRequestException>(() => AnswersAsync(elsewhere));
-        await UntilAsync(() => Output.Contains(": revoked", StringComparison.Ordinal), "the revoked one is told of");
+        await GetVersionAsync(known);
+        await GetVersionAsync(revoked);
+        files.Write("crl.pem", ca.Revoke(revoked));
+        await GetVersionAsync(known);
+        await Assert.ThrowsAsync<HttpRequestException>(() => GetVersionAsync(revoked));
+        await Assert.ThrowsAsync<HttpRequestException>(() => GetVersionAsync(otherHost));
         await UntilAsync(
-            () =>
-                Output.Contains(
-                    "it is for none of the hosts in --peer-cert-allowed-hostname",
-                    StringComparison.Ordinal
-                ),
-            "the one of another host is told of"
+            () => Output.Contains(": revoked", StringComparison.Ordinal),
+            "the revoked certificate is logged"
+        );
+        await UntilAsync(
+            () => Output.Contains("any host in --peer-cert-allowed-hostname", StringComparison.Ordinal),
+            "the hostname mismatch is logged"
         );
 
-        async Task AnswersAsync(System.Security.Cryptography.X509Certificates.X509Certificate2 certificate)
+        async Task GetVersionAsync(System.Security.Cryptography.X509Certificates.X509Certificate2 certificate)
         {
             using var http = TlsClientTests.Http(certificate, new(1, 1));
             await http.GetStringAsync(cluster.Url(0) + "/version", Cancellation);
@@ -136,11 +132,11 @@ public sealed class TlsPeerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_learns_of_its_cluster_over_TLS_when_it_joins()
+    public async Task A_joining_member_fetches_the_cluster_membership_over_TLS()
     {
-        await using var cluster = await NodeCluster.StartAsync(1, spare: 1, tls: Mutual, logger: logger);
+        await using var cluster = await NodeCluster.StartAsync(1, spare: 1, tls: MutualTls, logger: logger);
         await cluster.LeaderAsync();
-        using var known = authority.Sign("peer");
+        using var known = ca.Sign("peer");
         var joined = await Record.ExceptionAsync(() =>
             cluster.StartAsync(
                 1,
@@ -154,7 +150,7 @@ public sealed class TlsPeerTests : IDisposable
     }
 
     [Fact]
-    public async Task Peers_talk_with_certificates_of_their_own_making_when_auto_tls_says_so()
+    public async Task Peers_connect_with_self_signed_certificates_when_auto_TLS_is_enabled()
     {
         await using var cluster = await NodeCluster.StartAsync(
             2,
@@ -162,14 +158,14 @@ public sealed class TlsPeerTests : IDisposable
             logger: logger
         );
         Assert.Equal(StoreError.None, (await PutAsync(await cluster.LeaderAsync(), "a", "1")).Error);
-        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "both have it");
+        await UntilAsync(() => cluster.Running.All(node => Count(node) == 1), "both members have the key");
     }
 
     public void Dispose()
     {
         files.Dispose();
-        authority.Dispose();
-        stranger.Dispose();
+        ca.Dispose();
+        untrustedCA.Dispose();
         log.Dispose();
     }
 }

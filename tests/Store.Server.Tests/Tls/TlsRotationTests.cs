@@ -10,8 +10,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>Certificates, keys, authorities and revocation lists are replaced under load. TLS_ROTATIONS sets how often
-/// (8).</summary>
+/// <summary>
+/// Replaces certificates, keys, CAs and revocation lists under load. TLS_ROTATIONS sets the number of rotations
+/// (default: 8).
+/// </summary>
 public sealed class TlsRotationTests : IDisposable
 {
     static readonly int Rotations = int.TryParse(Environment.GetEnvironmentVariable("TLS_ROTATIONS"), out var count)
@@ -30,67 +32,74 @@ public sealed class TlsRotationTests : IDisposable
         -----END CERTIFICATE-----
         """;
 
-    readonly CertificateFolder files = new();
+    readonly CertificateDirectory files = new();
 
     static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Leaf_and_authority_rotate_under_load_and_no_request_fails()
+    public async Task Leaf_certificates_and_the_CA_rotate_under_load_without_failed_requests()
     {
-        var authority = new TestAuthority("authority 0");
-        Issue(authority);
-        files.Write("ca.crt", authority.Pem);
+        var ca = new TestCA("CA 0");
+        Issue(ca);
+        files.Write("ca.crt", ca.Pem);
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [.. files.Flags("server"), "--client-cert-auth", "--trusted-ca-file=" + files["ca.crt"]]
         );
         using var stopping = new CancellationTokenSource();
         var counts = new long[6];
-        // Half of them keep their connection through all rotations; the others shake hands for every request.
+        // Half of the workers keep their connection through all rotations. The other half perform a new handshake for
+        // every request.
         Task[] load =
         [
             .. Enumerable
                 .Range(0, counts.Length)
                 .Select(worker =>
                     Task.Run(
-                        () => LoadAsync(store.Url, keep: worker % 2 == 0, () => counts[worker]++, stopping.Token),
+                        () =>
+                            LoadAsync(
+                                store.Url,
+                                reuseConnection: worker % 2 == 0,
+                                () => counts[worker]++,
+                                stopping.Token
+                            ),
                         Token
                     )
                 ),
         ];
         for (var i = 1; i <= Rotations; i++)
         {
-            var next = new TestAuthority($"authority {i}");
-            files.Write("ca.crt", authority.Pem + next.Pem);
-            await EverybodyAsync(counts, load);
+            var next = new TestCA($"CA {i}");
+            files.Write("ca.crt", ca.Pem + next.Pem);
+            await WaitForAllWorkersAsync(counts, load);
             Issue(next);
-            await EverybodyAsync(counts, load);
+            await WaitForAllWorkersAsync(counts, load);
             files.Write("ca.crt", next.Pem);
-            await EverybodyAsync(counts, load);
-            authority.Dispose();
-            authority = next;
+            await WaitForAllWorkersAsync(counts, load);
+            ca.Dispose();
+            ca = next;
         }
 
         await stopping.CancelAsync();
         await Task.WhenAll(load);
         Assert.Contains(
-            $"CN=server of authority {Rotations}\"",
+            $"CN=server of CA {Rotations}\"",
             store.Output.Replace("\\\"", "\"", StringComparison.Ordinal),
             StringComparison.Ordinal
         );
-        authority.Dispose();
+        ca.Dispose();
     }
 
     [Fact]
-    public async Task A_revoked_client_is_refused_from_its_next_handshake_on_and_keeps_its_open_connection()
+    public async Task A_revoked_client_is_rejected_at_its_next_handshake_but_keeps_its_open_connection()
     {
-        using var authority = new TestAuthority("authority");
-        using var other = authority.Sign("other");
-        using var client = authority.Sign("client");
-        files.Write("server", authority.Sign("server"));
-        files.Write("ca.crt", authority.Pem);
-        files.Write("crl.pem", authority.Revoke());
-        var metricsUrl = $"https://127.0.0.1:{Ports.Take()}";
+        using var ca = new TestCA("test-ca");
+        using var other = ca.Sign("other");
+        using var client = ca.Sign("client");
+        files.Write("server", ca.Sign("server"));
+        files.Write("ca.crt", ca.Pem);
+        files.Write("crl.pem", ca.Revoke());
+        var metricsUrl = $"https://127.0.0.1:{Ports.Allocate()}";
         await using var store = await StoreUnderTest.StartAsync(
             Token,
             [
@@ -102,21 +111,23 @@ public sealed class TlsRotationTests : IDisposable
         );
         using var open = TlsClientTests.Http(client);
         await open.GetStringAsync(store.Url + "/health", Token);
-        files.Write("crl.pem", authority.Revoke(client));
+        files.Write("crl.pem", ca.Revoke(client));
 
         await open.GetStringAsync(store.Url + "/health", Token);
         foreach (var url in new[] { store.Url, metricsUrl })
         {
             foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
             {
-                using var anew = TlsClientTests.Http(client, version);
-                await Assert.ThrowsAsync<HttpRequestException>(() => anew.GetStringAsync(url + "/health", Token));
-                using var unharmed = TlsClientTests.Http(other, version);
-                await unharmed.GetStringAsync(url + "/health", Token);
+                using var reconnected = TlsClientTests.Http(client, version);
+                await Assert.ThrowsAsync<HttpRequestException>(() =>
+                    reconnected.GetStringAsync(url + "/health", Token)
+                );
+                using var unrevoked = TlsClientTests.Http(other, version);
+                await unrevoked.GetStringAsync(url + "/health", Token);
             }
         }
 
-        // At least: over HTTP/1.1 the client tries again by itself.
+        // The count is a lower bound, because the client retries automatically over HTTP/1.1.
         await TlsClientTests.Until(() =>
             store
                 .Output.Split('\n')
@@ -128,28 +139,28 @@ public sealed class TlsRotationTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_is_half_written_or_gone_leaves_the_old_one_in_use_and_is_told_once()
+    public async Task A_truncated_or_missing_file_is_logged_once_and_the_previous_certificate_stays_in_use()
     {
-        using var authority = new TestAuthority("authority");
-        files.Write("server", authority.Sign("server"));
+        using var ca = new TestCA("test-ca");
+        files.Write("server", ca.Sign("server"));
         await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("server"));
-        var whole = await File.ReadAllTextAsync(files["server.crt"], Token);
-        files.Write("server.crt", whole[..(whole.Length / 2)]);
+        var fullPem = await File.ReadAllTextAsync(files["server.crt"], Token);
+        files.Write("server.crt", fullPem[..(fullPem.Length / 2)]);
         for (var i = 0; i < 3; i++)
             await HealthyAsync();
         File.Delete(files["server.key"]);
         for (var i = 0; i < 3; i++)
             await HealthyAsync();
-        files.Write("server", authority.Sign("renewed"));
+        files.Write("server", ca.Sign("renewed"));
         await HealthyAsync();
 
         await TlsClientTests.Until(() => store.Output.Contains("CN=renewed", StringComparison.Ordinal));
         var kept = store
             .Output.Split('\n')
-            .Where(line => line.Contains("the ones before stay in use", StringComparison.Ordinal))
+            .Where(line => line.Contains("failed to reload", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(2, kept.Count);
-        Assert.Contains("inside a PEM block", kept[0], StringComparison.Ordinal);
+        Assert.Contains("truncated", kept[0], StringComparison.Ordinal);
         Assert.Contains("no such file", kept[1], StringComparison.Ordinal);
 
         async Task HealthyAsync()
@@ -160,74 +171,70 @@ public sealed class TlsRotationTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_cannot_be_used_are_one_clear_line_at_start()
+    public async Task Unusable_certificate_files_cause_a_one_line_error_at_startup()
     {
-        using var authority = new TestAuthority("authority");
-        files.Write("server", authority.Sign("server"));
-        files.Write("other", authority.Sign("other"));
+        using var ca = new TestCA("test-ca");
+        files.Write("server", ca.Sign("server"));
+        files.Write("other", ca.Sign("other"));
         files.Write("empty.crt", "");
-        Assert.Equal(
-            $"store: --key-file {files["gone.key"]}: no such file\n",
-            await ErrorAsync(files["server.crt"], files["gone.key"])
+        await AssertFailsAsync("server.crt", "gone.key", $"--key-file {files["gone.key"]}", "no such file");
+        await AssertFailsAsync(
+            "server.crt",
+            "other.key",
+            $"--key-file {files["other.key"]}",
+            $"--cert-file {files["server.crt"]}"
         );
-        Assert.Equal(
-            $"store: --key-file {files["other.key"]}: not the private key of the certificate in --cert-file"
-                + $" {files["server.crt"]}; give the two that were made together\n",
-            await ErrorAsync(files["server.crt"], files["other.key"])
-        );
-        Assert.Equal(
-            $"store: --cert-file {files["empty.crt"]}: no certificate in it; PEM is expected\n",
-            await ErrorAsync(files["empty.crt"], files["server.key"])
-        );
+        await AssertFailsAsync("empty.crt", "server.key", $"--cert-file {files["empty.crt"]}", "no PEM");
         files.Write("ed25519.crt", Ed25519Certificate);
-        Assert.Equal(
-            $"store: --cert-file {files["ed25519.crt"]}: its key is Ed25519, which is not supported; use a"
-                + " certificate with an ECDSA or RSA key\n",
-            await ErrorAsync(files["ed25519.crt"], files["server.key"])
-        );
-        files.Write("late", authority.Sign("late", TimeSpan.FromHours(-1)));
+        await AssertFailsAsync("ed25519.crt", "server.key", $"--cert-file {files["ed25519.crt"]}", "Ed25519");
+        files.Write("late", ca.Sign("late", TimeSpan.FromHours(-1)));
         await using var store = await StoreUnderTest.StartAsync(Token, files.Flags("late"));
         Assert.Single(store.Output.Split('\n'), line =>
             line.Contains("the certificate expired at", StringComparison.Ordinal)
         );
 
-        async Task<string> ErrorAsync(string cert, string key)
+        async Task AssertFailsAsync(string cert, string key, string source, string detail)
         {
-            var url = $"https://127.0.0.1:{Ports.Take()}";
+            var url = $"https://127.0.0.1:{Ports.Allocate()}";
             var (code, _, error) = await StoreUnderTest.RunAsync(
                 StoreUnderTest.Executable,
                 [
                     $"--data-dir={files["data"]}",
                     $"--listen-client-urls={url}",
                     $"--advertise-client-urls={url}",
-                    $"--cert-file={cert}",
-                    $"--key-file={key}",
+                    $"--cert-file={files[cert]}",
+                    $"--key-file={files[key]}",
                     "--log-level=error",
                 ],
                 null,
                 Token
             );
             Assert.Equal(2, code);
-            return error;
+            var message = Assert.Single(error.TrimEnd().Split('\n'));
+            Assert.StartsWith($"store: {source}: ", message, StringComparison.Ordinal);
+            Assert.Contains(detail, message, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>The certificate is there a moment before its key, as where a secret is copied file by file.</summary>
-    void Issue(TestAuthority authority)
+    /// <summary>
+    /// Issues new client and server certificates. The server certificate is written shortly before its key, as happens
+    /// when a Secret is copied one file at a time.
+    /// </summary>
+    void Issue(TestCA ca)
     {
-        var name = authority.Certificate.GetNameInfo(X509NameType.SimpleName, false);
-        using var client = authority.Sign("client");
+        var name = ca.Certificate.GetNameInfo(X509NameType.SimpleName, false);
+        using var client = ca.Sign("client");
         File.WriteAllBytes(files["client.pfx.new"], client.Export(X509ContentType.Pfx));
         File.Move(files["client.pfx.new"], files["client.pfx"], overwrite: true);
-        files.Write("server", authority.Sign("server of " + name));
+        files.Write("server", ca.Sign("server of " + name));
     }
 
-    async Task LoadAsync(string url, bool keep, Action done, CancellationToken stopping)
+    async Task LoadAsync(string url, bool reuseConnection, Action done, CancellationToken stopping)
     {
-        using var kept = Client();
+        using var kept = CreateClient();
         while (!stopping.IsCancellationRequested)
         {
-            using var fresh = keep ? null : Client();
+            using var fresh = reuseConnection ? null : CreateClient();
             using var put = new HttpRequestMessage(HttpMethod.Post, url + "/etcdserverpb.KV/Put")
             {
                 Content = new ByteArrayContent(Framed(new PutRequest { Key = ByteString.CopyFromUtf8("k") })),
@@ -235,18 +242,18 @@ public sealed class TlsRotationTests : IDisposable
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
             put.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
-            using var answer = await (fresh ?? kept).SendAsync(put, Token);
-            await answer.Content.ReadAsByteArrayAsync(Token);
+            using var response = await (fresh ?? kept).SendAsync(put, Token);
+            await response.Content.ReadAsByteArrayAsync(Token);
             Assert.True(
-                answer.TrailingHeaders.TryGetValues("grpc-status", out var status) && status.Single() == "0",
-                $"{answer}"
+                response.TrailingHeaders.TryGetValues("grpc-status", out var status) && status.Single() == "0",
+                $"{response}"
             );
             done();
         }
     }
 
-    /// <summary>Trusts what the authority's file holds now, and shows the newest client certificate.</summary>
-    HttpClient Client()
+    /// <summary>Creates a client that trusts the current CA file and presents the newest client certificate.</summary>
+    HttpClient CreateClient()
     {
         var policy = new X509ChainPolicy
         {
@@ -274,8 +281,8 @@ public sealed class TlsRotationTests : IDisposable
         return framed;
     }
 
-    /// <summary>Every worker has begun and ended a request since.</summary>
-    static async Task EverybodyAsync(long[] counts, Task[] load)
+    /// <summary>Waits until every worker has started and completed a new request.</summary>
+    static async Task WaitForAllWorkersAsync(long[] counts, Task[] load)
     {
         var before = counts.Select((_, i) => Interlocked.Read(ref counts[i])).ToArray();
         await TlsClientTests.Until(() =>

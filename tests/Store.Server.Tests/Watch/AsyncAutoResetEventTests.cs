@@ -6,7 +6,7 @@ namespace Store.Server.Tests;
 public sealed class AsyncAutoResetEventTests
 {
     [Fact]
-    public async Task A_set_before_the_wait_is_remembered_once()
+    public async Task Multiple_signals_before_a_wait_release_only_one_wait()
     {
         var signal = new AsyncAutoResetEvent();
         signal.Set();
@@ -19,15 +19,15 @@ public sealed class AsyncAutoResetEventTests
     }
 
     [Fact]
-    public async Task No_set_is_lost_between_two_threads()
+    public async Task No_signal_is_lost_between_two_threads()
     {
         var signal = new AsyncAutoResetEvent();
         var (written, seen) = (0, 0);
-        const int Last = 200_000;
+        const int LastValue = 200_000;
         var writer = Task.Run(
             () =>
             {
-                for (var i = 1; i <= Last; i++)
+                for (var i = 1; i <= LastValue; i++)
                 {
                     Volatile.Write(ref written, i);
                     signal.Set();
@@ -35,7 +35,7 @@ public sealed class AsyncAutoResetEventTests
             },
             TestContext.Current.CancellationToken
         );
-        while (seen < Last)
+        while (seen < LastValue)
         {
             await signal.WaitAsync();
             seen = Volatile.Read(ref written);

@@ -7,12 +7,12 @@ namespace Store.Server.Tests;
 public sealed class LeaderLossTests
 {
     [Fact]
-    public void Streams_end_after_three_election_timeouts_without_a_leader_and_new_ones_may_come_afterwards()
+    public void Streams_are_canceled_after_three_election_timeouts_without_a_leader_and_can_reopen_later()
     {
         var time = new FakeTimeProvider();
         var hasLeader = true;
         using var loss = new LeaderLossMonitor(() => hasLeader, TimeSpan.FromSeconds(1), time);
-        var token = loss.Lost;
+        var token = loss.LeaderLost;
         hasLeader = false;
         time.Advance(TimeSpan.FromSeconds(2));
         hasLeader = true;
@@ -24,6 +24,6 @@ public sealed class LeaderLossTests
         Assert.True(token.IsCancellationRequested);
         hasLeader = true;
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.False(loss.Lost.IsCancellationRequested);
+        Assert.False(loss.LeaderLost.IsCancellationRequested);
     }
 }

@@ -11,7 +11,10 @@ using Xunit;
 
 namespace Store.Server.Tests;
 
-/// <summary>A session whose client is the other end of a pipe, as narrow as an HTTP/2 window.</summary>
+/// <summary>
+/// Runs a watch session that writes to a pipe whose capacity equals an HTTP/2 flow control window. The test reads from
+/// the pipe as the client.
+/// </summary>
 sealed class RunningSession : IAsyncDisposable
 {
     public const int WindowBytes = 64 << 10;
@@ -28,8 +31,9 @@ sealed class RunningSession : IAsyncDisposable
     readonly WatchSession session;
     readonly Task running;
 
-    /// <param name="memory">The default has no bound.</param>
-    /// <param name="account">Nor has this.</param>
+    /// <summary>Starts the session.</summary>
+    /// <param name="memory">The limiter for response memory. The default is unlimited.</param>
+    /// <param name="account">The memory account of the connection. The default is unlimited.</param>
     public RunningSession(
         WatchFeed feed,
         TimeProvider? time = null,
@@ -60,7 +64,7 @@ sealed class RunningSession : IAsyncDisposable
         running = Task.Run(() => session.RunAsync(ended.Token));
     }
 
-    /// <summary>Term 2, without a leader.</summary>
+    /// <summary>The status of a follower in term 2 that has no leader.</summary>
     static readonly RaftStatus Status = new(
         new(0x8e9e05c52164694d),
         RaftRole.Follower,
@@ -78,7 +82,7 @@ sealed class RunningSession : IAsyncDisposable
 
     public PipeReader Reader => pipe.Reader;
 
-    /// <summary>Until the session has ended.</summary>
+    /// <summary>A task that completes when the session ends.</summary>
     public Task Running => running;
 
     public async Task CreateAsync(
@@ -113,7 +117,7 @@ sealed class RunningSession : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>The next response on the wire.</summary>
+    /// <summary>Reads the next response from the pipe.</summary>
     public async Task<WatchResponse> NextAsync()
     {
         while (true)
@@ -124,7 +128,7 @@ sealed class RunningSession : IAsyncDisposable
                 pipe.Reader.AdvanceTo(read.Buffer.GetPosition(consumed));
                 return response;
             }
-            Assert.False(read.IsCompleted, "the session has ended");
+            Assert.False(read.IsCompleted, "the session ended unexpectedly");
             pipe.Reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
     }
@@ -153,7 +157,7 @@ sealed class RunningSession : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // A write was waiting for this client.
+            // A write was blocked because the client was not reading.
         }
         session.Dispose();
         ended.Dispose();

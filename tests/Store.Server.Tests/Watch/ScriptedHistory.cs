@@ -5,7 +5,10 @@ using Store.State;
 
 namespace Store.Server.Tests;
 
-/// <summary>A log of single puts with real encoded rows, and the feed that publishes it.</summary>
+/// <summary>
+/// Provides an event history and the feed that publishes it. Each revision contains a single put, which is encoded in
+/// the real row format.
+/// </summary>
 sealed class ScriptedHistory : IEventHistory
 {
     readonly List<RevisionEvents> all = [];

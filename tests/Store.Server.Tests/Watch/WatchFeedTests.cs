@@ -6,35 +6,37 @@ namespace Store.Server.Tests;
 
 public sealed class WatchFeedTests
 {
-    /// <summary>A client's thread may be stopped by the system while it holds the lock, for as long as others have the
-    /// processor.</summary>
+    /// <summary>
+    /// The operating system can preempt a client's thread while it holds the lock. The thread then keeps the lock for
+    /// as long as other threads occupy the CPU.
+    /// </summary>
     [Fact]
-    public async Task Whoever_announces_a_change_does_not_wait_for_those_who_take_theirs()
+    public async Task Publishing_a_change_does_not_wait_for_a_watch_stream_that_holds_the_lock()
     {
         var cancellationToken = TestContext.Current.CancellationToken;
         var history = new ScriptedHistory();
         var feed = new WatchFeed(() => (history.Revision, history));
         var woken = new TaskCompletionSource();
         var stream = feed.Open(WatchLimits.Default, () => woken.TrySetResult());
-        using var isHeld = new ManualResetEventSlim();
-        using var mayGoOn = new ManualResetEventSlim();
+        using var lockHeld = new ManualResetEventSlim();
+        using var release = new ManualResetEventSlim();
         Action<WatchStream>[] requests =
         [
-            watch => watch.Create(new(WatchRange.Of("k"u8, []), 0, 0)),
+            watch => watch.Create(new(WatchRange.Create("k"u8, []), 0, 0)),
             _ =>
             {
-                isHeld.Set();
-                mayGoOn.Wait(cancellationToken);
+                lockHeld.Set();
+                release.Wait(cancellationToken);
             },
         ];
-        var taking = Task.Run(() => feed.Take(stream, requests), cancellationToken);
-        isHeld.Wait(cancellationToken);
+        var taking = Task.Run(() => feed.Synchronize(stream, requests), cancellationToken);
+        lockHeld.Wait(cancellationToken);
 
         history.Put("k", [1]);
-        feed.Announce();
+        feed.NotifyPublished();
 
         Assert.False(woken.Task.IsCompleted);
-        mayGoOn.Set();
+        release.Set();
         await taking;
         await woken.Task.WaitAsync(TimeSpan.FromSeconds(30), cancellationToken);
     }

@@ -13,7 +13,7 @@ public sealed class WatchSessionTests
     readonly ScriptedHistory history = new();
 
     [Fact]
-    public async Task Responses_on_the_wire_are_etcd_s()
+    public async Task Watch_responses_match_those_of_etcd()
     {
         await using var session = new RunningSession(history.Feed);
         await session.CreateAsync("a");
@@ -85,7 +85,7 @@ public sealed class WatchSessionTests
     }
 
     [Fact]
-    public async Task A_client_that_does_not_read_costs_its_window_and_one_piece_and_then_gets_everything()
+    public async Task A_slow_client_buffers_only_its_window_plus_one_batch_and_later_receives_all_events()
     {
         await using var session = new RunningSession(history.Feed);
         await session.CreateAsync("a");
@@ -93,9 +93,9 @@ public sealed class WatchSessionTests
         for (var i = 0; i < 20_000; i++)
             history.Put("a", new byte[1000]);
 
-        // Twenty megabytes were written; what was taken out of the log for the client settles at what its pipe takes,
-        // and one piece.
-        var buffered = await SettledAsync(session.Reader);
+        // Although 20 MB were written, the data buffered for the client levels off at the pipe's capacity plus one
+        // batch.
+        var buffered = await WaitUntilBufferStableAsync(session.Reader);
         Assert.InRange(buffered, RunningSession.WindowBytes, RunningSession.WindowBytes + (160 << 10));
 
         var expected = 2L;
@@ -106,13 +106,13 @@ public sealed class WatchSessionTests
         }
     }
 
-    /// <summary>Each stream would hold 64 of them.</summary>
+    /// <summary>Without memory accounting, each stream could queue 64 of these large requests.</summary>
     [Fact]
-    public async Task Long_requests_of_a_client_that_does_not_read_count_as_its_watchers_while_they_wait()
+    public async Task Large_queued_requests_from_a_slow_client_count_toward_its_watcher_memory_limit()
     {
         const int KeyBytes = 1 << 20;
         var client = new Client("one");
-        // Watchers get half of seven eighths.
+        // Watchers may use 7/16 of the connection's memory limit (half of seven eighths).
         using var account = new ConnectionMemory(new(19 * KeyBytes), () => client, _ => { });
         await using (var session = new RunningSession(history.Feed, account: account))
         {
@@ -120,7 +120,7 @@ public sealed class WatchSessionTests
             await session.NextAsync();
             for (var i = 0; i < 200; i++)
                 history.Put("a", new byte[1000]);
-            await SettledAsync(session.Reader);
+            await WaitUntilBufferStableAsync(session.Reader);
             for (var i = 0; i < 20; i++)
                 await session.CreateAsync(new string('b', KeyBytes));
             Assert.InRange(account.Bytes, 8 * KeyBytes, 10 * KeyBytes);
@@ -128,18 +128,18 @@ public sealed class WatchSessionTests
         Assert.Equal(0, account.Bytes);
     }
 
-    /// <summary>Thousands of streams could each hold the same megabyte.</summary>
+    /// <summary>Without this limit, thousands of streams could each buffer the same 1 MiB event.</summary>
     [Fact]
-    public async Task Who_does_not_take_a_large_event_loses_the_stream_once_others_of_the_client_need_the_memory()
+    public async Task A_stream_stalled_on_a_large_event_is_closed_when_other_streams_need_the_memory()
     {
         var memory = new FlowController(new(), MemoryBudget.Default, 3 << 20, TimeProvider.System).Bytes.Events;
         var client = new ClientLimiter(memory, new("test"));
-        var sendTimeout = new SendTimeout(TimeSpan.FromMilliseconds(50), TimeProvider.System) { Held = memory };
+        var sendTimeout = new SendTimeout(TimeSpan.FromMilliseconds(50), TimeProvider.System) { Limiter = memory };
         var paused = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await paused.CreateAsync("a");
         await paused.NextAsync();
         history.Put("a", new byte[1 << 20]);
-        await TlsClientTests.Until(() => client.Client!.ShareOf(memory).Held > 0);
+        await TlsClientTests.Until(() => client.Client!.ShareOf(memory).InUse > 0);
 
         await using var other = new RunningSession(history.Feed, memory: client, sendTimeout: sendTimeout);
         await other.CreateAsync("a", start: 2);
@@ -149,9 +149,9 @@ public sealed class WatchSessionTests
         Assert.Single((await other.NextAsync()).Events);
     }
 
-    /// <summary>Each stream has them for itself.</summary>
+    /// <summary>Each stream has its own copy of the events that it reads from disk.</summary>
     [Fact]
-    public async Task Events_are_read_from_disk_when_their_client_has_memory()
+    public async Task Events_are_read_from_disk_only_when_memory_is_available_for_the_client()
     {
         var memory = new FlowController(new(), MemoryBudget.Default, 1 << 20, TimeProvider.System).Bytes.Events;
         var client = new ClientLimiter(memory, new("test"));
@@ -166,7 +166,7 @@ public sealed class WatchSessionTests
         Assert.Single((await session.NextAsync()).Events);
     }
 
-    static async Task<long> SettledAsync(PipeReader reader)
+    static async Task<long> WaitUntilBufferStableAsync(PipeReader reader)
     {
         var (last, same) = (-1L, 0);
         while (same < 20)
@@ -182,7 +182,7 @@ public sealed class WatchSessionTests
     }
 
     [Fact]
-    public async Task Progress_is_notified_after_each_silent_interval()
+    public async Task A_progress_notification_is_sent_after_each_idle_interval()
     {
         var time = new FakeTimeProvider();
         await using var session = new RunningSession(history.Feed, time, TimeSpan.FromSeconds(10));
@@ -194,7 +194,7 @@ public sealed class WatchSessionTests
     }
 
     [Fact]
-    public async Task A_watcher_created_now_starts_behind_a_write_that_the_hub_has_not_been_told_of()
+    public async Task A_new_watcher_starts_after_a_write_that_the_hub_has_not_processed_yet()
     {
         await using var session = new RunningSession(history.Feed);
         history.Put("a", [1]);
@@ -203,7 +203,7 @@ public sealed class WatchSessionTests
     }
 
     [Fact]
-    public async Task A_response_beyond_the_limit_is_cut_where_its_watcher_allows_it()
+    public async Task An_oversized_response_is_fragmented_if_the_watcher_enables_fragmentation()
     {
         for (var i = 0; i < 4; i++)
             history.Put("a", new byte[3 << 20]);
@@ -225,10 +225,16 @@ public sealed class WatchSessionTests
     [InlineData(50, new long[] { 10, 10, 10, 10, 10 }, "0+3… 3+2")]
     [InlineData(30, new long[] { 5, 5 }, "0+2")]
     [InlineData(20, new long[] { 5, 5 }, "0+1… 1+1")]
-    public void Fragments_stay_below_the_limit_where_they_can(long limit, long[] sizes, string expected)
+    public void Fragments_stay_below_the_size_limit_when_possible(long limit, long[] sizes, string expected)
     {
-        var cuts = WatchFragments.Cut(10, sizes, limit);
-        Assert.Equal(expected, string.Join(' ', cuts.Select(cut => $"{cut.First}+{cut.Count}{(cut.More ? "…" : "")}")));
+        var fragments = WatchFragments.Split(10, sizes, limit);
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                fragments.Select(fragment => $"{fragment.First}+{fragment.Count}{(fragment.More ? "…" : "")}")
+            )
+        );
     }
 
     static ResponseHeader Header(long revision) =>

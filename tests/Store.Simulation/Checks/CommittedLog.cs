@@ -5,20 +5,20 @@ using Store.State;
 namespace Store.Simulation;
 
 /// <summary>
-/// The one log that all members must agree on, collected as they apply it: what is applied at an index once is applied
-/// there by everybody (state machine safety, Raft §5.4.3). It is the witness that histories are checked against.
+/// Records the committed log as the members apply it. Every member must apply the same entry at a given index (State
+/// Machine Safety, Raft §5.4.3). Client histories are checked against this log.
 /// </summary>
 sealed class CommittedLog
 {
-    readonly Dictionary<LogIndex, Entry> ahead = [];
+    readonly Dictionary<LogIndex, Entry> outOfOrder = [];
     readonly List<Entry> entries = [];
     readonly Dictionary<ulong, LogIndex> requests = [];
 
-    /// <summary>What a naive store makes of the log.</summary>
+    /// <summary>The state of the reference model after applying the log.</summary>
     public ModelStore Model { get; } = new();
 
-    /// <summary>The clock readings in the log, with the revision that each dates.</summary>
-    public List<(long Revision, ClockReading Clock)> Times { get; } = [];
+    /// <summary>The clock readings in the log, each with the revision that it timestamps.</summary>
+    public List<(long Revision, ClockReading Clock)> ClockReadings { get; } = [];
 
     public LogIndex Last => new((ulong)entries.Count);
 
@@ -28,13 +28,14 @@ sealed class CommittedLog
 
     public LogIndex? IndexOf(ulong requestId) => requests.TryGetValue(requestId, out var index) ? index : null;
 
-    public void Applied(NodeId member, Entry entry)
+    public void RecordApplied(NodeId member, Entry entry)
     {
-        var known = entry.Index <= Last ? entries[(int)entry.Index.Value - 1] : ahead.GetValueOrDefault(entry.Index);
+        var known =
+            entry.Index <= Last ? entries[(int)entry.Index.Value - 1] : outOfOrder.GetValueOrDefault(entry.Index);
         if (known is null)
         {
-            ahead[entry.Index] = entry;
-            while (ahead.Remove(Last.Next, out var next))
+            outOfOrder[entry.Index] = entry;
+            while (outOfOrder.Remove(Last.Next, out var next))
                 Append(next);
         }
         else if (
@@ -44,7 +45,8 @@ sealed class CommittedLog
         )
         {
             throw new SimulationFailureException(
-                $"{member} applied another entry {entry.Index} (term {entry.Term}) than others did (term {known.Term})"
+                $"{member} applied entry {entry.Index} with term {entry.Term}, but other members applied a different"
+                    + $" entry with term {known.Term}"
             );
         }
     }
@@ -54,7 +56,7 @@ sealed class CommittedLog
         entries.Add(entry);
         if (entry.Kind == EntryKind.ConfigChange)
         {
-            Model.Change(entry);
+            Model.ApplyConfigChange(entry);
             return;
         }
         if (entry.Data.IsEmpty)
@@ -63,12 +65,12 @@ sealed class CommittedLog
         if (command.RequestId != 0 && !requests.TryAdd(command.RequestId, entry.Index))
         {
             throw new SimulationFailureException(
-                $"request {command.RequestId} stands in the log twice, at {requests[command.RequestId]} and"
+                $"request {command.RequestId} appears in the log twice, at indexes {requests[command.RequestId]} and"
                     + $" {entry.Index}"
             );
         }
         Model.Apply(entry.Index, command);
         if (command.RevisionTime is { } clock)
-            Times.Add((Model.Revision.Value, new(clock.WallMs, clock.MonotonicMs, clock.BootId)));
+            ClockReadings.Add((Model.Revision.Value, new(clock.WallMs, clock.MonotonicMs, clock.BootId)));
     }
 }

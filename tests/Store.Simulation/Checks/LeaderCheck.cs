@@ -2,15 +2,17 @@ using Store.Raft;
 
 namespace Store.Simulation;
 
-/// <summary>Election safety (Raft §5.2): no term has two leaders.</summary>
+/// <summary>Checks Election Safety (Raft §5.2): each term has at most one leader.</summary>
 sealed class LeaderCheck
 {
     readonly Dictionary<Term, NodeId> leaders = [];
 
     public int Count => leaders.Count;
 
-    /// <summary>True when the member leads and was not seen to lead in this term before.</summary>
-    public bool SawNew(RaftStatus status)
+    /// <summary>
+    /// Returns <c>true</c> if the member is the leader and was not previously observed as the leader of this term.
+    /// </summary>
+    public bool ObserveLeader(RaftStatus status)
     {
         if (status.Role != RaftRole.Leader)
             return false;

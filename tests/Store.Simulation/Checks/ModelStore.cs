@@ -10,12 +10,12 @@ namespace Store.Simulation;
 /// <summary>One change in the model's history.</summary>
 sealed record ModelEvent(long Revision, bool IsDelete, KeyValue KeyValue, KeyValue? Previous);
 
-/// <summary>What the model says that a request must have come to.</summary>
+/// <summary>The result that the model expects for a request.</summary>
 sealed record ModelResult(StoreError Error, long Revision, IMessage? Response);
 
 /// <summary>
-/// The store as one would write it to be obviously right: one dictionary, one list of changes. Knows what the
-/// simulator's clients ask for: put, delete, compare-and-swap, compaction, leases.
+/// A deliberately simple reference model of the store, consisting of one dictionary and one list of changes. Supports
+/// the operations that simulated clients use: put, delete, compare-and-swap, compaction and leases.
 /// </summary>
 sealed class ModelStore
 {
@@ -28,7 +28,7 @@ sealed class ModelStore
 
     public Revision Revision { get; private set; } = Revision.Initial;
 
-    /// <summary>Minus one as long as nothing was compacted, as in etcd.</summary>
+    /// <summary>The compacted revision, or -1 if nothing has been compacted, as in etcd.</summary>
     public long Compacted { get; private set; } = -1;
 
     public IReadOnlyList<ModelEvent> Events => events;
@@ -41,7 +41,7 @@ sealed class ModelStore
 
     public IEnumerable<ulong> Members => members.Keys;
 
-    /// <summary>The live keys as they were at the revision.</summary>
+    /// <summary>Returns the keys that were live at the revision.</summary>
     public SortedDictionary<string, KeyValue> At(long revision)
     {
         var state = new SortedDictionary<string, KeyValue>(StringComparer.Ordinal);
@@ -58,7 +58,7 @@ sealed class ModelStore
         return state;
     }
 
-    public void Change(Entry entry)
+    public void ApplyConfigChange(Entry entry)
     {
         var change = ConfigChange.Decode(entry.Data);
         if (change.Kind == ConfigChangeKind.Remove)
@@ -114,8 +114,10 @@ sealed class ModelStore
         });
     }
 
-    /// <summary>If mod(key) equals, then one put or delete; else one range: compare-and-swap as Kubernetes writes
-    /// it.</summary>
+    /// <summary>
+    /// Applies a compare-and-swap transaction in the form that Kubernetes uses. If the key's mod revision matches, the
+    /// transaction performs one put or delete. Otherwise, it performs one range read.
+    /// </summary>
     ModelResult Txn(TxnRequest txn)
     {
         var compare = txn.Compare.Single();

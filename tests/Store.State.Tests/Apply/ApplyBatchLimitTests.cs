@@ -5,12 +5,15 @@ using static Store.State.Tests.Machine;
 
 namespace Store.State.Tests;
 
-/// <summary>Small entries that retain much memory end a batch early.</summary>
+/// <summary>
+/// Verifies that the state machine applies smaller batches when small log entries cause a large amount of memory to be
+/// retained.
+/// </summary>
 public sealed class ApplyBatchLimitTests
 {
     const int ValueBytes = 1 << 20;
     const int Entries = 20;
-    const int ChangesMax = 2_000;
+    const int MaxChanges = 2_000;
 
     [Fact]
     public void Rows_that_were_written_ahead_count_toward_the_limit() =>
@@ -27,17 +30,17 @@ public sealed class ApplyBatchLimitTests
 
     static void AssertSmallBatches(RequestOp operation)
     {
-        var (sliced, whole) = (new Machine(), new Machine());
+        var (sliced, unsliced) = (new Machine(), new Machine());
         sliced.Put("k", new('v', ValueBytes));
-        whole.Put("k", new('v', ValueBytes));
+        unsliced.Put("k", new('v', ValueBytes));
         var command = new Command { Txn = new() { Success = { operation } } };
         var entries = Enumerable.Range(2, Entries).Select(index => Entry((ulong)index, command)).ToList();
         var last = entries[^1].Index;
 
         while (sliced.State.Applied < last)
-            Assert.InRange(sliced.State.Apply(entries, changesMax: ChangesMax).Count, 1, 8);
+            Assert.InRange(sliced.State.Apply(entries, maxChanges: MaxChanges).Count, 1, 8);
 
-        Assert.Equal(Entries, whole.State.Apply(entries).Count);
-        Assert.Equal(whole.State.HashAt(last), sliced.State.HashAt(last));
+        Assert.Equal(Entries, unsliced.State.Apply(entries).Count);
+        Assert.Equal(unsliced.State.HashAt(last), sliced.State.HashAt(last));
     }
 }

@@ -2,14 +2,16 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Readers on other threads while the one writer applies, compacts and evicts: what they see is always one
-/// whole moment.</summary>
+/// <summary>
+/// Verifies that readers on other threads always see a consistent revision while the writer thread applies entries,
+/// compacts history and evicts cached data.
+/// </summary>
 public sealed class ConcurrentReadTests
 {
     const int Keys = 200;
 
     [Fact]
-    public async Task Readers_see_every_transaction_whole_while_the_writer_goes_on()
+    public async Task Readers_see_each_transaction_atomically_during_concurrent_writes()
     {
         var machine = new Machine(new() { ValueCacheBytes = 5_000, EventTailBytes = 20_000 }, new(forgets: false));
         machine.Put("seed");
@@ -20,8 +22,7 @@ public sealed class ConcurrentReadTests
             .ToArray();
         for (var round = 0; round < 600; round++)
         {
-            // Every transaction writes all of its keys with one value: a reader that sees two values has seen a torn
-            // moment.
+            // Each transaction writes the same value to all of its keys, so two different values indicate a torn read.
             var command = new Protocol.Replicated.Command { Txn = new() };
             for (var key = round % 2; key < Keys; key += 20)
                 command.Txn.Success.Add(
@@ -37,7 +38,7 @@ public sealed class ConcurrentReadTests
             machine.Run(command);
             if (round % 5 == 0)
                 machine.Compact(machine.View.Revision.Value - 1);
-            machine.State.CompactSome(20);
+            machine.State.CompactBatch(20);
         }
         await done.CancelAsync();
         await Task.WhenAll(readers);
@@ -57,7 +58,7 @@ public sealed class ConcurrentReadTests
                 Assert.True(Machine.Decoded(result).Select(kv => kv.Value).Distinct().Count() <= 1);
                 Assert.Equal(result.Count, result.KeyValues.Count);
             }
-            // The first revision that has events.
+            // Start at the first revision that has events.
             var from = Math.Max(2, view.Compacted.Value + 1);
             if (view.Events.Read(new(from), view.Revision) is not { } revisions)
                 continue;

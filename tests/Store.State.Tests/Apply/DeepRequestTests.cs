@@ -4,15 +4,17 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>A request as deep as protobuf reads stands a level deeper in the log. A member that could not read it there
-/// would end, and at each start again.</summary>
+/// <summary>
+/// Tests requests at protobuf's maximum nesting depth. Wrapping a request in a log entry adds one more level. If a
+/// member could not parse that entry, it would crash on every restart.
+/// </summary>
 public sealed class DeepRequestTests
 {
     [Theory]
     [InlineData(49)]
     [InlineData(50)]
     [InlineData(51)]
-    public void A_transaction_in_a_transaction_and_so_on_is_applied(int levels)
+    public void A_deeply_nested_transaction_is_applied(int levels)
     {
         var request = new TxnRequest { Success = { Put("innermost") } };
         for (var level = 1; level < levels; level++)
@@ -21,19 +23,19 @@ public sealed class DeepRequestTests
             Assert.Equal(StoreError.None, new Machine().Run(new() { Txn = received }).Error);
     }
 
-    /// <summary>Fields that nobody knows are kept, and groups may be nested without content.</summary>
+    /// <summary>Protobuf preserves unknown fields, and empty groups can be nested.</summary>
     [Theory]
     [InlineData(99)]
     [InlineData(100)]
     [InlineData(101)]
-    public void Unknown_groups_in_groups_are_applied(int levels)
+    public void A_request_with_deeply_nested_unknown_groups_is_applied(int levels)
     {
         byte[] groups = [.. Enumerable.Repeat((byte)0x7b, levels), .. Enumerable.Repeat((byte)0x7c, levels)];
         if (Receive(DeleteRangeRequest.Parser, [.. groups, 0x0a, 0x01, (byte)'k']) is { } received)
             Assert.Equal(StoreError.None, new Machine().Run(new() { DeleteRange = received }).Error);
     }
 
-    /// <summary>Null for what is refused where it comes in.</summary>
+    /// <summary>Parses a request as the server does. Returns <c>null</c> if the server would reject it.</summary>
     static T? Receive<T>(MessageParser<T> parser, byte[] message)
         where T : class, IMessage<T>
     {
@@ -48,7 +50,7 @@ public sealed class DeepRequestTests
     }
 
     [Fact]
-    public void An_alarm_of_another_kind_is_not_raised()
+    public void An_alarm_of_an_unknown_type_is_not_raised()
     {
         var machine = new Machine();
         machine.Run(
@@ -66,7 +68,7 @@ public sealed class DeepRequestTests
     }
 
     [Fact]
-    public void Nested_transactions_have_a_limit_together()
+    public void Nested_transactions_share_one_operation_limit()
     {
         var inner = new TxnRequest();
         for (var key = 0; key < 60; key++)
@@ -74,7 +76,7 @@ public sealed class DeepRequestTests
         var outer = new TxnRequest();
         for (var i = 0; i < 60; i++)
             outer.Success.Add(new RequestOp { RequestTxn = inner });
-        Assert.Equal(StoreError.TooManyOperations, RequestValidation.CheckTxn(outer, operationsMax: 128));
+        Assert.Equal(StoreError.TooManyOperations, RequestValidation.CheckTxn(outer, maxOperations: 128));
     }
 
     static RequestOp Put(string key) => new() { RequestPut = new() { Key = Machine.Text(key) } };

@@ -9,13 +9,13 @@ namespace Store.State.Tests;
 
 public sealed class ProposalCheckTests
 {
-    const int OperationsMax = 128;
+    const int MaxOperations = 128;
 
     [Fact]
-    public void What_members_forward_for_their_clients_is_taken()
+    public void Valid_forwarded_proposals_are_accepted()
     {
         Assert.Null(
-            FlawOf(
+            Validate(
                 new()
                 {
                     RequestId = 7,
@@ -24,7 +24,7 @@ public sealed class ProposalCheckTests
             )
         );
         Assert.Null(
-            FlawOf(
+            Validate(
                 new()
                 {
                     Username = "u",
@@ -33,63 +33,65 @@ public sealed class ProposalCheckTests
             )
         );
         Assert.Null(
-            FlawOf(
+            Validate(
                 new()
                 {
-                    // Whoever applies it refuses that.
+                    // This lease grant passes the proposal check and is rejected only when it is applied.
                     LeaseGrant = new() { ID = -5, TTL = long.MaxValue },
                 }
             )
         );
         Assert.Null(
-            FlawOf(
+            Validate(
                 new()
                 {
                     MemberAttributes = new() { MemberId = 1, Version = "3.7.1" },
                 }
             )
         );
-        Assert.Null(FlawOf(new() { AuthEnable = new() }));
+        Assert.Null(Validate(new() { AuthEnable = new() }));
     }
 
     [Fact]
-    public void What_the_door_would_have_refused_does_not_enter_the_log()
+    public void A_proposal_that_the_client_API_would_reject_does_not_enter_the_log()
     {
-        Assert.NotNull(FlawOf(new() { RequestId = 7 }));
-        Assert.NotNull(FlawOf(new() { Put = new() }));
-        Assert.NotNull(FlawOf(new() { Username = "u", Put = new() }));
-        Assert.NotNull(FlawOf(new() { Txn = new() { Success = { new RequestOp() } } }));
-        Assert.NotNull(FlawOf(new() { Divergence = new() { MemberId = 1 } }));
+        Assert.NotNull(Validate(new() { RequestId = 7 }));
+        Assert.NotNull(Validate(new() { Put = new() }));
+        Assert.NotNull(Validate(new() { Username = "u", Put = new() }));
+        Assert.NotNull(Validate(new() { Txn = new() { Success = { new RequestOp() } } }));
+        Assert.NotNull(Validate(new() { Divergence = new() { MemberId = 1 } }));
         Assert.NotNull(
-            FlawOf(
+            Validate(
                 new()
                 {
                     MemberAttributes = new() { MemberId = 1, Version = new('3', 300) },
                 }
             )
         );
-        Assert.NotNull(ProposalCheck.FlawOf(new(EntryKind.Normal, default), OperationsMax));
-        Assert.NotNull(ProposalCheck.FlawOf(new(EntryKind.Normal, new byte[] { 0xff, 0xff }), OperationsMax));
+        Assert.NotNull(ProposalCheck.Validate(new(EntryKind.Normal, default), MaxOperations));
+        Assert.NotNull(ProposalCheck.Validate(new(EntryKind.Normal, new byte[] { 0xff, 0xff }), MaxOperations));
         var removal = Machine.Entry(1, ConfigChangeKind.Remove, 1);
-        Assert.NotNull(ProposalCheck.FlawOf(new(removal.Kind, removal.Data), OperationsMax));
+        Assert.NotNull(ProposalCheck.Validate(new(removal.Kind, removal.Data), MaxOperations));
     }
 
-    /// <summary>Field numbers are told without reading the command: each of them must be known there.</summary>
+    /// <summary>
+    /// The check uses field numbers without parsing the command, so it must know every operation's field number.
+    /// </summary>
     [Fact]
-    public void Operations_of_later_versions_are_told_from_those_of_this_one()
+    public void Operations_from_later_versions_are_distinguished_from_known_operations()
     {
         for (var field = 10; field < 70; field++)
         {
-            // A message with nothing in it.
+            // Encode an empty message in this field.
             var command = new byte[16];
             var size = Varint.Write(command, ((ulong)field << 3) | 2) + 1;
             var isKnown = Enum.IsDefined((Operation)field);
-            Assert.Equal((field, !isKnown), (field, LoggedCommand.IsOfLaterVersion(command.AsMemory(0, size))));
+            Assert.Equal((field, !isKnown), (field, LoggedCommand.IsFromLaterVersion(command.AsMemory(0, size))));
         }
     }
 
     [Fact]
-    public void A_change_of_membership_names_a_member()
+    public void A_membership_change_must_identify_a_member()
     {
         Assert.Equal(StoreError.None, ProposalCheck.Check(ConfigChangeKind.Remove, Change(7, 1)));
         Assert.Equal(StoreError.MemberNotFound, ProposalCheck.Check((ConfigChangeKind)99, Change(7, 1)));
@@ -104,6 +106,6 @@ public sealed class ProposalCheckTests
             Member = new() { ID = id },
         };
 
-    static string? FlawOf(Command command) =>
-        ProposalCheck.FlawOf(new(EntryKind.Normal, command.ToByteArray()), OperationsMax);
+    static string? Validate(Command command) =>
+        ProposalCheck.Validate(new(EntryKind.Normal, command.ToByteArray()), MaxOperations);
 }

@@ -6,11 +6,11 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Puts are read and written by hand: protobuf is the judge.</summary>
+/// <summary>Compares the handwritten put parser with the protobuf library.</summary>
 public sealed class PutCommandTests
 {
     [Fact]
-    public void A_command_is_read_as_protobuf_reads_it()
+    public void The_put_parser_matches_protobuf_on_valid_commands()
     {
         var random = new Random(2);
         for (var i = 0; i < 1_000; i++)
@@ -20,12 +20,12 @@ public sealed class PutCommandTests
             Assert.Equal((command.RequestId, command.QuotaBytes), (requestId, quotaBytes));
             Entry entry = new(default, default, EntryKind.Normal, command.ToByteArray());
             Assert.Equal(command.RequestId, PutCommand.RequestIdOf(entry));
-            Same(command.Put, put);
+            AssertEqual(command.Put, put);
         }
     }
 
     [Fact]
-    public void Damaged_requests_are_read_as_protobuf_reads_them_or_left_to_it()
+    public void The_put_parser_matches_protobuf_on_corrupted_requests_or_falls_back_to_it()
     {
         var random = new Random(3);
         for (var i = 0; i < 5_000; i++)
@@ -38,12 +38,12 @@ public sealed class PutCommandTests
             else
                 bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
             if (PutFields.TryRead(bytes, out var put))
-                Same(PutRequest.Parser.ParseFrom(bytes), put);
+                AssertEqual(PutRequest.Parser.ParseFrom(bytes), put);
         }
     }
 
     [Fact]
-    public void Commands_with_more_than_a_put_are_left_to_protobuf()
+    public void A_command_that_is_not_a_plain_put_falls_back_to_protobuf()
     {
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("k") };
         Assert.False(
@@ -81,8 +81,8 @@ public sealed class PutCommandTests
             QuotaBytes = random.Next(3) == 0 ? 0 : random.NextInt64(long.MaxValue),
             Put = new()
             {
-                Key = ByteString.CopyFrom(Bytes(random, 40)),
-                Value = ByteString.CopyFrom(Bytes(random, 400)),
+                Key = ByteString.CopyFrom(RandomBytes(random, 40)),
+                Value = ByteString.CopyFrom(RandomBytes(random, 400)),
                 Lease = random.Next(2) == 0 ? 0 : random.NextInt64(long.MinValue, long.MaxValue),
                 PrevKv = random.Next(2) == 0,
                 IgnoreValue = random.Next(2) == 0,
@@ -90,14 +90,14 @@ public sealed class PutCommandTests
             },
         };
 
-    static byte[] Bytes(Random random, int most)
+    static byte[] RandomBytes(Random random, int maxLength)
     {
-        var bytes = new byte[random.Next(most)];
+        var bytes = new byte[random.Next(maxLength)];
         random.NextBytes(bytes);
         return bytes;
     }
 
-    static void Same(PutRequest expected, PutFields actual)
+    static void AssertEqual(PutRequest expected, PutFields actual)
     {
         Assert.Equal(expected.Key.ToByteArray(), actual.Key.ToArray());
         Assert.Equal(expected.Value.ToByteArray(), actual.Value.ToArray());

@@ -17,7 +17,7 @@ public sealed class QuotaTests
             }
         );
 
-    static Machine Full()
+    static Machine CreateFullMachine()
     {
         var machine = new Machine();
         for (var i = 0; i < 4; i++)
@@ -41,9 +41,9 @@ public sealed class QuotaTests
         };
 
     [Fact]
-    public void A_write_that_does_not_fit_is_refused_whole_and_raises_the_alarm()
+    public void A_write_that_exceeds_the_quota_is_rejected_entirely_and_raises_the_alarm()
     {
-        var machine = Full();
+        var machine = CreateFullMachine();
         Assert.Equal(new Revision(5), machine.View.Revision);
         Assert.Equal(AlarmType.Nospace, Assert.Single(machine.View.Cluster.Alarms).Alarm);
         Assert.Equal(StoreError.NoSpace, Put(machine, "small", 1).Error);
@@ -74,7 +74,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Leases_fill_the_quota_and_give_it_back_when_they_end()
+    public void Leases_count_toward_the_quota_until_they_are_revoked()
     {
         var machine = new Machine();
         StoreError grant(long id) =>
@@ -114,9 +114,9 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Deletions_and_compaction_work_without_space_and_clear_the_alarm()
+    public void Deletes_and_compaction_succeed_over_quota_and_clear_the_alarm()
     {
-        var machine = Full();
+        var machine = CreateFullMachine();
         Assert.Equal(StoreError.None, machine.Run(Deletion).Error);
         Assert.Single(machine.View.Cluster.Alarms);
         Assert.Equal(StoreError.None, machine.Run(Compaction(3)).Error);
@@ -127,13 +127,13 @@ public sealed class QuotaTests
     [Fact]
     public void A_larger_quota_clears_the_alarm_with_the_next_command()
     {
-        var machine = Full();
+        var machine = CreateFullMachine();
         Assert.Equal(StoreError.None, Put(machine, "b", 1, quota: 2 * Limit).Error);
         Assert.Empty(machine.View.Cluster.Alarms);
     }
 
     [Fact]
-    public void Whoever_is_refused_finds_an_alarm_also_after_a_put_larger_than_the_quota()
+    public void Every_rejected_write_raises_the_alarm_even_a_put_larger_than_the_quota()
     {
         var machine = new Machine();
         for (var i = 0; i < 2; i++)
@@ -148,7 +148,7 @@ public sealed class QuotaTests
     [Fact]
     public void The_alarm_and_its_reason_survive_a_restart()
     {
-        var machine = Full();
+        var machine = CreateFullMachine();
         machine.Reopen();
         Assert.Single(machine.View.Cluster.Alarms);
         machine.Run(Compaction(5));
@@ -158,7 +158,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void An_alarm_raised_by_hand_stays_until_it_is_disarmed_by_hand()
+    public void A_manually_raised_alarm_remains_until_it_is_disarmed()
     {
         var machine = new Machine();
         AlarmRequest alarm(AlarmRequest.Types.AlarmAction action) =>
@@ -183,7 +183,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_corrupt_cluster_takes_nothing_but_alarms()
+    public void A_cluster_with_a_CORRUPT_alarm_accepts_only_alarm_requests()
     {
         var machine = new Machine();
         machine.Run(

@@ -10,7 +10,7 @@ public sealed class RangeCompareTests
     const int Keys = 10_000;
 
     [Fact]
-    public void A_comparison_of_many_keys_takes_no_memory_for_each()
+    public void A_range_comparison_does_not_allocate_per_key()
     {
         var machine = new Machine();
         for (var i = 0; i < Keys; i++)
@@ -26,15 +26,16 @@ public sealed class RangeCompareTests
                 Version = 1,
             }
         );
-        // The runtime optimises what has run for a while. Before that, each key is an object.
-        var taken = long.MaxValue;
-        for (var tries = 0; taken > 2 * Keys && tries < 1000; tries++)
+        // The code allocates one object per key until the JIT compiler optimizes it, so retry until the allocations
+        // stop.
+        var allocated = long.MaxValue;
+        for (var attempt = 0; allocated > 2 * Keys && attempt < 1000; attempt++)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             Assert.True(machine.View.Txn(txn)!.Response!.Succeeded);
-            taken = GC.GetAllocatedBytesForCurrentThread() - before;
+            allocated = GC.GetAllocatedBytesForCurrentThread() - before;
         }
-        Assert.InRange(taken, 0, 2 * Keys);
+        Assert.InRange(allocated, 0, 2 * Keys);
 
         machine.Put("key-07000");
         Assert.False(machine.View.Txn(txn)!.Response!.Succeeded);
@@ -42,9 +43,11 @@ public sealed class RangeCompareTests
         Assert.False(machine.View.Txn(txn)!.Response!.Succeeded);
     }
 
-    /// <summary>It was weighed before they came.</summary>
+    /// <summary>
+    /// The cost of a transaction is estimated when it is proposed, but keys can be added before it is applied.
+    /// </summary>
     [Fact]
-    public void A_transaction_that_has_too_many_keys_to_look_at_by_now_is_refused_also_when_it_is_applied()
+    public void A_transaction_that_compares_too_many_keys_is_also_rejected_when_it_is_applied()
     {
         var machine = new Machine();
         var everything = new Compare

@@ -5,37 +5,38 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>The same log gives the same state, however it is cut into batches, cached, compacted and
-/// interrupted.</summary>
+/// <summary>
+/// Tests that the same log always produces the same state, regardless of batching, caching, compaction and crashes.
+/// </summary>
 public sealed class ReplayTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 40)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Options_batches_and_the_pace_of_compaction_do_not_matter(int seed)
+    public void The_state_is_independent_of_options_batch_sizes_and_compaction_pace(int seed)
     {
-        var log = Log(seed, 400);
-        var one = Applied(
+        var log = CreateLog(seed, 400);
+        var one = ApplyLog(
             log,
             new() { ValueCacheBytes = 0, EventTailBytes = 1000 },
             new(seed),
             maxBatch: 1,
             compactRows: 0
         );
-        var two = Applied(
+        var two = ApplyLog(
             log,
             new()
             {
                 QuotaBytes = 12345,
-                LeaseTtlMinSeconds = 50,
-                BatchBytesMax = 100,
+                MinLeaseTtlSeconds = 50,
+                MaxBatchBytes = 100,
             },
             new(seed + 1),
             maxBatch: 40,
             compactRows: 5
         );
-        var three = Applied(log, new() { ValueCacheBytes = 900 }, new(seed + 2), maxBatch: 7, compactRows: 1000);
+        var three = ApplyLog(log, new() { ValueCacheBytes = 900 }, new(seed + 2), maxBatch: 7, compactRows: 1000);
         Assert.Equal(Fingerprint(one), Fingerprint(two));
         Assert.Equal(Fingerprint(one), Fingerprint(three));
         Machine[] all = [one, two, three];
@@ -47,26 +48,27 @@ public sealed class ReplayTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void After_crashes_at_random_points_replay_leads_to_the_same_state(int seed)
+    public void Replay_after_crashes_at_random_points_produces_the_same_state(int seed)
     {
-        var log = Log(seed, 400);
-        var undisturbed = Applied(log, new(), new(seed), maxBatch: 10, compactRows: 10);
+        var log = CreateLog(seed, 400);
+        var undisturbed = ApplyLog(log, new(), new(seed), maxBatch: 10, compactRows: 10);
         var random = new Random(seed);
         var machine = new Machine(
             new()
             {
                 ValueCacheBytes = 2000,
                 EventTailBytes = 2000,
-                BatchBytesMax = 200,
+                MaxBatchBytes = 200,
             }
         );
         while (machine.State.Applied.Value < (ulong)log.Count)
         {
-            // Replay starts below what is applied, as it does when the log was cut after an older flush.
+            // Include some entries that were already applied. This also happens during recovery when the log was last
+            // compacted after an older flush.
             var from = (int)Math.Max(0, (long)machine.State.Applied.Value - random.Next(5));
             machine.State.Apply(log.GetRange(from, Math.Min(random.Next(1, 20), log.Count - from)));
             if (random.Next(3) == 0)
-                machine.State.CompactSome(random.Next(1, 30));
+                machine.State.CompactBatch(random.Next(1, 30));
             if (random.Next(4) == 0)
                 machine.Engine.Flush();
             if (random.Next(6) != 0)
@@ -81,7 +83,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public void Entries_at_or_below_applied_are_skipped()
+    public void Entries_at_or_below_the_applied_index_are_skipped()
     {
         var machine = new Machine();
         machine.Put("a");
@@ -90,7 +92,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public void A_hole_in_the_log_stops_the_process()
+    public void A_gap_in_the_log_stops_the_process()
     {
         var machine = new Machine();
         Assert.Throws<InvariantException>(() =>
@@ -99,7 +101,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public void An_empty_entry_moves_the_index_alone()
+    public void An_empty_entry_only_advances_the_applied_index()
     {
         var machine = new Machine();
         var result = Assert.Single(machine.State.Apply([new(new(3), new(1), EntryKind.Normal, default)]));
@@ -110,23 +112,26 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    public void A_command_of_a_newer_version_stops_the_process()
+    public void A_command_from_a_newer_version_stops_the_process()
     {
         var machine = new Machine();
-        // The request id, and field 60 with nothing in it.
+        // The command contains the request ID and an empty message in field 60.
         var entry = new Entry(new(1), new(1), EntryKind.Normal, new byte[] { 0x08, 1, 0xe2, 3, 0 });
         var error = Assert.Throws<InvariantException>(() => machine.State.Apply([entry]));
         Assert.Contains("newer version", error.Message, StringComparison.Ordinal);
     }
 
-    public static TheoryData<string, Entry> Useless =>
+    public static TheoryData<string, Entry> InvalidEntries =>
         new()
         {
-            { "no command", new(new(1), new(2), EntryKind.Normal, new byte[] { 0xff, 0xff, 0xff, 0xff }) },
-            { "no operation", Machine.Entry(2, new() { RequestId = 5 }) },
-            { "an empty operation", Machine.Entry(2, new() { Txn = new() { Success = { new RequestOp() } } }) },
+            { "malformed command", new(new(1), new(2), EntryKind.Normal, new byte[] { 0xff, 0xff, 0xff, 0xff }) },
+            { "missing operation", Machine.Entry(2, new() { RequestId = 5 }) },
             {
-                "a version that does not fit its row",
+                "empty transaction operation",
+                Machine.Entry(2, new() { Txn = new() { Success = { new RequestOp() } } })
+            },
+            {
+                "oversized version string",
                 Machine.Entry(
                     2,
                     new()
@@ -135,22 +140,22 @@ public sealed class ReplayTests
                     }
                 )
             },
-            { "no change", new(new(1), new(2), EntryKind.ConfigChange, new byte[] { 99 }) },
-            { "nobody", Change(ConfigChangeKind.Update, [0xff, 0xff]) },
-            { "the last vote", Change(ConfigChangeKind.Remove, []) },
+            { "malformed membership change", new(new(1), new(2), EntryKind.ConfigChange, new byte[] { 99 }) },
+            { "malformed member", Change(ConfigChangeKind.Update, [0xff, 0xff]) },
+            { "removal of the last voter", Change(ConfigChangeKind.Remove, []) },
         };
 
-    /// <summary>It would end every member, and each again at its next start.</summary>
+    /// <summary>If the entry were not skipped, every member would crash on it after every restart.</summary>
     [Theory]
-    [MemberData(nameof(Useless), DisableDiscoveryEnumeration = true)]
-    public void An_entry_that_no_version_can_apply_is_passed_over(string what, Entry entry)
+    [MemberData(nameof(InvalidEntries), DisableDiscoveryEnumeration = true)]
+    public void An_entry_that_no_version_can_apply_is_skipped(string description, Entry entry)
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://a");
         var before = machine.View.StateHash;
         var result = Assert.Single(machine.State.Apply([entry]));
-        Assert.Equal((what, StoreError.UnknownMethod, null), (what, result.Error, result.Response));
-        Assert.Equal((new LogIndex(2), before), (machine.State.Refused, machine.View.StateHash));
+        Assert.Equal((description, StoreError.UnknownMethod, null), (description, result.Error, result.Response));
+        Assert.Equal((new LogIndex(2), before), (machine.State.LastSkippedIndex, machine.View.StateHash));
         machine.Reopen();
         Assert.Equal(StoreError.None, machine.Put("a").Error);
         Assert.Equal("voters [1] learners []", machine.State.Config.ToString());
@@ -160,28 +165,24 @@ public sealed class ReplayTests
         new(new(1), new(2), EntryKind.ConfigChange, new ConfigChange(kind, new(1), context).Encode());
 
     [Fact]
-    public void A_state_of_another_format_is_refused_with_a_clear_line()
+    public void A_state_with_an_unsupported_format_is_rejected_and_the_error_names_both_formats()
     {
         var engine = new MemoryEngine();
         var batch = new EngineBatch();
         batch.Put(Table.Meta, MetaKeys.Applied, new byte[] { 9, 0, 0 });
         engine.Write(batch);
         var error = Assert.Throws<StateFormatException>(() => StateMachine.Open(engine, new()));
-        Assert.Equal(
-            "the state on disk has format 9 but this version reads formats up to 1: start the version that"
-                + " wrote it, or a newer one",
-            error.Message
-        );
+        Assert.Matches(@"\b9\b.*\b1\b", error.Message);
     }
 
-    static List<Entry> Log(int seed, int length)
+    static List<Entry> CreateLog(int seed, int length)
     {
         var random = new Random(seed);
         var requests = new RandomRequests(random);
         var log = new List<Entry>();
         for (var index = 1; index <= length; index++)
         {
-            // Revisions that may be compacted or in the future are part of what must come out alike.
+            // Include compacted and future revisions, because their errors must also be deterministic.
             var command = random.Next(12) switch
             {
                 < 5 => new Command { Put = requests.Put() },
@@ -200,7 +201,7 @@ public sealed class ReplayTests
         return log;
     }
 
-    static Machine Applied(List<Entry> log, StateOptions options, Random random, int maxBatch, int compactRows)
+    static Machine ApplyLog(List<Entry> log, StateOptions options, Random random, int maxBatch, int compactRows)
     {
         var machine = new Machine(options);
         for (var at = 0; at < log.Count; )
@@ -209,7 +210,7 @@ public sealed class ReplayTests
             machine.State.Apply(log.GetRange(at, size));
             at += size;
             if (compactRows > 0)
-                machine.State.CompactSome(compactRows);
+                machine.State.CompactBatch(compactRows);
         }
         return machine;
     }

@@ -28,7 +28,7 @@ public sealed class RequestValidationTests
     static StoreError Check(params RequestOp[] success) => RequestValidation.CheckTxn(Txn(success), 128);
 
     [Fact]
-    public void A_key_is_needed_everywhere()
+    public void Every_operation_and_comparison_requires_a_key()
     {
         Assert.Equal(StoreError.KeyNotProvided, RequestValidation.CheckRange(new()));
         Assert.Equal(StoreError.KeyNotProvided, RequestValidation.CheckPut(new()));
@@ -39,11 +39,11 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void An_empty_operation_is_a_key_not_found_as_etcd_says_it() =>
+    public void An_empty_operation_fails_with_KeyNotFound_as_in_etcd() =>
         Assert.Equal(StoreError.KeyNotFound, Check(new RequestOp()));
 
     [Fact]
-    public void What_is_to_be_ignored_may_not_be_given()
+    public void A_put_must_not_specify_a_value_or_lease_that_it_ignores()
     {
         var key = Machine.Text("a");
         Assert.Equal(
@@ -87,7 +87,7 @@ public sealed class RequestValidationTests
     [InlineData(3, 0, StoreError.InvalidSortOption)]
     [InlineData(0, 5, StoreError.InvalidSortOption)]
     [InlineData(-1, 0, StoreError.InvalidSortOption)]
-    public void Unknown_sort_options_are_refused(int order, int target, StoreError error) =>
+    public void Unknown_sort_options_are_rejected(int order, int target, StoreError error) =>
         Assert.Equal(
             error,
             RequestValidation.CheckRange(
@@ -101,7 +101,7 @@ public sealed class RequestValidationTests
         );
 
     [Fact]
-    public void Each_list_of_a_transaction_may_hold_as_many_as_the_limit()
+    public void The_operation_limit_applies_to_each_list_of_a_transaction_separately()
     {
         RequestOp[] many(int count) => [.. Enumerable.Range(0, count).Select(i => Range($"{i}"))];
         Assert.Equal(StoreError.None, RequestValidation.CheckTxn(Txn(many(3), many(3)), 3));
@@ -110,7 +110,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void A_nested_transaction_has_what_its_parent_left_of_the_limit()
+    public void A_nested_transaction_is_limited_to_the_operations_that_its_parent_leaves_unused()
     {
         var three = Nested([Range("a"), Range("b"), Range("c")]);
         Assert.Equal(StoreError.None, RequestValidation.CheckTxn(Txn([three]), 4));
@@ -118,7 +118,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void A_key_may_be_put_once()
+    public void A_transaction_cannot_put_the_same_key_twice()
     {
         Assert.Equal(StoreError.DuplicateKey, Check(Put("a"), Put("a")));
         Assert.Equal(StoreError.DuplicateKey, Check(Put("a"), Nested([Put("a")])));
@@ -129,7 +129,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void A_key_may_not_be_put_inside_of_a_deleted_range()
+    public void A_transaction_cannot_put_a_key_inside_a_range_that_it_deletes()
     {
         Assert.Equal(StoreError.DuplicateKey, Check(Put("a"), Delete("a")));
         Assert.Equal(StoreError.DuplicateKey, Check(Delete("a", "c"), Put("b")));
@@ -141,7 +141,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void A_store_may_be_emptied_and_filled_again_in_one_transaction()
+    public void A_transaction_can_delete_an_open_ended_range_and_put_keys_inside_it()
     {
         Assert.Equal(StoreError.None, Check(Delete("a", "\0"), Put("z")));
         Assert.Equal(StoreError.None, Check(Put("z"), Delete("\0", "\0")));
@@ -151,7 +151,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void Read_only_means_ranges_in_both_branches()
+    public void A_transaction_is_read_only_if_both_branches_contain_only_ranges()
     {
         Assert.True(RequestValidation.IsReadOnly(Txn([Range("a")], [Range("b")])));
         Assert.False(RequestValidation.IsReadOnly(Txn([Range("a")], [Put("b")])));
@@ -161,7 +161,7 @@ public sealed class RequestValidationTests
     }
 
     [Fact]
-    public void The_dearer_branch_counts_for_the_quota()
+    public void The_more_expensive_branch_determines_the_quota_cost()
     {
         Assert.Equal(257, RequestValidation.QuotaCost(Txn([Put("a"), Range("b")])));
         Assert.Equal(3 * 257, RequestValidation.QuotaCost(Txn([Put("a")], [Put("a"), Nested([Put("b"), Put("c")])])));

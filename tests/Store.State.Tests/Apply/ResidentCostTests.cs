@@ -5,7 +5,7 @@ namespace Store.State.Tests;
 public sealed class ResidentCostTests
 {
     [Fact]
-    public void A_key_that_is_alone_in_its_leaf_counts_as_packed_recent_and_separator()
+    public void The_only_key_of_a_leaf_is_counted_as_packed_key_recent_key_and_separator()
     {
         const int KeyBytes = 64 << 10;
         const string Letters = "abcdefgh";

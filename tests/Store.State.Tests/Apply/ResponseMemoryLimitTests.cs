@@ -7,169 +7,180 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State.Tests;
 
-/// <summary>What commands and answers take in memory (row S11): told before, and bounded where it cannot be refused any
-/// more.</summary>
+/// <summary>
+/// Tests the memory use of commands and responses. The cost of a command is estimated before the command is proposed.
+/// Memory use is also limited while the command is applied, when it can no longer be rejected.
+/// </summary>
 public class ResponseMemoryLimitTests
 {
     const int Keys = 200;
     const int ValueBytes = 10_000;
 
     [Fact]
-    public void Deleting_everything_with_previous_values_collects_no_value_where_nobody_waits_for_them()
+    public void A_delete_with_PrevKv_collects_no_values_on_a_member_where_no_client_is_waiting()
     {
-        var (asked, other) = (Filled(new()), Filled(new()));
-        var command = new Command { RequestId = 7, DeleteRange = All(prevKv: true) };
-        var entry = Machine.Entry(asked.State.Applied.Value + 1, command);
+        var (serving, other) = (CreateFilledMachine(new()), CreateFilledMachine(new()));
+        var command = new Command { RequestId = 7, DeleteRange = DeleteAll(prevKv: true) };
+        var entry = Machine.Entry(serving.State.Applied.Value + 1, command);
 
-        var answered = asked.State.Apply([entry], id => id == 7)[0];
+        var servedResult = serving.State.Apply([entry], id => id == 7)[0];
         var before = GC.GetAllocatedBytesForCurrentThread();
-        var silent = other.State.Apply([entry], _ => false)[0];
+        var otherResult = other.State.Apply([entry], _ => false)[0];
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
 
-        Assert.Equal(Keys, ((DeleteRangeResponse)answered.Response!).PrevKvs.Count);
-        var response = (DeleteRangeResponse)silent.Response!;
+        Assert.Equal(Keys, ((DeleteRangeResponse)servedResult.Response!).PrevKvs.Count);
+        var response = (DeleteRangeResponse)otherResult.Response!;
         Assert.Equal((Keys, 0), ((int)response.Deleted, response.PrevKvs.Count));
         Assert.True(allocated < Keys * ValueBytes / 2, $"{allocated} bytes were allocated");
-        Assert.Equal(asked.View.StateHash, other.View.StateHash);
+        Assert.Equal(serving.View.StateHash, other.View.StateHash);
     }
 
     [Fact]
-    public void An_answer_that_outgrows_its_memory_is_given_up_and_what_was_asked_is_done_on_every_member()
+    public void An_oversized_response_is_discarded_but_the_command_is_still_applied_on_every_member()
     {
-        var (small, large) = (Filled(new() { AnswerBytesMax = 100_000 }), Filled(new()));
+        var (small, large) = (CreateFilledMachine(new() { MaxResponseBytes = 100_000 }), CreateFilledMachine(new()));
         var txn = new TxnRequest();
-        txn.Success.Add(new RequestOp { RequestRange = Everything() });
-        txn.Success.Add(new RequestOp { RequestDeleteRange = All(prevKv: true) });
+        txn.Success.Add(new RequestOp { RequestRange = RangeAll() });
+        txn.Success.Add(new RequestOp { RequestDeleteRange = DeleteAll(prevKv: true) });
         foreach (var machine in new[] { small, large })
             machine.Run(new() { RequestId = 7, Txn = txn });
         Assert.Equal((0, 0), (small.View.KeyCount, large.View.KeyCount));
         Assert.Equal(large.View.StateHash, small.View.StateHash);
 
-        small = Filled(new() { AnswerBytesMax = 100_000 });
-        var result = small.Run(new() { RequestId = 8, DeleteRange = All(prevKv: true) });
-        Assert.Equal((StoreError.AnswerTooLarge, null), (result.Error, result.Response));
+        small = CreateFilledMachine(new() { MaxResponseBytes = 100_000 });
+        var result = small.Run(new() { RequestId = 8, DeleteRange = DeleteAll(prevKv: true) });
+        Assert.Equal((StoreError.ResponseTooLarge, null), (result.Error, result.Response));
         Assert.Equal(StoreError.None, small.Put("next").Error);
     }
 
     [Fact]
-    public void A_command_weighs_at_least_what_its_answer_takes()
+    public void The_estimated_cost_of_a_command_covers_the_size_of_its_response()
     {
-        var machine = Filled(new());
-        var all = machine.View.Weigh(new Command { DeleteRange = All(prevKv: true) }, long.MaxValue);
+        var machine = CreateFilledMachine(new());
+        var all = machine.View.EstimateCost(new Command { DeleteRange = DeleteAll(prevKv: true) }, long.MaxValue);
         Assert.Equal(Keys, all.Deletions);
-        Assert.InRange(all.AnswerCost, Keys * ValueBytes, 3 * Keys * ValueBytes);
+        Assert.InRange(all.ResponseCost, Keys * ValueBytes, 3 * Keys * ValueBytes);
         Assert.Equal(
             new CommandCost(0, Keys),
-            machine.View.Weigh(new Command { DeleteRange = All(prevKv: false) }, long.MaxValue)
+            machine.View.EstimateCost(new Command { DeleteRange = DeleteAll(prevKv: false) }, long.MaxValue)
         );
 
-        // Many ranges hidden in a nested transaction count, and whichever branch is the heavier one.
+        // The estimate includes ranges in nested transactions and uses the more expensive branch.
         var nested = new TxnRequest();
         for (var i = 0; i < 10; i++)
-            nested.Success.Add(new RequestOp { RequestRange = Everything() });
+            nested.Success.Add(new RequestOp { RequestRange = RangeAll() });
         var txn = new TxnRequest();
         txn.Failure.Add(new RequestOp { RequestTxn = nested });
-        Assert.InRange(machine.View.Weigh(txn, long.MaxValue).AnswerCost, 10 * Keys * ValueBytes, long.MaxValue);
-        Assert.InRange(machine.View.Weigh(txn, 50_000).AnswerCost, 50_001, 100_000);
+        Assert.InRange(
+            machine.View.EstimateCost(txn, long.MaxValue).ResponseCost,
+            10 * Keys * ValueBytes,
+            long.MaxValue
+        );
+        Assert.InRange(machine.View.EstimateCost(txn, 50_000).ResponseCost, 50_001, 100_000);
     }
 
-    /// <summary>Some kilobytes that go through everything again and again, in compares and in ranges that find
-    /// nothing.</summary>
+    /// <summary>
+    /// A request of a few kilobytes can scan all keys repeatedly, through comparisons and ranges that match nothing.
+    /// </summary>
     [Fact]
-    public void A_transaction_weighs_what_it_looks_at()
+    public void The_estimated_cost_of_a_transaction_includes_the_keys_that_it_visits()
     {
-        var machine = Filled(new());
-        var all = All(prevKv: false);
+        var machine = CreateFilledMachine(new());
+        var all = DeleteAll(prevKv: false);
         var txn = new TxnRequest();
         txn.Compare.Add(new Compare { Key = all.Key, RangeEnd = all.RangeEnd });
-        var filtered = Everything();
+        var filtered = RangeAll();
         filtered.MinModRevision = long.MaxValue;
         txn.Success.Add(new RequestOp { RequestRange = filtered });
         var nested = new TxnRequest();
         nested.Success.Add(new RequestOp { RequestTxn = txn });
-        Assert.Equal(2 * Keys, machine.View.Weigh(nested, long.MaxValue).Looks);
+        Assert.Equal(2 * Keys, machine.View.EstimateCost(nested, long.MaxValue).KeyVisits);
         filtered.MinModRevision = 0;
         filtered.Limit = 1;
-        Assert.Equal(Keys + 1, machine.View.Weigh(nested, long.MaxValue).Looks);
+        Assert.Equal(Keys + 1, machine.View.EstimateCost(nested, long.MaxValue).KeyVisits);
 
-        // The answer has no values, and yet all are read.
+        // The response contains no values, but sorting reads all of them.
         (filtered.KeysOnly, filtered.SortTarget) = (true, SortTarget.Value);
         Assert.InRange(
-            machine.View.Weigh(nested, long.MaxValue).Looks,
+            machine.View.EstimateCost(nested, long.MaxValue).KeyVisits,
             2 * Keys + Keys * ValueBytes / 1024,
             2 * Keys + 3 * Keys * ValueBytes / 1024
         );
 
-        txn.Compare.Add(Enumerable.Repeat(txn.Compare[0], (int)(CommandCost.LooksMax / Keys)));
+        txn.Compare.Add(Enumerable.Repeat(txn.Compare[0], (int)(CommandCost.MaxKeyVisits / Keys)));
         Assert.InRange(
-            machine.View.Weigh(nested, long.MaxValue).Looks,
-            CommandCost.LooksMax + 1,
-            CommandCost.LooksMax + Keys
+            machine.View.EstimateCost(nested, long.MaxValue).KeyVisits,
+            CommandCost.MaxKeyVisits + 1,
+            CommandCost.MaxKeyVisits + Keys
         );
     }
 
-    /// <summary>All members would read two gigabytes forty times, while everybody waits.</summary>
+    /// <summary>
+    /// If these values were not counted, one request could make every member read 2 GB forty times and block all other
+    /// requests.
+    /// </summary>
     [Fact]
-    public void Values_that_are_only_compared_weigh_more_than_an_answer_may_take()
+    public void Values_that_are_only_compared_are_counted_beyond_the_response_limit()
     {
-        const int AnswerBytes = 50_000;
-        var machine = Filled(new());
-        var all = All(prevKv: false);
+        const int ResponseBytes = 50_000;
+        var machine = CreateFilledMachine(new());
+        var all = DeleteAll(prevKv: false);
         var compare = new Compare
         {
             Key = all.Key,
             RangeEnd = all.RangeEnd,
             Target = Compare.Types.CompareTarget.Value,
         };
-        var largest = Everything();
+        var largest = RangeAll();
         (largest.SortTarget, largest.Limit) = (SortTarget.Value, 1);
         var compared = new TxnRequest { Compare = { compare } };
         var sorted = new TxnRequest { Success = { new RequestOp { RequestRange = largest } } };
         foreach (var txn in new[] { compared, sorted })
             Assert.InRange(
-                machine.View.Weigh(txn, AnswerBytes).Looks,
+                machine.View.EstimateCost(txn, ResponseBytes).KeyVisits,
                 Keys * ValueBytes / 1024,
                 3 * Keys * ValueBytes / 1024
             );
     }
 
     [Fact]
-    public void At_an_old_revision_a_count_and_a_limited_range_weigh_all_keys_and_deleted_ones_too()
+    public void A_count_or_limited_range_at_an_old_revision_costs_all_keys_including_deleted_keys()
     {
-        var machine = Filled(new());
+        var machine = CreateFilledMachine(new());
         var old = machine.View.Revision.Value;
         machine.Delete("key", "kez");
-        var range = Everything();
+        var range = RangeAll();
         range.CountOnly = true;
         var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
-        Assert.Equal(0, machine.View.Weigh(txn, long.MaxValue).Looks);
-        // The last one is still to come, and will be old if other commands are applied before.
+        Assert.Equal(0, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
+        // The last revision in this list does not exist yet. It is estimated as a historical read too, because other
+        // commands may advance the store past it before this transaction is applied.
         foreach (var revision in new[] { old, old + 1, old + 2 })
         {
             range.Revision = revision;
-            Assert.Equal(Keys, machine.View.Weigh(txn, long.MaxValue).Looks);
+            Assert.Equal(Keys, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
         }
         (range.CountOnly, range.Limit, range.Revision) = (false, 1, old);
-        Assert.Equal(Keys, machine.View.Weigh(txn, long.MaxValue).Looks);
+        Assert.Equal(Keys, machine.View.EstimateCost(txn, long.MaxValue).KeyVisits);
     }
 
     [Theory]
     [InlineData(SortTarget.Create, SortOrder.Ascend, 1)]
     [InlineData(SortTarget.Value, SortOrder.Descend, 3)]
     [InlineData(SortTarget.Key, SortOrder.Descend, 2)]
-    public void The_first_of_a_sorted_range_weighs_as_much_as_the_largest_could(
+    public void The_estimate_for_a_sorted_range_with_a_limit_assumes_the_largest_values(
         SortTarget target,
         SortOrder order,
         int limit
     )
     {
-        var machine = Filled(new());
-        var range = Everything();
+        var machine = CreateFilledMachine(new());
+        var range = RangeAll();
         (range.SortTarget, range.SortOrder, range.Limit) = (target, order, limit);
         var txn = new TxnRequest();
         txn.Success.Add(new RequestOp { RequestRange = range });
         Assert.InRange(
-            machine.View.Weigh(txn, 1 << 20).AnswerCost,
+            machine.View.EstimateCost(txn, 1 << 20).ResponseCost,
             limit * 2 * ValueBytes,
             limit * (2 * ValueBytes + 1000)
         );
@@ -181,15 +192,15 @@ public class ResponseMemoryLimitTests
     [InlineData(SortTarget.Version, SortOrder.Ascend, 0, 0)]
     [InlineData(SortTarget.Value, SortOrder.Ascend, 0, 50)]
     [InlineData(SortTarget.Key, SortOrder.None, 30, 0)]
-    public void A_sorted_or_filtered_range_of_any_size_is_read_while_it_is_written(
+    public void A_sorted_or_filtered_range_of_any_size_is_streamed_in_pages(
         SortTarget target,
         SortOrder order,
         long minModRevision,
         long limit
     )
     {
-        var machine = Filled(new());
-        var request = Everything();
+        var machine = CreateFilledMachine(new());
+        var request = RangeAll();
         (request.SortTarget, request.SortOrder) = (target, order);
         (request.MinModRevision, request.Limit) = (minModRevision, limit);
         using var view = machine.View.Pin();
@@ -209,26 +220,26 @@ public class ResponseMemoryLimitTests
     }
 
     [Fact]
-    public void Sorting_more_values_than_fit_is_refused()
+    public void A_sort_by_value_that_exceeds_the_memory_limit_is_rejected()
     {
-        var request = Everything();
+        var request = RangeAll();
         (request.SortTarget, request.SortOrder) = (SortTarget.Value, SortOrder.Ascend);
-        using var view = Filled(new()).View.Pin();
-        Assert.Equal(StoreError.AnswerTooLarge, RangeRows.Begin(view, request, 100_000, out _));
+        using var view = CreateFilledMachine(new()).View.Pin();
+        Assert.Equal(StoreError.ResponseTooLarge, RangeRows.Begin(view, request, 100_000, out _));
         request.Limit = 5;
         Assert.Equal(StoreError.None, RangeRows.Begin(view, request, 100_000, out _));
     }
 
-    static Machine Filled(StateOptions options)
+    static Machine CreateFilledMachine(StateOptions options)
     {
-        // A cache that holds none of it: values come from the engine.
+        // The cache is too small for any value, so all values are read from the engine.
         var machine = new Machine(options with { ValueCacheBytes = 1000 });
         for (var i = 0; i < Keys; i++)
             machine.Put($"key-{i * 7919 % 1000:d4}", new string((char)('a' + i % 26), ValueBytes));
         return machine;
     }
 
-    static DeleteRangeRequest All(bool prevKv) =>
+    static DeleteRangeRequest DeleteAll(bool prevKv) =>
         new()
         {
             Key = ByteString.CopyFrom(0),
@@ -236,5 +247,5 @@ public class ResponseMemoryLimitTests
             PrevKv = prevKv,
         };
 
-    static RangeRequest Everything() => new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+    static RangeRequest RangeAll() => new() { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
 }

@@ -6,9 +6,9 @@ namespace Store.State.Tests;
 
 public sealed class TxnOperationCountTests
 {
-    const int Most = 100;
+    const int MaxOperations = 100;
 
-    static bool Exceed(byte[] message) => TxnOperationCount.Count(new(message), Most) > Most;
+    static bool ExceedsLimit(byte[] message) => TxnOperationCount.Count(new(message), MaxOperations) > MaxOperations;
 
     static byte[] Repeated(int count, params byte[] part) =>
         [.. Enumerable.Repeat(part, count).SelectMany(bytes => bytes)];
@@ -28,48 +28,48 @@ public sealed class TxnOperationCountTests
     {
         foreach (var field in new byte[] { 0x0a, 0x12, 0x1a })
         {
-            Assert.True(Exceed(Repeated(Most + 1, field, 0)));
-            Assert.False(Exceed(Repeated(Most, field, 0)));
+            Assert.True(ExceedsLimit(Repeated(MaxOperations + 1, field, 0)));
+            Assert.False(ExceedsLimit(Repeated(MaxOperations, field, 0)));
         }
     }
 
     [Fact]
-    public void Transactions_within_count_too_and_values_do_not()
+    public void Nested_transactions_are_counted_but_the_contents_of_values_are_not()
     {
-        // Each put is an operation, and a field of that.
-        Assert.False(Exceed(Puts(20, Puts(20)).ToByteArray()));
-        Assert.True(Exceed(Puts(20, Puts(20, Puts(20))).ToByteArray()));
+        // Each put counts twice: once for the operation and once for its field.
+        Assert.False(ExceedsLimit(Puts(20, Puts(20)).ToByteArray()));
+        Assert.True(ExceedsLimit(Puts(20, Puts(20, Puts(20))).ToByteArray()));
         var large = Puts(1);
         large.Success[0].RequestPut.Value = ByteString.CopyFrom(Repeated(1000, 0x0a, 0));
-        Assert.False(Exceed(large.ToByteArray()));
+        Assert.False(ExceedsLimit(large.ToByteArray()));
     }
 
     [Fact]
-    public void Nothing_hides_behind_fields_that_nobody_knows()
+    public void Unknown_fields_cannot_hide_operations_from_the_count()
     {
-        byte[] many = Repeated(Most + 1, 0x0a, 0);
+        byte[] many = Repeated(MaxOperations + 1, 0x0a, 0);
         byte[][] unknown =
         [
             [0x78, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01],
             [0x79, 1, 2, 3, 4, 5, 6, 7, 8],
             [0x7d, 1, 2, 3, 4],
             [0x7a, 2, 1, 1],
-            // Above 32 bits a length says nothing.
+            // Protobuf uses only the lowest 32 bits of a length and ignores the rest.
             [0x7a, 0x82, 0x80, 0x80, 0x80, 0xf0, 0x01, 1, 1],
-            // A group, and its end.
+            // This field is an empty group: a start tag followed by an end tag.
             [0x7b, 0x7c],
         ];
         foreach (var field in unknown)
         {
-            Assert.Equal(Most + 1, TxnRequest.Parser.ParseFrom((byte[])[.. field, .. many]).Compare.Count);
-            Assert.True(Exceed([.. field, .. many]), Convert.ToHexString(field));
+            Assert.Equal(MaxOperations + 1, TxnRequest.Parser.ParseFrom((byte[])[.. field, .. many]).Compare.Count);
+            Assert.True(ExceedsLimit([.. field, .. many]), Convert.ToHexString(field));
         }
     }
 
     [Fact]
-    public void What_is_no_transaction_is_left_to_the_parser()
+    public void A_malformed_message_is_left_for_the_parser_to_reject()
     {
-        Assert.False(Exceed(Repeated(1000, 0xff)));
-        Assert.False(Exceed([0x0a, 0xff, 0x7f, .. new byte[1000]]));
+        Assert.False(ExceedsLimit(Repeated(1000, 0xff)));
+        Assert.False(ExceedsLimit([0x0a, 0xff, 0x7f, .. new byte[1000]]));
     }
 }

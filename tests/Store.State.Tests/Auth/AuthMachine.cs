@@ -4,7 +4,7 @@ using Store.Protocol.Replicated;
 
 namespace Store.State.Tests;
 
-/// <summary>What tests of users and roles say often.</summary>
+/// <summary>Helper methods for tests of users and roles.</summary>
 static class AuthMachine
 {
     public static StoreError AddUser(this Machine machine, string name, params string[] roles)
@@ -35,7 +35,7 @@ static class AuthMachine
     public static StoreError AddRole(this Machine machine, string name) =>
         machine.Run(new() { RoleAdd = new() { Name = name } }).Error;
 
-    public static StoreError Permit(
+    public static StoreError GrantPermission(
         this Machine machine,
         string role,
         Permission.Types.Type type,
@@ -60,23 +60,25 @@ static class AuthMachine
             )
             .Error;
 
-    /// <summary>Root, and a user "reader" who reads [a, c) and a user "writer" who writes it; authentication is
-    /// on.</summary>
-    public static Machine Guarded()
+    /// <summary>
+    /// Creates a state machine with authentication enabled and three users: root, "reader" and "writer". The user
+    /// "reader" can read the range [a, c), and "writer" can write to the same range.
+    /// </summary>
+    public static Machine CreateWithAuth()
     {
         var machine = new Machine();
         machine.AddUser("root", "root");
         machine.AddRole("reads");
         machine.AddRole("writes");
-        machine.Permit("reads", Permission.Types.Type.Read, "a", "c");
-        machine.Permit("writes", Permission.Types.Type.Write, "a", "c");
+        machine.GrantPermission("reads", Permission.Types.Type.Read, "a", "c");
+        machine.GrantPermission("writes", Permission.Types.Type.Write, "a", "c");
         machine.AddUser("reader", "reads");
         machine.AddUser("writer", "writes");
         machine.Run(new() { AuthEnable = new() });
         return machine;
     }
 
-    /// <summary>As the user, at the present auth revision.</summary>
+    /// <summary>Runs the command as the user at the current auth revision.</summary>
     public static StoreError RunAs(this Machine machine, string user, Command command)
     {
         command.Username = user;

@@ -3,11 +3,11 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Store.State.Tests;
 
-/// <summary>Users and roles as replicated state.</summary>
+/// <summary>Tests users and roles as replicated state.</summary>
 public class AuthTableTests
 {
     [Fact]
-    public void Authentication_needs_a_root_user_with_the_role_root()
+    public void Enabling_authentication_requires_a_root_user_with_the_root_role()
     {
         var machine = new Machine();
         Assert.Equal(StoreError.RootUserNotExist, machine.Run(new() { AuthEnable = new() }).Error);
@@ -18,7 +18,7 @@ public class AuthTableTests
     }
 
     [Fact]
-    public void Every_change_raises_the_revision_but_switching_on_and_what_changes_nothing()
+    public void Every_change_increments_the_auth_revision_except_AuthEnable_and_no_op_changes()
     {
         var machine = new Machine();
         Assert.Equal(1ul, machine.View.Auth.Revision);
@@ -33,9 +33,9 @@ public class AuthTableTests
     }
 
     [Fact]
-    public void Everything_is_there_again_after_a_restart()
+    public void Users_roles_and_auth_settings_survive_a_restart()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         var (before, hash) = (machine.View.Auth, machine.View.StateHash);
         machine.Reopen();
         var after = machine.View.Auth;
@@ -58,9 +58,9 @@ public class AuthTableTests
     }
 
     [Fact]
-    public void A_deleted_role_is_gone_from_its_users()
+    public void A_deleted_role_is_removed_from_its_users()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         machine.RunAs("root", new() { RoleDelete = new() { Role = "writes" } });
         Assert.Empty(machine.View.Auth.Users["writer"].Roles);
         machine.RunAs("root", new() { RoleAdd = new() { Name = "writes" } });
@@ -70,30 +70,34 @@ public class AuthTableTests
         );
     }
 
-    /// <summary>etcd adds a second permission when another one of the same key stands before it; to take "write" back
-    /// by granting "read" must work.</summary>
+    /// <summary>
+    /// If an earlier permission has the same start key but a different range end, etcd adds a duplicate instead of
+    /// replacing the matching permission. In this store, granting read access must replace the existing write access.
+    /// </summary>
     [Fact]
     public void A_permission_for_the_same_range_is_replaced()
     {
         var machine = new Machine();
         machine.AddRole("r");
-        machine.Permit("r", PermissionType.Read, "a", "m");
-        machine.Permit("r", PermissionType.Readwrite, "a", "z");
-        machine.Permit("r", PermissionType.Read, "a", "z");
+        machine.GrantPermission("r", PermissionType.Read, "a", "m");
+        machine.GrantPermission("r", PermissionType.Readwrite, "a", "z");
+        machine.GrantPermission("r", PermissionType.Read, "a", "z");
         Assert.Equal(
             [PermissionType.Read, PermissionType.Read],
             machine.View.Auth.Roles["r"].Permissions.Select(each => each.Type)
         );
     }
 
-    /// <summary>It is written anew with each: a thousand would take a gigabyte at once, and again at each
-    /// start.</summary>
+    /// <summary>
+    /// Each change rewrites the whole role. Applying 1,000 changes in one batch would need 1 GB of memory, and so would
+    /// replaying them after every restart.
+    /// </summary>
     [Fact]
-    public void Changes_of_a_large_role_are_applied_a_few_at_a_time()
+    public void Changes_to_a_large_role_are_applied_in_small_batches()
     {
         var machine = new Machine();
         machine.AddRole("r");
-        machine.Permit("r", PermissionType.Read, new string('k', 1_000_000));
+        machine.GrantPermission("r", PermissionType.Read, new string('k', 1_000_000));
         var next = machine.State.Applied.Value + 1;
         var entries = Enumerable
             .Range(0, 50)
@@ -111,16 +115,16 @@ public class AuthTableTests
                 )
             )
             .ToList();
-        Assert.InRange(machine.State.Apply(entries, changesMax: 1_000).Count, 1, 10);
+        Assert.InRange(machine.State.Apply(entries, maxChanges: 1_000).Count, 1, 10);
     }
 
     [Fact]
-    public void A_login_ends_with_the_password_the_user_or_authentication()
+    public void A_password_change_user_deletion_or_AuthDisable_invalidates_a_login()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         var login = machine.View.Auth.Revision;
         machine.RunAs("root", new() { UserAdd = new() { Name = "other" } });
-        Assert.True(machine.View.Auth.IsLoggedIn("writer", login));
+        Assert.True(machine.View.Auth.IsAuthenticated("writer", login));
         machine.RunAs(
             "root",
             new()
@@ -128,12 +132,12 @@ public class AuthTableTests
                 UserChangePassword = new() { Name = "writer", Hash = Machine.Text("new") },
             }
         );
-        Assert.False(machine.View.Auth.IsLoggedIn("writer", login));
-        Assert.True(machine.View.Auth.IsLoggedIn("reader", login));
+        Assert.False(machine.View.Auth.IsAuthenticated("writer", login));
+        Assert.True(machine.View.Auth.IsAuthenticated("reader", login));
         machine.RunAs("root", new() { UserDelete = new() { Name = "reader" } });
-        Assert.False(machine.View.Auth.IsLoggedIn("reader", login));
+        Assert.False(machine.View.Auth.IsAuthenticated("reader", login));
         machine.RunAs("root", new() { AuthDisable = new() });
         machine.Run(new() { AuthEnable = new() });
-        Assert.False(machine.View.Auth.IsLoggedIn("root", login));
+        Assert.False(machine.View.Auth.IsAuthenticated("root", login));
     }
 }

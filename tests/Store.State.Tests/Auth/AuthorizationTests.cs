@@ -5,17 +5,17 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Store.State.Tests;
 
-/// <summary>Who may do what, asked of the state machine that applies the commands.</summary>
+/// <summary>Tests the permission checks that the state machine performs when it applies commands.</summary>
 public class AuthorizationTests
 {
     [Fact]
-    public void Without_authentication_everybody_may_do_everything() =>
+    public void Anonymous_requests_are_allowed_while_authentication_is_disabled() =>
         Assert.Equal(StoreError.None, new Machine().Put("a").Error);
 
     [Fact]
-    public void Nobody_may_do_nothing()
+    public void Anonymous_requests_are_denied_while_authentication_is_enabled()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         Assert.Equal(StoreError.UserEmpty, machine.Put("a").Error);
         Assert.Equal(StoreError.UserEmpty, machine.Delete("a").Error);
         Assert.Equal(
@@ -27,9 +27,9 @@ public class AuthorizationTests
     }
 
     [Fact]
-    public void A_user_is_held_to_its_permissions()
+    public void A_user_is_restricted_to_the_granted_permissions()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         Assert.Equal(StoreError.None, machine.RunAs("writer", new() { Put = new() { Key = Machine.Text("b") } }));
         Assert.Equal(
             StoreError.PermissionDenied,
@@ -71,11 +71,11 @@ public class AuthorizationTests
         );
     }
 
-    /// <summary>What was there before is something read.</summary>
+    /// <summary>A write that returns the previous value also reads the key.</summary>
     [Fact]
-    public void Previous_values_need_permission_to_read()
+    public void Previous_values_require_read_permission()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         Assert.Equal(
             StoreError.PermissionDenied,
             machine.RunAs(
@@ -102,12 +102,14 @@ public class AuthorizationTests
         );
     }
 
-    /// <summary>CVE-2026-33343, and the read by prev_kv in a nested put (etcd 3.6.11): both branches count, at any
-    /// depth, taken or not.</summary>
+    /// <summary>
+    /// Covers CVE-2026-33343 and the unauthorized read through prev_kv in a nested put (etcd 3.6.11). Both branches of
+    /// a transaction are checked at every depth, whether or not they are executed.
+    /// </summary>
     [Fact]
-    public void Nested_transactions_hide_nothing()
+    public void Nested_transactions_do_not_bypass_permission_checks()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         TxnRequest[] hidden =
         [
             new() { Success = { AuthMachine.Put("x") } },
@@ -132,11 +134,13 @@ public class AuthorizationTests
         Assert.Equal("", machine.Dump());
     }
 
-    /// <summary>CVE-2026-33413: these went unchecked.</summary>
+    /// <summary>
+    /// Covers CVE-2026-33413, in which etcd did not check permissions for some administrative requests.
+    /// </summary>
     [Fact]
-    public void Only_root_administers()
+    public void Only_root_can_run_administrative_commands()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         Protocol.Replicated.Command[] commands =
         [
             new() { Compaction = new() { Revision = 1 } },
@@ -160,9 +164,9 @@ public class AuthorizationTests
     }
 
     [Fact]
-    public void A_lease_is_as_guarded_as_the_keys_that_hang_on_it()
+    public void Using_a_lease_requires_write_permission_for_all_of_its_keys()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         Assert.Equal(
             StoreError.None,
             machine.RunAs(
@@ -211,11 +215,11 @@ public class AuthorizationTests
         );
     }
 
-    /// <summary>(1) The lease runs out; (2) the leader proposes its revocation, in nobody's name.</summary>
+    /// <summary>When a lease expires, the leader proposes its revocation without a user name.</summary>
     [Fact]
-    public void What_the_cluster_does_by_itself_needs_no_user()
+    public void Internal_commands_do_not_require_a_user()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         machine.RunAs(
             "root",
             new()
@@ -234,13 +238,13 @@ public class AuthorizationTests
         Assert.Equal("", machine.Dump());
     }
 
-    /// <summary>Any user who may write a key can hang so many on a lease, and renew it all the time.</summary>
+    /// <summary>Any user with write access can attach this many keys to a lease and renew it constantly.</summary>
     [Fact]
-    public void Very_many_keys_on_a_lease_make_no_check_slow()
+    public void Permission_checks_stay_fast_for_a_lease_with_many_keys()
     {
-        var auth = AuthMachine.Guarded().View.Auth;
+        var auth = AuthMachine.CreateWithAuth().View.Auth;
         var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
-        for (var i = 0; i < LargeLeases.KeysMin; i++)
+        for (var i = 0; i < LargeLeases.MinKeys; i++)
             lease.Attach(Machine.Text($"b{i}").ToByteArray());
         var start = Stopwatch.GetTimestamp();
         for (var i = 0; i < 10_000; i++)
@@ -251,11 +255,11 @@ public class AuthorizationTests
         Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(5));
     }
 
-    /// <summary>(1) The door lets a put in; (2) the permission is revoked; (3) the put is applied.</summary>
+    /// <summary>The server admits a put, the permission is revoked, and then the put is applied.</summary>
     [Fact]
-    public void A_command_that_was_let_in_before_a_change_is_refused_after_it()
+    public void A_command_admitted_before_a_permission_change_is_rejected_when_applied_after_it()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         var revision = machine.View.Auth.Revision;
         machine.RunAs(
             "root",
@@ -284,11 +288,11 @@ public class AuthorizationTests
         );
     }
 
-    /// <summary>GHSA-xg4h-6gfc-h4m8: permission for one key is none for what lies after it.</summary>
+    /// <summary>Covers GHSA-xg4h-6gfc-h4m8: permission for one key does not extend to the keys after it.</summary>
     [Fact]
-    public void One_key_is_not_everything_from_it_on()
+    public void Permission_for_one_key_does_not_cover_a_range_that_starts_at_that_key()
     {
-        var machine = AuthMachine.Guarded();
+        var machine = AuthMachine.CreateWithAuth();
         machine.RunAs("root", new() { RoleAdd = new() { Name = "one" } });
         machine.RunAs(
             "root",
@@ -309,15 +313,15 @@ public class AuthorizationTests
             }
         );
         var auth = machine.View.Auth;
-        StoreError Ask(string end) =>
+        StoreError CheckRead(string end) =>
             Authorization.Check(
                 auth,
                 new("reader", auth.Revision),
                 RequiredAccess.Read(Machine.Text("k"), Machine.Text(end)),
                 _ => null
             );
-        Assert.Equal(StoreError.None, Ask(""));
-        Assert.Equal(StoreError.PermissionDenied, Ask("\0"));
-        Assert.Equal(StoreError.PermissionDenied, Ask("z"));
+        Assert.Equal(StoreError.None, CheckRead(""));
+        Assert.Equal(StoreError.PermissionDenied, CheckRead("\0"));
+        Assert.Equal(StoreError.PermissionDenied, CheckRead("z"));
     }
 }

@@ -4,8 +4,10 @@ using PermissionType = Store.Protocol.Authpb.Permission.Types.Type;
 
 namespace Store.State.Tests;
 
-/// <summary>Merged permissions against the plain meaning of each: all keys of two letters out of three, and everything
-/// after the last.</summary>
+/// <summary>
+/// Verifies that merged permissions give the same result as evaluating each permission separately. The tests cover
+/// open-ended ranges and all keys of up to two letters from a three-letter alphabet.
+/// </summary>
 public class KeyRangesTests
 {
     const string Letters = "abc";
@@ -21,15 +23,16 @@ public class KeyRangesTests
     {
         for (var seed = 1; seed <= 300; seed++)
         {
-            var ranges = Make(new(seed), out var permissions);
+            var ranges = CreateRandomRanges(new(seed), out var permissions);
             foreach (var key in Keys)
             {
                 foreach (var end in Ends.Where(end => end is "" or "\0" || string.CompareOrdinal(key, end) < 0))
                 {
-                    var expected = KeysOf(key, end).All(each => permissions.Any(permission => Holds(permission, each)));
+                    var expected = KeysOf(key, end)
+                        .All(each => permissions.Any(permission => Permits(permission, each)));
                     Assert.True(
-                        expected == ranges.Cover(Text(key).Span, Text(end).Span),
-                        $"seed {seed}: [{key}, {end}) of {string.Join(' ', permissions)}"
+                        expected == ranges.Covers(Text(key).Span, Text(end).Span),
+                        $"seed {seed}: range [{key}, {end}), permissions {string.Join(' ', permissions)}"
                     );
                 }
             }
@@ -42,18 +45,18 @@ public class KeyRangesTests
         for (var seed = 1; seed <= 3_000; seed++)
         {
             var random = new Random(seed);
-            var ranges = Make(random, out var permissions);
+            var ranges = CreateRandomRanges(random, out var permissions);
             var lease = new LeaseInfo(new(7), grantedSeconds: 60, remainingSeconds: 0);
             var keys = Keys.Where(_ => random.Next(4) == 0).ToList();
             keys.ForEach(key => lease.Attach(Text(key).ToByteArray()));
             Assert.True(
-                keys.All(key => permissions.Exists(permission => Holds(permission, key))) == ranges.Cover(lease),
-                $"seed {seed}: {string.Join(' ', keys)} of {string.Join(' ', permissions)}"
+                keys.All(key => permissions.Exists(permission => Permits(permission, key))) == ranges.Covers(lease),
+                $"seed {seed}: keys {string.Join(' ', keys)}, permissions {string.Join(' ', permissions)}"
             );
         }
     }
 
-    static KeyRanges Make(Random random, out List<RangePermission> permissions)
+    static KeyRanges CreateRandomRanges(Random random, out List<RangePermission> permissions)
     {
         permissions =
         [
@@ -65,10 +68,13 @@ public class KeyRangesTests
                     Text(Ends[random.Next(Ends.Length)])
                 )),
         ];
-        return KeyRanges.Of(permissions);
+        return KeyRanges.FromPermissions(permissions);
     }
 
-    /// <summary>Every point at which coverage could change: each key, just behind it, and far behind all.</summary>
+    /// <summary>
+    /// Returns the boundary keys in the range, where the result of a permission check could change. These are each test
+    /// key, its immediate successors, and one key that sorts after all others.
+    /// </summary>
     static IEnumerable<string> KeysOf(string key, string end) =>
         end.Length == 0
             ? [key]
@@ -78,7 +84,7 @@ public class KeyRangesTests
                     string.CompareOrdinal(each, key) >= 0 && (end == "\0" || string.CompareOrdinal(each, end) < 0)
                 );
 
-    static bool Holds(RangePermission permission, string key)
+    static bool Permits(RangePermission permission, string key)
     {
         var (from, to) = (permission.Key.ToStringUtf8(), permission.RangeEnd.ToStringUtf8());
         if (to.Length == 0)

@@ -3,14 +3,16 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>What every <see cref="IKeyValueEngine"/> must do. Each implementation's tests derive from it;
-/// Store.Storage.Tests links this file.</summary>
+/// <summary>
+/// The contract tests for every <see cref="IKeyValueEngine"/>. Each implementation's tests derive from this class;
+/// Store.Storage.Tests links this file.
+/// </summary>
 public abstract class EngineContract
 {
     protected abstract IKeyValueEngine Open();
 
     [Fact]
-    public void A_row_is_found_in_its_own_table_only()
+    public void A_row_is_found_only_in_its_own_table()
     {
         var engine = Open();
         engine.Write(Batch(batch => batch.Put(Table.Meta, Bytes("a"), Bytes("1"))));
@@ -20,7 +22,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void An_empty_value_is_a_value()
+    public void An_empty_value_is_distinct_from_a_missing_row()
     {
         var engine = Open();
         engine.Write(Batch(batch => batch.Put(Table.Meta, Bytes("a"), default)));
@@ -28,7 +30,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void Operations_of_a_batch_take_effect_in_their_order()
+    public void The_operations_of_a_batch_take_effect_in_order()
     {
         var engine = Open();
         engine.Write(
@@ -46,7 +48,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void A_scan_is_in_byte_order_from_its_start_to_before_its_end()
+    public void A_scan_returns_keys_in_byte_order_and_excludes_its_end_key()
     {
         var engine = Open();
         byte[][] keys =
@@ -70,7 +72,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void A_range_deletion_spares_its_end()
+    public void A_range_deletion_excludes_its_end_key()
     {
         var engine = Open();
         engine.Write(
@@ -85,7 +87,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void A_scan_under_way_does_not_see_later_writes()
+    public void A_running_scan_does_not_see_later_writes()
     {
         var engine = Open();
         engine.Write(
@@ -110,7 +112,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void A_snapshot_keeps_all_tables_at_one_moment()
+    public void A_snapshot_is_a_consistent_view_of_all_tables()
     {
         var engine = Open();
         engine.Write(
@@ -134,7 +136,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void Many_values_are_found_in_one_pass()
+    public void A_bulk_lookup_returns_the_same_values_as_individual_lookups()
     {
         var engine = Open();
         var random = new Random(3);
@@ -159,7 +161,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void A_cleared_batch_may_be_used_again()
+    public void A_cleared_batch_can_be_reused()
     {
         var engine = Open();
         var batch = Batch(writes => writes.Put(Table.Meta, Bytes("a"), Bytes("1")));
@@ -171,7 +173,7 @@ public abstract class EngineContract
     }
 
     [Fact]
-    public void Random_batches_leave_what_a_sorted_dictionary_says()
+    public void The_engine_matches_a_sorted_dictionary_after_random_batches()
     {
         var engine = Open();
         var random = new Random(7);

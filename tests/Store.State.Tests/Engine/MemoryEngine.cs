@@ -4,16 +4,16 @@ using Store.Raft;
 namespace Store.State.Tests;
 
 /// <summary>
-/// The engine of the simulator and of tests: everything in managed memory, in immutable sets, so that a snapshot is a
-/// reference. It forgets like a disk: <see cref="Crash"/> loses the newest batches that were not flushed, whole ones
-/// only.
+/// An in-memory engine for the simulator and for tests. Rows are stored in immutable sets, so a snapshot is just a
+/// reference. Like a real disk, the engine can lose data. <see cref="Crash"/> discards the newest unflushed batches,
+/// but never part of a batch.
 /// </summary>
 public sealed class MemoryEngine : IKeyValueEngine
 {
     static readonly IComparer<EngineRow> ByKey = Comparer<EngineRow>.Create(
         (a, b) => a.Key.AsSpan().SequenceCompareTo(b.Key)
     );
-    static readonly ImmutableSortedSet<EngineRow> Nothing = ImmutableSortedSet.Create(ByKey);
+    static readonly ImmutableSortedSet<EngineRow> NoRows = ImmutableSortedSet.Create(ByKey);
 
     readonly bool forgets;
     readonly List<Content> unflushed = [];
@@ -22,10 +22,12 @@ public sealed class MemoryEngine : IKeyValueEngine
     List<byte[]> saved = [];
     bool closed;
 
-    /// <param name="forgets">False: each write counts as flushed at once and nothing is kept for
-    /// <see cref="Crash"/>.</param>
+    /// <summary>Creates an empty engine.</summary>
+    /// <param name="forgets">
+    /// Whether <see cref="Crash"/> can lose unflushed writes. If <c>false</c>, each write is flushed immediately.
+    /// </param>
     public MemoryEngine(bool forgets = true)
-        : this(forgets, new(Nothing, Nothing, 0)) { }
+        : this(forgets, new(NoRows, NoRows, 0)) { }
 
     MemoryEngine(bool forgets, Content content)
     {
@@ -34,7 +36,7 @@ public sealed class MemoryEngine : IKeyValueEngine
         flushed = content;
     }
 
-    /// <summary>Batches that a crash may lose.</summary>
+    /// <summary>The number of batches that a crash can lose.</summary>
     public int UnflushedBatches => unflushed.Count;
 
     public long AllocatedBytes => content.Bytes;
@@ -56,19 +58,20 @@ public sealed class MemoryEngine : IKeyValueEngine
 
     public IEngineSnapshot Snapshot() => OpenContent;
 
-    public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => saved = [.. pieces.Select(piece => piece.ToArray())];
+    public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks) => saved = [.. chunks.Select(piece => piece.ToArray())];
 
-    public IEnumerable<byte[]> Saved() => saved;
+    public IEnumerable<byte[]> ReadSaved() => saved;
 
-    /// <summary>Everything written so far survives a crash.</summary>
+    /// <summary>Makes all previous writes durable across a crash.</summary>
     public void Flush()
     {
         flushed = content;
         unflushed.Clear();
     }
 
-    /// <summary>Loses the newest batches; what is left counts as flushed. A closed engine is open again, as after
-    /// a restart.</summary>
+    /// <summary>
+    /// Discards the newest batches and treats the rest as flushed. A closed engine is reopened, as after a restart.
+    /// </summary>
     public void Crash(int lostBatches)
     {
         Invariant.Require(lostBatches >= 0 && lostBatches <= unflushed.Count);
@@ -78,11 +81,12 @@ public sealed class MemoryEngine : IKeyValueEngine
         Flush();
     }
 
-    /// <summary>An engine of its own with the same content, all of it flushed: how a snapshot travels in the
-    /// simulator.</summary>
+    /// <summary>
+    /// Returns an independent, fully flushed copy of the engine. The simulator uses it to transfer snapshots.
+    /// </summary>
     public MemoryEngine Fork() => new(forgets, content) { saved = saved };
 
-    /// <summary>Reads and writes throw from now on.</summary>
+    /// <summary>Closes the engine. Subsequent reads and writes throw.</summary>
     public void Close() => closed = true;
 
     Content OpenContent => closed ? throw new ObjectDisposedException(nameof(MemoryEngine)) : content;

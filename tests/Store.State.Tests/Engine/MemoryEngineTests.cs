@@ -7,7 +7,7 @@ public sealed class MemoryEngineTests : EngineContract
     protected override IKeyValueEngine Open() => new MemoryEngine();
 
     [Fact]
-    public void A_crash_loses_the_newest_batches_whole()
+    public void A_crash_loses_the_newest_batches_atomically()
     {
         var engine = new MemoryEngine();
         Put(engine, "a");
@@ -21,7 +21,7 @@ public sealed class MemoryEngineTests : EngineContract
     }
 
     [Fact]
-    public void A_crash_never_loses_what_was_flushed()
+    public void A_crash_never_loses_flushed_batches()
     {
         var engine = new MemoryEngine();
         Put(engine, "a");
@@ -33,7 +33,7 @@ public sealed class MemoryEngineTests : EngineContract
     }
 
     [Fact]
-    public void A_fork_goes_its_own_way()
+    public void A_fork_is_independent_of_the_original_engine()
     {
         var engine = new MemoryEngine();
         Put(engine, "a");

@@ -2,7 +2,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Revision N is written at minute N. The clock is wrong for some of them.</summary>
+/// <summary>
+/// Tests the mapping from times to revisions when the clock is wrong for some revisions. Revision N is written at
+/// minute N.
+/// </summary>
 public sealed class ClockJumpTests
 {
     const long Minute = 60_000,
@@ -18,36 +21,36 @@ public sealed class ClockJumpTests
     [InlineData(Year, false, "3 4-6 4-6 4-6 7 8")]
     [InlineData(-Year, false, "3 4-6 4-6 4-6 7 8")]
     [InlineData(60 * Minute, false, "3 4-6 4-6 4-6 4-6|7 4-6|8")]
-    public void A_clock_that_jumps_and_returns_gives_the_right_revision_or_all_candidates(
+    public void After_a_temporary_clock_jump_a_time_maps_to_the_correct_revision_or_to_all_candidates(
         long jump,
         bool isMeasured,
         string expected
     )
     {
-        var times = History(minute => minute is 5 or 6 ? jump : 0, isMeasured);
+        var times = CreateHistory(minute => minute is 5 or 6 ? jump : 0, isMeasured);
         Assert.Equal(expected, string.Join(' ', Enumerable.Range(3, 6).Select(minute => times(minute + 0.5, false))));
     }
 
     [Fact]
-    public void While_the_clock_is_ahead_ages_are_right_and_skipped_times_are_ambiguous()
+    public void While_the_clock_is_ahead_ages_are_correct_and_skipped_times_are_ambiguous()
     {
-        var times = History(minute => minute >= 5 ? Year : 0, isMeasured: true);
+        var times = CreateHistory(minute => minute >= 5 ? Year : 0, isMeasured: true);
         Assert.Equal("3", times(3.5, true));
         Assert.Equal("3", times(3.5, false));
         Assert.Equal("0-9", times(7.5, false));
     }
 
     [Fact]
-    public void Skew_between_leaders_only_affects_the_times_around_the_change()
+    public void Clock_skew_between_leaders_affects_only_the_times_around_the_leader_change()
     {
-        var times = History(minute => minute >= 7 ? 20_000 : 0, isMeasured: true);
+        var times = CreateHistory(minute => minute >= 7 ? 20_000 : 0, isMeasured: true);
         Assert.Equal("3", times(3.1, false));
         Assert.Equal("5|6", times(6.1, false));
         Assert.Equal("8", times(8.5, false));
     }
 
     [Fact]
-    public void A_new_leader_on_another_machine_measures_its_skew()
+    public void A_new_leader_on_another_machine_measures_its_clock_skew()
     {
         var (observer, last) = (new ClockObserver(), default(TimedRevision?));
         observer.Observe(null, 500_000);
@@ -61,7 +64,7 @@ public sealed class ClockJumpTests
     }
 
     [Fact]
-    public void The_time_that_a_member_starts_with_does_not_confirm_a_delayed_one()
+    public void The_timestamp_loaded_at_startup_does_not_confirm_a_delayed_timestamp()
     {
         var observer = new ClockObserver();
         observer.Observe(TimeAt(second: 1), 8_000);
@@ -70,7 +73,7 @@ public sealed class ClockJumpTests
     }
 
     [Fact]
-    public void One_prompt_time_corrects_an_estimate_from_delayed_ones_and_one_delayed_time_changes_nothing()
+    public void A_prompt_timestamp_corrects_the_estimate_and_a_delayed_timestamp_does_not_change_it()
     {
         var observer = new ClockObserver();
         observer.Observe(null, 0);
@@ -85,10 +88,13 @@ public sealed class ClockJumpTests
 
     static TimedRevision TimeAt(int second) => new(new(second), Start + second * 1_000, IsFirst: false) { Epoch = 1 };
 
-    /// <summary>Returns the candidates for a true minute, given as a time or as an age, at minute 10.</summary>
-    static Func<double, bool, string> History(Func<int, long> error, bool isMeasured)
+    /// <summary>
+    /// Builds a history and returns a function that lists the candidate revisions for a given minute of real time. The
+    /// query runs at minute 10 and specifies either an absolute time or an age.
+    /// </summary>
+    static Func<double, bool, string> CreateHistory(Func<int, long> error, bool isMeasured)
     {
-        // Without measurements, the machine is rebooted whenever its clock changes.
+        // Simulate a reboot whenever the clock changes, so that the store cannot measure the size of the jump.
         ClockReading Clock(int minute) =>
             new(
                 Start + minute * Minute + error(minute),
@@ -109,7 +115,12 @@ public sealed class ClockJumpTests
             string.Join(
                 '|',
                 machine
-                    .View.Times.At(Start + (long)(minute * Minute) + (isAge ? error(10) : 0), isAge, new(9), Clock(10))
+                    .View.RevisionTimes.At(
+                        Start + (long)(minute * Minute) + (isAge ? error(10) : 0),
+                        isAge,
+                        new(9),
+                        Clock(10)
+                    )
                     .Select(range => range.First == range.Last ? $"{range.First}" : $"{range.First}-{range.Last}")
             );
     }

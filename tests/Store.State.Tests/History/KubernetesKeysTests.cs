@@ -18,6 +18,6 @@ public sealed class KubernetesKeysTests
     [InlineData("/registry/podtemplates/default/web", false)]
     [InlineData("/registry/deployments/default/pods", false)]
     [InlineData("/pods/default/web-1", false)]
-    public void What_tells_of_a_past_runtime_is_left_to_Kubernetes(string key, bool isRemade) =>
-        Assert.Equal(isRemade, KubernetesKeys.IsEphemeral(Encoding.UTF8.GetBytes(key)));
+    public void Keys_with_runtime_state_that_Kubernetes_recreates_are_ephemeral(string key, bool isEphemeral) =>
+        Assert.Equal(isEphemeral, KubernetesKeys.IsEphemeral(Encoding.UTF8.GetBytes(key)));
 }

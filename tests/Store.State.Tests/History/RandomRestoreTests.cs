@@ -7,7 +7,9 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Random histories: what was restored is what the model says was there, or nothing was written.</summary>
+/// <summary>
+/// Tests restores on random histories. A restore either produces the state that the model expects or writes nothing.
+/// </summary>
 public sealed class RandomRestoreTests
 {
     const string SeedsVariable = "HISTORY_SEEDS";
@@ -16,14 +18,14 @@ public sealed class RandomRestoreTests
     static readonly string[] Ends = ["", "b", "c", "d", "\0"];
 
     [Fact]
-    public void A_restored_range_is_what_it_was_and_a_revert_brings_back_what_was_there_before()
+    public void Restores_and_reverts_match_the_model_on_random_histories()
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), out var given) ? given : 500;
         Parallel.For(1, seeds + 1, seed =>
         {
             try
             {
-                new Story(seed).Play(60);
+                new Scenario(seed).Run(60);
             }
             catch (Exception exception)
             {
@@ -32,9 +34,12 @@ public sealed class RandomRestoreTests
         });
     }
 
-    /// <summary>Nobody is asked for a right to it.</summary>
+    /// <summary>
+    /// Permissions are not checked for a key that was created and deleted in the same revision, so the response must
+    /// not disclose that key.
+    /// </summary>
     [Fact]
-    public void A_revert_does_not_name_a_key_that_its_revision_has_put_and_deleted_again()
+    public void A_revert_does_not_report_a_key_that_was_created_and_deleted_in_the_same_revision()
     {
         static RequestOp Put(string key) => new() { RequestPut = new() { Key = Machine.Text(key) } };
         var (machine, end) = (new Machine(), Machine.Text("\0"));
@@ -55,36 +60,36 @@ public sealed class RandomRestoreTests
 
         using var view = machine.View.Pin();
         var reader = new HistoryReader(view, nowMs: 1);
-        Assert.Equal(["b", "y"], reader.KeysOf(new(2)).Select(key => key.ToStringUtf8()));
+        Assert.Equal(["b", "y"], reader.KeysChangedAt(new(2)).Select(key => key.ToStringUtf8()));
         var restore = new Restore
         {
             Key = end,
             RangeEnd = end,
             ToRevision = 1,
             DeleteNew = true,
-            UndoneRevision = 2,
+            RevertedRevision = 2,
         };
         var plan = reader.Plan(restore);
-        plan.Measure();
+        plan.ComputeTotals();
         Assert.Equal(["b"], reader.Kept(plan).Select(change => change.Key.ToStringUtf8()));
         Assert.Equal(1, plan.Totals.Kept);
     }
 
     readonly record struct Value(string Text, long Lease);
 
-    sealed class Story
+    sealed class Scenario
     {
         readonly Random random;
         readonly Machine machine = new();
 
-        /// <summary>By revision.</summary>
+        /// <summary>The keys and values at each revision, indexed by revision.</summary>
         readonly List<Dictionary<string, Value>> states =
         [
             [],
             [],
         ];
 
-        /// <summary>By revision: whatever it has put or deleted.</summary>
+        /// <summary>The keys that each revision put or deleted, indexed by revision.</summary>
         readonly List<HashSet<string>> touched =
         [
             [],
@@ -92,7 +97,7 @@ public sealed class RandomRestoreTests
         ];
         long compacted;
 
-        public Story(int seed)
+        public Scenario(int seed)
         {
             random = new(seed);
             machine.Grant(Lease, 600);
@@ -102,7 +107,7 @@ public sealed class RandomRestoreTests
 
         long Revision => states.Count - 1;
 
-        public void Play(int steps)
+        public void Run(int steps)
         {
             for (var step = 0; step < steps; step++)
             {
@@ -124,11 +129,11 @@ public sealed class RandomRestoreTests
                         Read();
                         break;
                 }
-                Same(Now, Content(Revision));
+                AssertEqual(Now, Content(Revision));
             }
             machine.Reopen();
             for (var revision = Math.Max(compacted, 1); revision <= Revision; revision++)
-                Same(states[(int)revision], Content(revision));
+                AssertEqual(states[(int)revision], Content(revision));
         }
 
         string Key() => $"{"abc"[random.Next(3)]}{random.Next(4)}";
@@ -190,12 +195,12 @@ public sealed class RandomRestoreTests
                 machine.CompactAll();
         }
 
-        long Readable() => random.NextInt64(Math.Max(compacted, 1), Revision + 1);
+        long RandomReadableRevision() => random.NextInt64(Math.Max(compacted, 1), Revision + 1);
 
-        /// <summary>Made of a plan, after which others may have written.</summary>
+        /// <summary>Plans a restore and applies it, possibly after other writes.</summary>
         void Restore(bool revert)
         {
-            var to = Readable();
+            var to = RandomReadableRevision();
             if (revert && to == Revision)
                 return;
             var restore = new Restore
@@ -210,20 +215,20 @@ public sealed class RandomRestoreTests
                 PlannedRevision = Revision,
                 OnlyDeleted = !revert && random.Next(4) == 0,
                 DeleteNew = revert || random.Next(2) == 0,
-                UndoneRevision = revert ? to + 1 : 0,
+                RevertedRevision = revert ? to + 1 : 0,
             };
             for (var others = random.Next(4) - 1; others > 0; others--)
                 Write();
-            var wanted = new Dictionary<string, Value>(Now);
+            var expectedState = new Dictionary<string, Value>(Now);
             var changes = new HashSet<string>();
-            foreach (var key in states[(int)to].Keys.Union(Now.Keys).Where(key => IsIn(key, restore)))
-                if (Wanted(key, restore) is var value && value != Find(Now, key))
+            foreach (var key in states[(int)to].Keys.Union(Now.Keys).Where(key => IsInRange(key, restore)))
+                if (ExpectedValue(key, restore) is var value && value != Find(Now, key))
                 {
                     changes.Add(key);
-                    if (value is { } there)
-                        wanted[key] = there;
+                    if (value is { } restored)
+                        expectedState[key] = restored;
                     else
-                        wanted.Remove(key);
+                        expectedState.Remove(key);
                 }
             var isOutdated = changes.Any(key => LastChange(key) > restore.PlannedRevision);
             var result = machine.Run(new() { Restore = restore });
@@ -232,15 +237,15 @@ public sealed class RandomRestoreTests
                 return;
             var totals = ((RestoreResponse)result.Response!).Totals;
             Assert.Equal(changes.Count, totals.Recreated + totals.Changed + totals.Deleted);
-            Add(wanted, changes);
+            Add(expectedState, changes);
             Assert.Equal(Revision, machine.View.Revision.Value);
         }
 
-        /// <summary>What is to be there afterwards.</summary>
-        Value? Wanted(string key, Restore restore)
+        /// <summary>Returns the value that the key should have after the restore.</summary>
+        Value? ExpectedValue(string key, Restore restore)
         {
             var (then, now) = (Find(states[(int)restore.ToRevision], key), Find(Now, key));
-            if (restore.UndoneRevision != 0 && LastChange(key) != restore.UndoneRevision)
+            if (restore.RevertedRevision != 0 && LastChange(key) != restore.RevertedRevision)
                 return now;
             if (then is { Lease: not 0 } || now is { Lease: not 0 })
                 return now;
@@ -254,14 +259,14 @@ public sealed class RandomRestoreTests
         static Value? Find(Dictionary<string, Value> state, string key) =>
             state.TryGetValue(key, out var value) ? value : null;
 
-        static bool IsIn(string key, Restore restore) =>
+        static bool IsInRange(string key, Restore restore) =>
             new KeyRange(restore.Key.Span, restore.RangeEnd.Span).Contains(Machine.Text(key).Span);
 
         void Read()
         {
             using var view = machine.View.Pin();
             var reader = new HistoryReader(view, nowMs: 1);
-            var (low, high) = (Readable(), Readable());
+            var (low, high) = (RandomReadableRevision(), RandomReadableRevision());
             if (low > high)
                 (low, high) = (high, low);
             var (key, end) = (Machine.Text("a"), Machine.Text("c"));
@@ -273,7 +278,7 @@ public sealed class RandomRestoreTests
                 select $"{name} {before} {after}";
             Assert.Equal(
                 expected,
-                Told(reader.Difference(key, end, new(low), new(high), keysOnly: false))
+                RoundTrip(reader.Difference(key, end, new(low), new(high), keysOnly: false))
                     .Select(change =>
                         $"{change.Key.ToStringUtf8()} {change.Before?.Value.ToStringUtf8()}"
                         + $" {change.After?.Value.ToStringUtf8()}"
@@ -296,29 +301,30 @@ public sealed class RandomRestoreTests
                 )
                 .ToList();
             Assert.Equal(changes.Count > limit, more);
-            var told = found.Select(change => $"{change.Position.Revision} {change.Key.ToStringUtf8()}").ToList();
-            Assert.Empty(told.Except(changes));
-            // Of one revision any may be cut off by the limit.
-            Assert.Equal(RevisionsOf(changes.Take(limit)), RevisionsOf(told.Distinct()));
+            var actual = found.Select(change => $"{change.Position.Revision} {change.Key.ToStringUtf8()}").ToList();
+            Assert.Empty(actual.Except(changes));
+            // If the limit is reached in the middle of a revision, any of that revision's changes may be omitted.
+            // Compare only the revision numbers.
+            Assert.Equal(RevisionsOf(changes.Take(limit)), RevisionsOf(actual.Distinct()));
 
             static IEnumerable<string> RevisionsOf(IEnumerable<string> changes) =>
                 changes.Select(change => change.Split(' ')[0]);
         }
 
-        /// <summary>As a client reads it.</summary>
-        static RepeatedField<Change> Told(IEnumerable<EncodedChange> changes)
+        /// <summary>Encodes the changes and parses them as a client would.</summary>
+        static RepeatedField<Change> RoundTrip(IEnumerable<EncodedChange> changes)
         {
-            var answer = new ArrayBufferWriter<byte>();
+            var response = new ArrayBufferWriter<byte>();
             var size = 0;
             foreach (var change in changes)
             {
-                change.WriteTo(answer);
+                change.WriteTo(response);
                 size += change.FieldBytes;
-                Assert.Equal(size, answer.WrittenCount);
+                Assert.Equal(size, response.WrittenCount);
             }
-            var told = DifferenceResponse.Parser.ParseFrom(answer.WrittenSpan);
-            Assert.Equal(size, told.CalculateSize());
-            return told.Changes;
+            var actual = DifferenceResponse.Parser.ParseFrom(response.WrittenSpan);
+            Assert.Equal(size, actual.CalculateSize());
+            return actual.Changes;
         }
 
         Dictionary<string, Value> Content(long revision) =>
@@ -326,7 +332,7 @@ public sealed class RandomRestoreTests
                 .Decoded(machine.Range("\0", "\0", revision))
                 .ToDictionary(kv => kv.Key.ToStringUtf8(), kv => new Value(kv.Value.ToStringUtf8(), kv.Lease));
 
-        static void Same(Dictionary<string, Value> expected, Dictionary<string, Value> actual) =>
+        static void AssertEqual(Dictionary<string, Value> expected, Dictionary<string, Value> actual) =>
             Assert.Equal(
                 expected.OrderBy(pair => pair.Key, StringComparer.Ordinal),
                 actual.OrderBy(pair => pair.Key, StringComparer.Ordinal)

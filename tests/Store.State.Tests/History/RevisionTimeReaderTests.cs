@@ -2,20 +2,20 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Each revision has a time, to the second.</summary>
+/// <summary>Tests the mapping between revisions and times, which has a resolution of one second.</summary>
 public sealed class RevisionTimeReaderTests
 {
     [Fact]
-    public void A_revision_has_the_time_of_the_first_pair_behind_it_and_a_time_the_revision_of_the_last_before()
+    public void A_revision_maps_to_the_next_timestamp_and_a_time_maps_to_the_previous_one()
     {
-        var machine = History();
-        var times = machine.View.Times;
-        // Nobody knows of what was there when the first pair was made.
-        Assert.Null(times.Of(new(2), nowMs: 99_000));
-        Assert.Equal(11_000, times.Of(new(3), nowMs: 99_000));
-        Assert.Equal(11_000, times.Of(new(4), nowMs: 99_000));
-        Assert.Equal(50_000, times.Of(new(5), nowMs: 99_000));
-        Assert.Equal(99_000, times.Of(new(6), nowMs: 99_000));
+        var machine = CreateHistory();
+        var times = machine.View.RevisionTimes;
+        // The time is unknown for revisions that already existed when the first timestamp was recorded.
+        Assert.Null(times.TimeOf(new(2), nowMs: 99_000));
+        Assert.Equal(11_000, times.TimeOf(new(3), nowMs: 99_000));
+        Assert.Equal(11_000, times.TimeOf(new(4), nowMs: 99_000));
+        Assert.Equal(50_000, times.TimeOf(new(5), nowMs: 99_000));
+        Assert.Equal(99_000, times.TimeOf(new(6), nowMs: 99_000));
         Assert.Null(At(machine, 9_999));
         Assert.Equal(2, At(machine, 10_000));
         Assert.Equal(2, At(machine, 10_999));
@@ -25,42 +25,42 @@ public sealed class RevisionTimeReaderTests
     }
 
     [Fact]
-    public void Slight_skew_and_a_second_time_for_a_revision_change_nothing()
+    public void Slight_clock_skew_and_a_duplicate_timestamp_for_a_revision_are_ignored()
     {
-        var machine = History();
-        Tell(machine, 60_000);
-        Tell(machine, 61_000);
+        var machine = CreateHistory();
+        RecordTime(machine, 60_000);
+        RecordTime(machine, 61_000);
         machine.Put("a");
-        Tell(machine, 59_000);
-        Assert.Equal(60_000, machine.View.Times.Of(new(6), 0));
-        Assert.Equal(60_000, machine.View.Times.Of(new(7), 0));
+        RecordTime(machine, 59_000);
+        Assert.Equal(60_000, machine.View.RevisionTimes.TimeOf(new(6), 0));
+        Assert.Equal(60_000, machine.View.RevisionTimes.TimeOf(new(7), 0));
         Assert.Equal(7, At(machine, 60_000));
     }
 
     [Fact]
-    public void Compaction_removes_the_times_of_what_it_removes_but_never_the_last()
+    public void Compaction_removes_the_timestamps_of_compacted_revisions_but_keeps_the_latest()
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(4);
         Assert.Equal("4 5", Pairs(machine));
         machine.Compact(6);
         Assert.Equal("5", Pairs(machine));
         machine.Reopen();
         machine.Put("b");
-        Tell(machine, 70_000);
-        Assert.Equal(70_000, machine.View.Times.Of(new(7), 0));
+        RecordTime(machine, 70_000);
+        Assert.Equal(70_000, machine.View.RevisionTimes.TimeOf(new(7), 0));
     }
 
     [Fact]
-    public void Times_are_not_part_of_the_running_hash()
+    public void Timestamps_are_not_part_of_the_state_hash()
     {
-        var (knows, does_not) = (History(), History(withTimes: false));
-        Assert.Equal("", Pairs(does_not));
-        Assert.Equal(knows.View.StateHash, does_not.View.StateHash);
+        var (withTimes, withoutTimes) = (CreateHistory(), CreateHistory(withTimes: false));
+        Assert.Equal("", Pairs(withoutTimes));
+        Assert.Equal(withTimes.View.StateHash, withoutTimes.View.StateHash);
     }
 
     [Fact]
-    public void A_leader_tells_times_while_there_are_writes_and_all_members_store_the_same()
+    public void The_leader_proposes_timestamps_only_after_writes_and_all_members_store_the_same_ones()
     {
         var trio = new ReplicaTrio();
         var clock = 1_000_000L;
@@ -92,45 +92,45 @@ public sealed class RevisionTimeReaderTests
     }
 
     [Fact]
-    public void Backups_carry_times_whole_and_in_parts()
+    public void Full_and_incremental_backups_include_timestamps()
     {
-        var machine = History();
+        var machine = CreateHistory();
         var earlier = new Machine();
         earlier.Put("a", "1");
-        Tell(earlier, 10_000);
+        RecordTime(earlier, 10_000);
         earlier.Put("a", "2");
-        var until3 = Links(earlier, Revision.None, new(3));
-        var since = Links(machine, new(3), machine.View.Revision);
+        var until3 = CreateLink(earlier, Revision.None, new(3));
+        var since = CreateLink(machine, new(3), machine.View.Revision);
         var chain = new BackendChain([until3, since], machine.View.Revision);
-        Assert.Equal("2 4 5", Pairs(Restored(chain.Read, new(0, MarkCompacted: false))));
-        Assert.Equal("", Pairs(Restored(chain.Read, RestoreOptions.Default)));
+        Assert.Equal("2 4 5", Pairs(Restore(chain.Read, new(0, MarkCompacted: false))));
+        Assert.Equal("", Pairs(Restore(chain.Read, RestoreOptions.Default)));
         chain = new BackendChain([until3, since], new(4));
-        Assert.Equal("2 4", Pairs(Restored(chain.Read, new(0, MarkCompacted: false))));
-        Assert.Equal("2 4 5", Pairs(Restored(Links(machine, default, new(6)).Read, new(0, MarkCompacted: false))));
+        Assert.Equal("2 4", Pairs(Restore(chain.Read, new(0, MarkCompacted: false))));
+        Assert.Equal("2 4 5", Pairs(Restore(CreateLink(machine, default, new(6)).Read, new(0, MarkCompacted: false))));
     }
 
-    /// <summary>Revisions 2 to 6; pairs for 2, 4 and 5.</summary>
-    static Machine History(bool withTimes = true)
+    /// <summary>Creates revisions 2 to 6, with timestamps for revisions 2, 4 and 5.</summary>
+    static Machine CreateHistory(bool withTimes = true)
     {
         var machine = new Machine();
         machine.Put("a", "1");
-        Tell(machine, withTimes ? 10_000 : 0);
+        RecordTime(machine, withTimes ? 10_000 : 0);
         machine.Put("a", "2");
         machine.Put("b", "1");
-        Tell(machine, withTimes ? 11_000 : 0);
+        RecordTime(machine, withTimes ? 11_000 : 0);
         machine.Put("b", "2");
-        Tell(machine, withTimes ? 50_000 : 0);
+        RecordTime(machine, withTimes ? 50_000 : 0);
         machine.Delete("b");
         return machine;
     }
 
-    static void Tell(Machine machine, long timeMs) =>
+    static void RecordTime(Machine machine, long timeMs) =>
         machine.Run(
             timeMs == 0 ? new() { LeaseCheckpoint = new() } : new() { RevisionTime = new() { WallMs = timeMs } }
         );
 
     static long? At(Machine machine, long timeMs) =>
-        Assert.Single(machine.View.Times.At(timeMs, isAge: false, machine.View.Revision, new(99_000))).Last
+        Assert.Single(machine.View.RevisionTimes.At(timeMs, isAge: false, machine.View.Revision, new(99_000))).Last
             is > 0
                 and var revision
             ? revision
@@ -144,14 +144,16 @@ public sealed class RevisionTimeReaderTests
         return string.Join(' ', view.TimedRevisions(Revision.None).Select(pair => pair.Revision));
     }
 
-    static ChainLink Links(Machine machine, Revision after, Revision to)
+    static ChainLink CreateLink(Machine machine, Revision after, Revision to)
     {
         using var view = machine.View.Pin();
-        var buckets = EtcdBackend.Of(view, after).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
+        var buckets = EtcdBackend
+            .Buckets(view, after)
+            .ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
         return new(name => buckets[name], to);
     }
 
-    static Machine Restored(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)
+    static Machine Restore(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)
     {
         var engine = new MemoryEngine();
         StateRestore.Run(read, options, engine);

@@ -6,7 +6,7 @@ namespace Store.State.Tests;
 public sealed class LeaseTests
 {
     [Fact]
-    public void A_lease_is_granted_once()
+    public void A_lease_ID_can_be_granted_only_once()
     {
         var machine = new Machine();
         var granted = Assert.IsType<LeaseGrantResponse>(machine.Grant(7, ttl: 30).Response);
@@ -15,13 +15,14 @@ public sealed class LeaseTests
         Assert.Equal(StoreError.LeaseTtlTooLarge, machine.Grant(8, ttl: 9_000_000_001).Error);
     }
 
-    /// <summary>Each refusal stands before those below it, as in etcd: (1) corrupt, (2) no space, (3) too long, (4)
-    /// there already.</summary>
+    /// <summary>
+    /// As in etcd, the errors take precedence in this order: corrupt cluster, no space, TTL too large, lease exists.
+    /// </summary>
     [Fact]
-    public void A_corrupt_cluster_then_a_full_one_then_a_long_life_then_a_taken_id_keeps_a_lease_from_being_granted()
+    public void Lease_grant_errors_have_the_same_precedence_as_in_etcd()
     {
         var machine = new Machine();
-        const long Long = 9_000_000_001;
+        const long ExcessiveTtl = 9_000_000_001;
         void Set(AlarmType type, AlarmRequest.Types.AlarmAction action) =>
             machine.Run(
                 new()
@@ -37,16 +38,16 @@ public sealed class LeaseTests
         machine.Grant(7);
         Set(AlarmType.Nospace, AlarmRequest.Types.AlarmAction.Activate);
         Set(AlarmType.Corrupt, AlarmRequest.Types.AlarmAction.Activate);
-        Assert.Equal(StoreError.CorruptCluster, machine.Grant(7, Long).Error);
+        Assert.Equal(StoreError.CorruptCluster, machine.Grant(7, ExcessiveTtl).Error);
         Set(AlarmType.Corrupt, AlarmRequest.Types.AlarmAction.Deactivate);
-        Assert.Equal(StoreError.NoSpace, machine.Grant(7, Long).Error);
+        Assert.Equal(StoreError.NoSpace, machine.Grant(7, ExcessiveTtl).Error);
         Set(AlarmType.Nospace, AlarmRequest.Types.AlarmAction.Deactivate);
-        Assert.Equal(StoreError.LeaseTtlTooLarge, machine.Grant(7, Long).Error);
+        Assert.Equal(StoreError.LeaseTtlTooLarge, machine.Grant(7, ExcessiveTtl).Error);
         Assert.Equal(StoreError.LeaseExists, machine.Grant(7).Error);
     }
 
     [Fact]
-    public void Revoking_deletes_the_keys_in_sorted_order_in_one_revision()
+    public void Revoking_a_lease_deletes_its_keys_in_sorted_order_in_one_revision()
     {
         var machine = new Machine();
         machine.Grant(7);
@@ -61,27 +62,27 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_leader_does_not_keep_the_ends_of_revoked_leases_until_they_come()
+    public void The_leader_does_not_keep_revoked_leases_queued_until_their_expiration_time()
     {
-        const long Centuries = 9_000_000_000;
+        const long CenturiesInSeconds = 9_000_000_000;
         const int Revoked = 50_000;
         var machine = new Machine();
-        machine.Grant(7, Centuries);
+        machine.Grant(7, CenturiesInSeconds);
         Assert.Equal(new LeaseId(7), machine.Revoke(7).Revoked);
         var clock = new LeaseClock(tickMilliseconds: 100);
-        clock.Hold(new(1), grantedSeconds: 60, remainingSeconds: 60, now: 0, extraTicks: 0);
+        clock.Track(new(1), grantedSeconds: 60, remainingSeconds: 60, now: 0, extraTicks: 0);
         for (var id = 2; id < 2 + Revoked; id++)
         {
-            clock.Hold(new(id), Centuries, Centuries, now: 0, extraTicks: 0);
-            clock.Forget(new(id));
+            clock.Track(new(id), CenturiesInSeconds, CenturiesInSeconds, now: 0, extraTicks: 0);
+            clock.Remove(new(id));
         }
         Assert.Equal(1, clock.Count);
         Assert.InRange(clock.Queued, 1, Revoked / 2);
-        Assert.Equal(new LeaseId(1), Assert.Single(clock.TakeExpired(now: 600, countMax: 10)));
+        Assert.Equal(new LeaseId(1), Assert.Single(clock.TakeExpired(now: 600, maxCount: 10)));
     }
 
     [Fact]
-    public void Revoking_a_lease_without_keys_makes_no_revision()
+    public void Revoking_a_lease_without_keys_does_not_create_a_revision()
     {
         var machine = new Machine();
         machine.Grant(7);
@@ -90,9 +91,9 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_lease_takes_its_keys_along_in_one_revision_however_many_batches_that_takes()
+    public void Revoking_a_lease_deletes_its_keys_in_one_revision_even_across_several_batches()
     {
-        var machine = new Machine(new() { BatchBytesMax = 1_000 });
+        var machine = new Machine(new() { MaxBatchBytes = 1_000 });
         machine.Grant(7);
         for (var i = 0; i < 100; i++)
             machine.Put($"k{i}", lease: 7);
@@ -103,11 +104,11 @@ public sealed class LeaseTests
         Assert.Equal((100, 0), (before.KeyCount, machine.View.KeyCount));
         Assert.Equal(100, machine.Events(102, 102).Split(' ').Length);
 
-        // The power fails in the middle.
+        // Simulate a power loss in the middle of the revocation.
         machine.Engine.Crash(lostBatches: 3);
         machine.Reopen();
         Assert.Equal((new Revision(101), 100), (machine.View.Revision, machine.View.KeyCount));
-        // As after a recovery that has lost the end of the log, too.
+        // Apply a different entry, as after a recovery that also lost the end of the log.
         machine.Put("other");
         machine.Reopen();
         Assert.Equal(101, machine.View.KeyCount);
@@ -115,12 +116,12 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_lease_with_very_many_keys_is_known_to_whoever_serves_clients()
+    public void The_view_reports_leases_with_a_large_number_of_keys()
     {
         var machine = new Machine();
         machine.Grant(7);
         machine.Grant(8);
-        for (var first = 0; first < LargeLeases.KeysMin; first += 10_000)
+        for (var first = 0; first < LargeLeases.MinKeys; first += 10_000)
         {
             var puts = Enumerable
                 .Range(first, 10_000)
@@ -128,18 +129,18 @@ public sealed class LeaseTests
                 {
                     RequestPut = new() { Key = Machine.Text($"k{i}"), Lease = 7 },
                 });
-            Assert.Equal(0, machine.View.Crowded.KeysOf(7));
+            Assert.Equal(0, machine.View.LargeLeases.KeyCountOf(7));
             machine.Run(new() { Txn = new() { Success = { puts } } });
         }
         machine.Put("another", lease: 7);
         machine.Reopen();
         static RequestOp Put(long lease) => new() { RequestPut = new() { Lease = lease } };
         var inner = new RequestOp { RequestTxn = new() { Failure = { Put(8), Put(7) } } };
-        var crowded = machine.View.Crowded;
-        Assert.Equal((50_001, 0), (crowded.KeysOf(7), crowded.KeysOf(8)));
-        Assert.Equal(50_001, crowded.KeysOf(new TxnRequest { Success = { Put(8), inner } }));
+        var largeLeases = machine.View.LargeLeases;
+        Assert.Equal((50_001, 0), (largeLeases.KeyCountOf(7), largeLeases.KeyCountOf(8)));
+        Assert.Equal(50_001, largeLeases.KeyCountOf(new TxnRequest { Success = { Put(8), inner } }));
         machine.Revoke(7);
-        Assert.Equal(0, machine.View.Crowded.KeysOf(7));
+        Assert.Equal(0, machine.View.LargeLeases.KeyCountOf(7));
     }
 
     [Fact]
@@ -150,11 +151,11 @@ public sealed class LeaseTests
         foreach (var key in new[] { "b", "a", "aa", "c" })
             machine.Put(key, lease: 7);
         var lease = machine.State.FindLease(new(7))!;
-        string Page(string behind) =>
+        string Page(string after) =>
             string.Join(
                 ' ',
                 lease
-                    .KeysBehind(Machine.Text(behind).Span, countMax: 2)
+                    .KeysAfter(Machine.Text(after).Span, maxCount: 2)
                     .Select(key => System.Text.Encoding.UTF8.GetString(key.Span))
             );
         Assert.Equal(("a aa", "b c", ""), (Page(""), Page("aa"), Page("c")));
@@ -164,7 +165,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_key_hangs_on_the_lease_of_its_last_put()
+    public void A_key_is_attached_to_the_lease_of_its_last_put()
     {
         var machine = new Machine();
         machine.Grant(1);
@@ -182,7 +183,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_put_on_an_unknown_lease_is_refused_whole()
+    public void A_put_with_an_unknown_lease_rejects_the_whole_request()
     {
         var machine = new Machine();
         Assert.Equal(StoreError.LeaseNotFound, machine.Put("a", "v", lease: 9).Error);
@@ -199,7 +200,7 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Leases_their_keys_and_checkpoints_survive_a_restart()
+    public void Leases_their_keys_and_their_checkpoints_survive_a_restart()
     {
         var machine = new Machine();
         machine.Grant(3, ttl: 1000);
@@ -224,11 +225,11 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void Sealing_settles_the_time_and_the_id_before_the_log()
+    public void PrepareProposal_sets_the_TTL_lease_ID_and_quota_before_the_command_is_logged()
     {
-        var machine = new Machine(new() { LeaseTtlMinSeconds = 2, QuotaBytes = 5 });
+        var machine = new Machine(new() { MinLeaseTtlSeconds = 2, QuotaBytes = 5 });
         var command = new Protocol.Replicated.Command { LeaseGrant = new() { TTL = -4 } };
-        machine.State.Seal(command, new(77));
+        machine.State.PrepareProposal(command, new(77));
         Assert.Equal((2, 77, 5), (command.LeaseGrant.TTL, command.LeaseGrant.ID, command.QuotaBytes));
     }
 }

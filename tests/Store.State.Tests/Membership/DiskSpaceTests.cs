@@ -39,7 +39,7 @@ public sealed class DiskSpaceTests
         Assert.Equal(DiskLevel.Full, Report(1, isLow: true, unreachable: 3));
 
     [Fact]
-    public void The_leader_lifts_the_alarm_of_a_member_that_went_down_while_it_was_full()
+    public void The_leader_clears_the_alarm_of_a_member_that_went_down_with_a_full_disk()
     {
         Report(1, isLow: true, unreachable: 3);
 
@@ -49,7 +49,7 @@ public sealed class DiskSpaceTests
     }
 
     [Fact]
-    public void A_follower_with_fewer_connections_does_not_contradict_the_leader()
+    public void A_follower_with_fewer_connections_does_not_override_the_leader()
     {
         Report(1, isLow: true, unreachable: 3);
         Assert.Equal(DiskLevel.Low, Report(2, isLow: false, isLeader: true));
@@ -60,7 +60,7 @@ public sealed class DiskSpaceTests
     }
 
     [Fact]
-    public void The_quota_does_not_lift_the_alarm_of_a_full_disk_and_a_disarm_only_until_the_next_report()
+    public void A_disk_alarm_is_unaffected_by_the_quota_and_returns_after_a_disarm_on_the_next_report()
     {
         machine.Run(
             new()
@@ -89,7 +89,7 @@ public sealed class DiskSpaceTests
     }
 
     [Fact]
-    public void Removing_the_full_member_lifts_its_alarm()
+    public void Removing_the_member_with_the_full_disk_clears_its_alarm()
     {
         Report(1, isLow: true, unreachable: 3);
         machine.Change(ConfigChangeKind.Remove, 1);
@@ -100,7 +100,7 @@ public sealed class DiskSpaceTests
 
     DiskLevel? Report(ulong member, bool isLow, ulong unreachable = 0, bool isLeader = false)
     {
-        var report = DiskSpaceRule.ReportOf(new(member), isLow, isLeader, machine.View.Cluster, id =>
+        var report = DiskSpaceRule.NextReport(new(member), isLow, isLeader, machine.View.Cluster, id =>
             id.Value != unreachable && id.Value != member
         );
         if (report is not null)

@@ -7,7 +7,7 @@ namespace Store.State.Tests;
 public sealed class MembershipTests
 {
     [Fact]
-    public void Members_come_are_promoted_change_and_go_for_good()
+    public void Members_can_be_added_promoted_updated_and_permanently_removed()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://a");
@@ -29,7 +29,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void An_update_leaves_a_learner_a_learner()
+    public void Updating_a_learner_does_not_promote_it()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddLearner, 2, "http://b");
@@ -38,7 +38,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Attributes_and_the_cluster_version_are_kept()
+    public void Member_attributes_and_the_cluster_version_survive_a_restart()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://a");
@@ -69,7 +69,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_downgrade_goes_one_minor_version_down_and_not_twice_at_once()
+    public void A_downgrade_must_target_the_previous_minor_version_and_only_one_can_be_in_progress()
     {
         var machine = new Machine();
         Assert.Equal(StoreError.DowngradeClusterVersionNotFound, Downgrades.Check(machine.View.Cluster, "3.7.0"));
@@ -103,17 +103,22 @@ public sealed class MembershipTests
     [InlineData("3.7.0.1", null)]
     [InlineData("3.x.0", null)]
     [InlineData("-3.7.0", null)]
-    public void A_version_to_go_back_to_is_read_by_its_minor(string text, string? expected) =>
+    public void A_downgrade_target_is_normalized_to_its_minor_version(string text, string? expected) =>
         Assert.Equal(expected, Downgrades.Normalize(text));
 
-    /// <summary>All would wait for ever for a state to be rebuilt from.</summary>
+    /// <summary>
+    /// If too many members were marked as diverged, they could all wait forever for a healthy member to resync from.
+    /// </summary>
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 1)]
     [InlineData(3, 1)]
     [InlineData(4, 2)]
     [InlineData(5, 2)]
-    public void Members_have_diverged_only_while_others_surely_have_every_write(int voters, int most)
+    public void A_member_is_marked_as_diverged_only_if_the_remaining_members_have_every_write(
+        int voters,
+        int maxDiverged
+    )
     {
         var machine = new Machine();
         for (var id = 1; id <= voters; id++)
@@ -121,13 +126,14 @@ public sealed class MembershipTests
         machine.Change(ConfigChangeKind.AddLearner, 9);
         for (var id = 1; id <= voters; id++)
             machine.Run(new() { Divergence = new() { MemberId = (ulong)id } });
-        Assert.Equal(most, machine.View.Cluster.Diverged.Count);
+        Assert.Equal(maxDiverged, machine.View.Cluster.Diverged.Count);
         Assert.False(machine.View.Cluster.IsCorrupt);
 
-        // A learner has no vote, and a member that has healed makes room for the next.
+        // Learners do not count toward the limit on diverged members. Once a member has resynced, another member can be
+        // marked as diverged.
         machine.Run(new() { Divergence = new() { MemberId = 9 } });
         Assert.Contains(new NodeId(9), machine.View.Cluster.Diverged);
-        if (most == 0)
+        if (maxDiverged == 0)
             return;
         machine.Run(
             new()
@@ -140,7 +146,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void The_alarms_of_a_removed_member_go_with_it()
+    public void Removing_a_member_clears_its_alarms()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1);

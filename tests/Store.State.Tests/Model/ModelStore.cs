@@ -10,8 +10,8 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 namespace Store.State.Tests;
 
 /// <summary>
-/// The oracle: a whole copy of all keys for every revision, and nothing clever. Keys are ASCII, so ordinal order of
-/// text is order of bytes.
+/// The reference model, which keeps a full copy of all keys for every revision. Keys are ASCII, so ordinal string order
+/// equals byte order.
 /// </summary>
 sealed class ModelStore
 {
@@ -38,23 +38,23 @@ sealed class ModelStore
         if ((put.IgnoreLease || put.IgnoreValue) && !now.ContainsKey(put.Key.ToStringUtf8()))
             return StoreError.KeyNotFound;
         DoPut(put);
-        End();
+        Commit();
         return StoreError.None;
     }
 
     public long Delete(DeleteRangeRequest delete)
     {
         var deleted = DoDelete(delete);
-        End();
+        Commit();
         return deleted;
     }
 
     public StoreError Txn(TxnRequest txn, out bool succeeded)
     {
-        var taken = new List<RequestOp>();
-        succeeded = Decide(txn, taken);
+        var selected = new List<RequestOp>();
+        succeeded = SelectOperations(txn, selected);
         var left = now;
-        foreach (var operation in taken)
+        foreach (var operation in selected)
         {
             if (operation.RequestDeleteRange is { } delete)
                 left = left.RemoveRange(InRange(left, delete.Key, delete.RangeEnd).Select(kv => kv.Key.ToStringUtf8()));
@@ -65,17 +65,17 @@ sealed class ModelStore
             if (put.Lease != 0 && !leases.Contains(put.Lease))
                 return StoreError.LeaseNotFound;
         }
-        foreach (var range in taken.Select(operation => operation.RequestRange).Where(range => range is not null))
+        foreach (var range in selected.Select(operation => operation.RequestRange).Where(range => range is not null))
             if (CheckInTxn(range.Revision) is not StoreError.None and var error)
                 return error;
-        foreach (var operation in taken)
+        foreach (var operation in selected)
         {
             if (operation.RequestPut is { } put)
                 DoPut(put);
             if (operation.RequestDeleteRange is { } delete)
                 DoDelete(delete);
         }
-        End();
+        Commit();
         return StoreError.None;
     }
 
@@ -97,7 +97,7 @@ sealed class ModelStore
             return StoreError.LeaseNotFound;
         foreach (var kv in now.Values.Where(kv => kv.Lease == id).ToList())
             DoDelete(new() { Key = kv.Key });
-        End();
+        Commit();
         return StoreError.None;
     }
 
@@ -106,8 +106,10 @@ sealed class ModelStore
         : revision > 0 && revision < Compacted ? StoreError.Compacted
         : StoreError.None;
 
-    /// <summary>In a transaction a negative revision is no "now" but one that compaction has passed, as etcd has
-    /// it.</summary>
+    /// <summary>
+    /// Validates a revision that is requested inside a transaction. As in etcd, a negative revision in a transaction is
+    /// treated as compacted, not as the current revision.
+    /// </summary>
     StoreError CheckInTxn(long revision) =>
         revision < 0 && revision < Compacted ? StoreError.Compacted : Check(revision);
 
@@ -150,28 +152,28 @@ sealed class ModelStore
         return request.SortOrder == SortOrder.Descend ? [.. found.OrderDescending(order)] : [.. found.Order(order)];
     }
 
-    bool Decide(TxnRequest txn, List<RequestOp> taken)
+    bool SelectOperations(TxnRequest txn, List<RequestOp> selected)
     {
-        var succeeded = txn.Compare.All(Holds);
+        var succeeded = txn.Compare.All(Evaluate);
         foreach (var operation in succeeded ? txn.Success : txn.Failure)
         {
             if (operation.RequestTxn is { } nested)
-                Decide(nested, taken);
+                SelectOperations(nested, selected);
             else
-                taken.Add(operation);
+                selected.Add(operation);
         }
         return succeeded;
     }
 
-    bool Holds(Compare compare)
+    bool Evaluate(Compare compare)
     {
         var found = InRange(now, compare.Key, compare.RangeEnd);
         if (found.Count == 0)
-            return compare.Target != CompareTarget.Value && Holds(compare, new());
-        return found.All(kv => Holds(compare, kv));
+            return compare.Target != CompareTarget.Value && Evaluate(compare, new());
+        return found.All(kv => Evaluate(compare, kv));
     }
 
-    static bool Holds(Compare compare, KeyValue kv)
+    static bool Evaluate(Compare compare, KeyValue kv)
     {
         var order = compare.Target switch
         {
@@ -228,8 +230,8 @@ sealed class ModelStore
 
     long DoDelete(DeleteRangeRequest delete)
     {
-        var gone = InRange(now, delete.Key, delete.RangeEnd);
-        foreach (var kv in gone)
+        var deleted = InRange(now, delete.Key, delete.RangeEnd);
+        foreach (var kv in deleted)
         {
             now = now.Remove(kv.Key.ToStringUtf8());
             changed = true;
@@ -243,16 +245,16 @@ sealed class ModelStore
                 )
             );
         }
-        return gone.Count;
+        return deleted.Count;
     }
 
     /// <summary>
-    /// What watchers are told of a key's past is what was there before the revision, not what the same transaction has
-    /// put.
+    /// Returns the previous value that watchers receive. This is the value before the revision, even if the same
+    /// transaction has already written the key.
     /// </summary>
     KeyValue? Before(string key) => states[^1].GetValueOrDefault(key);
 
-    void End()
+    void Commit()
     {
         if (changed)
             states.Add(now);

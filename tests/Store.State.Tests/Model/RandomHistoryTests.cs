@@ -4,8 +4,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Random commands on the state machine and on the model; after each of them both answer alike. The seed in
-/// the message replays a failure.</summary>
+/// <summary>
+/// Applies random commands to the state machine and the model and compares them after each command. Use the seed in the
+/// failure message to reproduce a failure.
+/// </summary>
 public sealed class RandomHistoryTests
 {
     public static TheoryData<int, long, long> Seeds
@@ -27,7 +29,7 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Every_answer_and_every_range_is_as_the_model_says(int seed, long cacheBytes, long tailBytes)
+    public void Every_response_and_every_range_matches_the_model(int seed, long cacheBytes, long tailBytes)
     {
         var run = new Run(
             seed,
@@ -51,7 +53,7 @@ public sealed class RandomHistoryTests
             Change(where);
             Assert.True(
                 model.Revision == machine.View.Revision.Value,
-                $"{where}: revision {machine.View.Revision}, not {model.Revision}"
+                $"{where}: expected revision {model.Revision}, got {machine.View.Revision}"
             );
             Assert.Equal(model.Compacted, machine.View.Compacted.Value);
             for (var i = 0; i < 3; i++)
@@ -85,7 +87,7 @@ public sealed class RandomHistoryTests
                     CompareErrors(model.Compact(revision), machine.Compact(revision), where);
                     break;
                 case 15 or 16:
-                    machine.State.CompactSome(random.Next(1, 20));
+                    machine.State.CompactBatch(random.Next(1, 20));
                     break;
                 case 17:
                     var granted = random.Next(1, RandomRequests.Leases + 1);
@@ -143,19 +145,19 @@ public sealed class RandomHistoryTests
         {
             var actual = machine.View.Range(request);
             var error = model.Check(request.Revision);
-            Assert.True(error == actual.Error, $"{where}: {request} gave {actual.Error}, not {error}");
+            Assert.True(error == actual.Error, $"{where}: {request} returned {actual.Error}, expected {error}");
             Assert.Equal(model.Revision, actual.Revision.Value);
             if (error != StoreError.None)
                 return;
             var (keyValues, more, count) = model.Range(request);
             Assert.True(
                 keyValues.SequenceEqual(Machine.Decoded(actual)),
-                $"{where}: {request}\n gave {string.Join(' ', Machine.Decoded(actual))}\n not"
+                $"{where}: {request}\n returned {string.Join(' ', Machine.Decoded(actual))}\n expected"
                     + $" {string.Join(' ', keyValues)}"
             );
             Assert.True(
                 (more, count) == (actual.More, actual.Count),
-                $"{where}: {request} gave {(actual.More, actual.Count)}, not {(more, count)}"
+                $"{where}: {request} returned {(actual.More, actual.Count)}, expected {(more, count)}"
             );
         }
 
@@ -194,7 +196,8 @@ public sealed class RandomHistoryTests
                 .ToList();
             Assert.True(
                 expected.SequenceEqual(actual),
-                $"{where}: from {from}\n {string.Join('\n', actual)}\n not\n {string.Join('\n', expected)}"
+                $"{where}: events from revision {from}\n {string.Join('\n', actual)}\n expected\n"
+                    + $" {string.Join('\n', expected)}"
             );
             ComparePrevious(from, where);
         }
@@ -212,18 +215,21 @@ public sealed class RandomHistoryTests
             for (var i = 0; i < changes.Count; i++)
             {
                 var previous = machine.View.Events.Previous(changes[i]);
-                // What compaction may have removed may be there or not; nothing else may be there.
+                // A previous value may be missing only if compaction could have removed it. If it is present, it must
+                // be correct.
                 if (previous is null && (expected[i] is null || changes[i].Id.Main.Value <= model.Compacted))
                     continue;
                 Assert.True(
                     previous is { } encoded && KeyValue.Parser.ParseFrom(encoded.Span).Equals(expected[i]),
-                    $"{where}: previous of {changes[i]}"
+                    $"{where}: wrong previous value for {changes[i]}"
                 );
             }
         }
 
-        /// <summary>A view made earlier still shows its own moment, or says that it is compacted; a read of "now" may
-        /// move on to a later view.</summary>
+        /// <summary>
+        /// Checks that an earlier view either returns the data at its original revision or reports that revision as
+        /// compacted. A read of the current revision may fall back to a newer view.
+        /// </summary>
         void CompareOldViews(string where)
         {
             foreach (var (view, revision, dump) in old)
@@ -256,7 +262,7 @@ public sealed class RandomHistoryTests
         static void CompareErrors(StoreError expected, ApplyResult actual, string where) =>
             Assert.True(
                 expected == actual.Error && (expected == StoreError.None) == (actual.Response is not null),
-                $"{where}: {actual.Error}, not {expected}"
+                $"{where}: expected {expected}, got {actual.Error}"
             );
 
         static string Text(ReadOnlyMemory<byte> bytes) => System.Text.Encoding.UTF8.GetString(bytes.Span);

@@ -7,7 +7,9 @@ using SortTarget = Store.Protocol.Etcdserverpb.RangeRequest.Types.SortTarget;
 
 namespace Store.State.Tests;
 
-/// <summary>Requests with every option, over few keys, so that histories cross each other often.</summary>
+/// <summary>
+/// Generates random requests that use every option. The key space is small, so requests often touch the same keys.
+/// </summary>
 sealed class RandomRequests(Random random, int keys = 14)
 {
     public const int Leases = 4;
@@ -74,7 +76,7 @@ sealed class RandomRequests(Random random, int keys = 14)
         return range;
     }
 
-    /// <summary>Passes validation.</summary>
+    /// <summary>Returns a random transaction that passes validation.</summary>
     public TxnRequest Txn(long revision)
     {
         while (true)

@@ -3,11 +3,11 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Contract 1.5, with the bugs that etcd had there.</summary>
+/// <summary>Tests compaction, including cases in which etcd had bugs.</summary>
 public sealed class CompactionTests
 {
     [Fact]
-    public void The_compacted_revision_is_readable_and_older_ones_are_not_at_once()
+    public void The_compacted_revision_stays_readable_and_older_revisions_fail_immediately()
     {
         var machine = new Machine();
         machine.Put("a", "2");
@@ -35,16 +35,16 @@ public sealed class CompactionTests
         machine.Put("c");
         machine.Compact(machine.View.Revision.Value);
         var steps = 1;
-        while (machine.State.CompactSome(3))
+        while (machine.State.CompactBatch(3))
             steps++;
         Assert.Equal(5, steps);
         Assert.Equal(2, machine.Engine.Scan(Table.Revisions, default, null).Count());
-        Assert.False(machine.State.CompactSome(3));
+        Assert.False(machine.State.CompactBatch(3));
     }
 
-    /// <summary>Everybody's writes wait for a step, and it reads the values.</summary>
+    /// <summary>A compaction step reads values and blocks all writes, so its size in bytes must be bounded.</summary>
     [Fact]
-    public void A_step_looks_at_fewer_rows_where_they_are_large()
+    public void A_compaction_step_processes_fewer_rows_when_they_are_large()
     {
         const int Writes = 6;
         var machine = new Machine();
@@ -52,7 +52,7 @@ public sealed class CompactionTests
             machine.Put("a", new('v', 1 << 20));
         machine.Compact(machine.View.Revision.Value);
         var steps = 1;
-        while (machine.State.CompactSome(1000))
+        while (machine.State.CompactBatch(1000))
             steps++;
         Assert.Equal(Writes, steps);
         Assert.Single(machine.Engine.Scan(Table.Revisions, default, null));
@@ -61,7 +61,7 @@ public sealed class CompactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_tombstone_exactly_at_the_compacted_revision_stays_for_a_watch_that_starts_there(bool reopened)
+    public void A_tombstone_at_the_compacted_revision_is_kept_for_a_watch_that_starts_there(bool reopened)
     {
         var machine = new Machine(new() { EventTailBytes = 0 });
         machine.Put("a");
@@ -79,11 +79,13 @@ public sealed class CompactionTests
         Assert.Equal("4:b=v", machine.Events(4));
     }
 
-    /// <summary>etcd deletes the value with the tombstone, and ends at the next read of the key.</summary>
+    /// <summary>
+    /// In this case, etcd deletes the new value together with the tombstone and crashes on the next read of the key.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_value_that_came_back_in_the_compacted_revision_stays(bool reopened)
+    public void A_key_that_was_deleted_and_recreated_in_the_compacted_revision_is_kept(bool reopened)
     {
         var machine = new Machine(new() { EventTailBytes = 0 });
         machine.Put("a", "old");
@@ -140,15 +142,15 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Compaction_goes_on_after_a_restart_in_its_middle()
+    public void An_interrupted_compaction_resumes_after_a_restart()
     {
         var machine = new Machine();
         for (var i = 0; i < 50; i++)
             machine.Put($"k{i % 5}", $"{i}");
         machine.Compact(40);
-        machine.State.CompactSome(7);
+        machine.State.CompactBatch(7);
         machine.Reopen();
-        machine.State.CompactSome(7);
+        machine.State.CompactBatch(7);
         machine.Compact(51);
         machine.Reopen();
         machine.CompactAll();
@@ -157,7 +159,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_key_put_again_between_compaction_and_its_execution_keeps_its_new_life()
+    public void A_key_recreated_between_logical_and_physical_compaction_keeps_its_new_value()
     {
         var machine = new Machine();
         machine.Put("a", "old");
@@ -173,7 +175,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_reader_of_now_that_compaction_overtakes_gets_a_later_now()
+    public void A_current_read_that_compaction_overtakes_is_served_from_a_newer_view()
     {
         var machine = new Machine(new() { ValueCacheBytes = 0 });
         machine.Put("a", "2");
@@ -187,7 +189,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Compaction_gives_back_the_bytes_of_what_it_removes_at_once()
+    public void Compaction_immediately_releases_the_quota_of_the_removed_revisions()
     {
         var machine = new Machine();
         machine.Put("a", "12345");

@@ -2,10 +2,12 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>The hashes are what etcd 3.5.30 answered to `etcdctl endpoint hashkv` after the same history.</summary>
+/// <summary>
+/// The expected hashes are the output of <c>etcdctl endpoint hashkv</c> on etcd 3.5.30 after the same history.
+/// </summary>
 public sealed class HashKvTests
 {
-    static Machine History()
+    static Machine CreateHistory()
     {
         var machine = new Machine();
         machine.Put("a", "1");
@@ -21,12 +23,12 @@ public sealed class HashKvTests
     static uint Hash(Machine machine, long revision = 0) => machine.View.HashKv(new(revision)).Hash;
 
     [Fact]
-    public void An_empty_store_hashes_as_etcd_does() => Assert.Equal(1084519789u, Hash(new()));
+    public void The_hash_of_an_empty_store_matches_etcd() => Assert.Equal(1084519789u, Hash(new()));
 
     [Fact]
-    public void A_history_hashes_as_etcd_does()
+    public void The_hash_of_a_history_matches_etcd()
     {
-        var machine = History();
+        var machine = CreateHistory();
         Assert.Equal(
             new HashResult(StoreError.None, 172779450u, new(-1), new(8), new(8)),
             machine.View.HashKv(default)
@@ -35,22 +37,22 @@ public sealed class HashKvTests
     }
 
     [Fact]
-    public void A_hash_ends_when_nobody_waits_for_it_any_more() =>
-        Assert.Throws<OperationCanceledException>(() => History().View.HashKvUnlessGone(default, () => true));
+    public void A_hash_computation_can_be_canceled() =>
+        Assert.Throws<OperationCanceledException>(() => CreateHistory().View.HashKvCancelable(default, () => true));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Compaction_changes_the_hash_as_in_etcd_whether_it_was_carried_out_or_not(bool carriedOut)
+    public void The_hash_matches_etcd_before_and_after_physical_compaction(bool isPhysical)
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(5);
-        if (carriedOut)
+        if (isPhysical)
             machine.CompactAll();
         Assert.Equal(1172003288u, Hash(machine));
         Assert.Equal(2898115337u, Hash(machine, revision: 7));
         machine.Compact(6);
-        if (carriedOut)
+        if (isPhysical)
             machine.CompactAll();
         Assert.Equal(1172003288u, Hash(machine));
         machine.Delete("\0", "\0");
@@ -60,7 +62,7 @@ public sealed class HashKvTests
     }
 
     [Fact]
-    public void When_nothing_is_left_a_compaction_hashes_as_in_etcd()
+    public void The_hash_matches_etcd_when_compaction_leaves_no_keys()
     {
         var machine = new Machine();
         machine.Put("a", "1");
@@ -75,19 +77,21 @@ public sealed class HashKvTests
         Assert.Equal(1084519789u, Hash(machine));
     }
 
-    /// <summary>A client may compact at 0 while nothing was compacted yet; it changes nothing.</summary>
+    /// <summary>
+    /// A client can compact at revision 0 if nothing has been compacted yet. Such a compaction removes no data.
+    /// </summary>
     [Fact]
-    public void The_time_before_the_first_key_hashes_as_an_empty_store_after_a_compaction_at_zero()
+    public void After_a_compaction_at_revision_0_the_hash_of_revision_1_is_that_of_an_empty_store()
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(0);
         Assert.Equal(new HashResult(StoreError.None, 1084519789u, new(0), new(1), new(8)), machine.View.HashKv(new(1)));
     }
 
     [Fact]
-    public void What_a_revision_hashed_to_can_be_told_while_nothing_is_deleted_for_its_compaction()
+    public void The_hash_before_a_compaction_is_available_until_its_rows_are_deleted()
     {
-        var machine = History();
+        var machine = CreateHistory();
         var (five, six) = (machine.View.HashKv(new(5)), machine.View.HashKv(new(6)));
         machine.Compact(5);
         machine.Compact(6);
@@ -111,9 +115,9 @@ public sealed class HashKvTests
     }
 
     [Fact]
-    public void Compacted_and_future_revisions_are_refused()
+    public void Compacted_and_future_revisions_are_rejected()
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(5);
         Assert.Equal(StoreError.Compacted, machine.View.HashKv(new(4)).Error);
         Assert.Equal(StoreError.FutureRevision, machine.View.HashKv(new(9)).Error);

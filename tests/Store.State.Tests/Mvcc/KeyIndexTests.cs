@@ -2,8 +2,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>The packed index beside a sorted dictionary: every key, with what is known of it, wherever leaves split,
-/// join and change what their keys begin with.</summary>
+/// <summary>
+/// Compares the packed key index with a sorted dictionary. All keys and their metadata must still match after leaf
+/// nodes split, merge or change their common prefix.
+/// </summary>
 public sealed class KeyIndexTests
 {
     static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
@@ -13,14 +15,14 @@ public sealed class KeyIndexTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Random_changes_leave_what_a_sorted_dictionary_says(int seed)
+    public void The_index_matches_a_sorted_dictionary_after_random_changes(int seed)
     {
         var random = new Random(seed);
         var index = new KeyIndex();
         var model = new SortedDictionary<byte[], (KeyChange Change, string Older)>(Order);
         for (var step = 1; step <= 20_000; step++)
         {
-            // Some keys get long histories.
+            // Update some keys frequently, so that they accumulate many revisions.
             var isHot = random.Next(5) == 0;
             var key = isHot ? Bytes($"/registry/{(char)('a' + random.Next(26))}") : Key(random);
             if (random.Next(isHot ? 30 : 3) == 0)
@@ -41,16 +43,16 @@ public sealed class KeyIndexTests
             if (step % 1000 != 0)
                 continue;
             AssertSame(model, index);
-            var pieces = SavedIndex.Of(index.Freeze(), step).Select(piece => piece.ToArray());
+            var chunks = SavedIndex.Serialize(index.Freeze(), step).Select(chunk => chunk.ToArray());
             var read = new KeyIndex();
-            read.Load(SavedIndex.Read(pieces, (0, step))!.Value.Leaves);
+            read.Load(SavedIndex.Read(chunks, (0, step))!.Value.Leaves);
             AssertSame(model, read);
         }
         AssertSame(model, index);
     }
 
     [Fact]
-    public void A_frozen_view_keeps_what_it_had()
+    public void A_frozen_view_is_not_affected_by_later_changes()
     {
         var index = new KeyIndex();
         for (var n = 0; n < 1000; n++)
@@ -63,7 +65,7 @@ public sealed class KeyIndexTests
     }
 
     [Fact]
-    public void Keys_of_a_megabyte_do_not_make_writes_beside_them_slow()
+    public void Megabyte_sized_keys_do_not_slow_down_writes_to_neighboring_keys()
     {
         var index = new KeyIndex();
         var change = new KeyChange(new(new(2), 0), 2, 1, 0, 5, Tombstone: false);
@@ -86,7 +88,7 @@ public sealed class KeyIndexTests
     }
 
     [Fact]
-    public void One_command_with_very_many_changes_does_not_copy_the_keys_that_it_leaves_alone()
+    public void A_command_with_many_changes_does_not_copy_unchanged_keys()
     {
         var index = new KeyIndex();
         var change = new KeyChange(new(new(2), 0), 2, 1, 0, 5, Tombstone: false);
@@ -98,9 +100,12 @@ public sealed class KeyIndexTests
         Assert.InRange(SavedIndex.Leaves(index.Root).Count(before.Contains), before.Count / 2, before.Count);
     }
 
-    /// <summary>A start makes the index and little else, so what it allocates is what the index takes.</summary>
+    /// <summary>
+    /// Loading allocates almost nothing except the index, so the number of allocated bytes approximates the size of the
+    /// index.
+    /// </summary>
     [Fact]
-    public void A_key_of_fifty_bytes_takes_less_than_fifty_bytes_and_no_object_of_its_own()
+    public void A_50_byte_key_uses_less_than_50_bytes_and_no_separate_object()
     {
         const int keys = 100_000;
         var random = new Random(1);
@@ -111,9 +116,9 @@ public sealed class KeyIndexTests
             written.Set(key, new(new(new(n), 0), n, 1, 0, 512, Tombstone: false), default);
         }
 
-        var pieces = SavedIndex.Of(written.Freeze(), keys).Select(piece => piece.ToArray()).ToList();
-        var before = GC.GetAllocatedBytesForCurrentThread() - pieces.Sum(piece => piece.Length);
-        var leaves = SavedIndex.Read(pieces, (0, keys))!.Value.Leaves;
+        var chunks = SavedIndex.Serialize(written.Freeze(), keys).Select(chunk => chunk.ToArray()).ToList();
+        var before = GC.GetAllocatedBytesForCurrentThread() - chunks.Sum(chunk => chunk.Length);
+        var leaves = SavedIndex.Read(chunks, (0, keys))!.Value.Leaves;
         var read = new KeyIndex();
         read.Load(leaves);
 
@@ -122,10 +127,12 @@ public sealed class KeyIndexTests
         Assert.InRange(leaves.Count, 1, keys / 32);
     }
 
-    /// <summary>Arrays of their own that live long, and die one by one, leave holes that the garbage collector closes
-    /// only while everything waits.</summary>
+    /// <summary>
+    /// Many separate long-lived arrays would fragment the heap as they are freed. The garbage collector can compact the
+    /// heap only during a blocking collection.
+    /// </summary>
     [Fact]
-    public void Keys_that_change_at_random_stand_in_few_slabs_with_little_dead_space()
+    public void Randomly_updated_keys_are_stored_in_few_slabs_with_little_wasted_space()
     {
         const int keys = 100_000;
         var random = new Random(1);
@@ -146,7 +153,7 @@ public sealed class KeyIndexTests
 
     static void AssertSame(SortedDictionary<byte[], (KeyChange Change, string Older)> model, KeyIndex index)
     {
-        var all = new All([]);
+        var all = new CollectingVisitor([]);
         IndexReader.Walk(index.Root, new([], [0]), 0, descending: false, ref all);
         Assert.Equal(model.Keys, all.Found.Select(entry => entry.Key));
         Assert.Equal(model.Values, all.Found.Select(entry => (entry.Change, Convert.ToHexString(entry.Older.Bytes))));
@@ -161,10 +168,13 @@ public sealed class KeyIndexTests
             Assert.Equal(change, index.Find(key)!.Value.Change);
     }
 
-    /// <summary>Few letters and many lengths, so that keys begin alike, and one is the beginning of another.</summary>
+    /// <summary>
+    /// Returns a random key. A small alphabet and varying lengths produce shared prefixes and keys that are prefixes of
+    /// other keys.
+    /// </summary>
     static byte[] Key(Random random)
     {
-        var folder = Bytes(
+        var directory = Bytes(
             random.Next(4) switch
             {
                 0 => "",
@@ -173,12 +183,12 @@ public sealed class KeyIndexTests
                 _ => "z",
             }
         );
-        var rest = new byte[random.Next(folder.Length == 0 ? 1 : 0, 6)];
+        var rest = new byte[random.Next(directory.Length == 0 ? 1 : 0, 6)];
         if (random.Next(200) == 0)
-            return [.. folder, .. rest, .. new byte[20_000]];
+            return [.. directory, .. rest, .. new byte[20_000]];
         for (var at = 0; at < rest.Length; at++)
             rest[at] = (byte)(random.Next(8) == 0 ? 255 : 'a' + random.Next(5));
-        return [.. folder, .. rest];
+        return [.. directory, .. rest];
     }
 
     static KeyChange Change(Random random, int step)
@@ -198,7 +208,7 @@ public sealed class KeyIndexTests
 
     static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
-    readonly struct All(List<KeyEntry> found) : IEntryVisitor
+    readonly struct CollectingVisitor(List<KeyEntry> found) : IEntryVisitor
     {
         public List<KeyEntry> Found => found;
 

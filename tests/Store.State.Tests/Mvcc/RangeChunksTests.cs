@@ -4,19 +4,20 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>RangeStream's rules and the paged reader behind large unary ranges.</summary>
+/// <summary>Tests the chunking rules of RangeStream and the paged reader that serves large unary ranges.</summary>
 public class RangeChunksTests
 {
     const int TargetBytes = 4000;
 
     [Fact]
-    public void Chunks_start_with_ten_keys_double_while_small_and_halve_when_large()
+    public void Chunks_start_at_ten_keys_double_while_they_are_small_and_halve_when_they_are_large()
     {
-        var machine = Filled(small: 40, large: 200);
+        var machine = CreateFilledMachine(small: 40, large: 200);
         var sizes = Chunks(machine, new()).Select(chunk => chunk.KeyValues.Count).ToList();
-        // Ten small ones, twenty; forty would be ten small and thirty large, but over twice the target nothing is
-        // added: nine large ones are. Then 20, too large as well (cut after nine); then ten; then five, which is
-        // between half and double.
+        // The first two chunks contain 10 and 20 small keys. The third chunk has a limit of 40 keys, but reaches twice
+        // the target size after 10 small and 9 large keys. The limit is then halved to 20 and to 10, and each of those
+        // chunks reaches the maximum size after 9 keys. The limit settles at 5 keys, which keeps each chunk between
+        // half and twice the target size.
         Assert.Equal([10, 20, 19, 9, 9], sizes.Take(5));
         Assert.All(sizes.Skip(5).SkipLast(1), size => Assert.Equal(5, size));
     }
@@ -29,9 +30,9 @@ public class RangeChunksTests
     [InlineData(239)]
     [InlineData(240)]
     [InlineData(1000)]
-    public void Merged_chunks_are_the_unary_answer(long limit)
+    public void The_merged_chunks_equal_the_unary_response(long limit)
     {
-        var machine = Filled(small: 40, large: 200);
+        var machine = CreateFilledMachine(small: 40, large: 200);
         foreach (var keysOnly in new[] { false, true })
         foreach (var target in new[] { RangeRequest.Types.SortTarget.Key, RangeRequest.Types.SortTarget.Value })
         {
@@ -54,25 +55,28 @@ public class RangeChunksTests
     }
 
     [Fact]
-    public void A_count_is_one_message()
+    public void A_count_only_request_returns_a_single_chunk()
     {
-        var chunk = Assert.Single(Chunks(Filled(small: 40, large: 0), new() { CountOnly = true }));
+        var chunk = Assert.Single(Chunks(CreateFilledMachine(small: 40, large: 0), new() { CountOnly = true }));
         Assert.Equal((0, 40L, false, true), (chunk.KeyValues.Count, chunk.Count, chunk.More, chunk.IsLast));
     }
 
     [Fact]
-    public void An_empty_range_is_one_empty_message()
+    public void An_empty_range_returns_a_single_empty_chunk()
     {
         var chunk = Assert.Single(Chunks(new Machine(), new()));
         Assert.Equal((0, 0L, false, true), (chunk.KeyValues.Count, chunk.Count, chunk.More, chunk.IsLast));
     }
 
     [Fact]
-    public void Neither_writes_nor_compaction_disturb_a_stream_that_has_begun()
+    public void Writes_and_compaction_do_not_affect_a_stream_that_has_started()
     {
-        var machine = Filled(small: 40, large: 0);
+        var machine = CreateFilledMachine(small: 40, large: 0);
         using var view = machine.View.Pin();
-        Assert.Equal(StoreError.None, RangeChunks.Begin(view, All(new()), TargetBytes, long.MaxValue, out var chunks));
+        Assert.Equal(
+            StoreError.None,
+            RangeChunks.Begin(view, WithAllKeys(new()), TargetBytes, long.MaxValue, out var chunks)
+        );
         var keys = chunks!.Next()!.KeyValues.Count;
         for (var i = 0; i < 40; i++)
             machine.Put($"a{i:d4}", "changed");
@@ -93,19 +97,19 @@ public class RangeChunksTests
     [InlineData(99, StoreError.FutureRevision)]
     [InlineData(3, StoreError.Compacted)]
     [InlineData(5, StoreError.None)]
-    public void A_revision_is_checked_once_at_the_start(long revision, StoreError expected)
+    public void The_revision_is_validated_once_when_the_stream_starts(long revision, StoreError expected)
     {
-        var machine = Filled(small: 8, large: 0);
+        var machine = CreateFilledMachine(small: 8, large: 0);
         machine.Compact(5);
         using var view = machine.View.Pin();
         Assert.Equal(
             expected,
-            RangeChunks.Begin(view, All(new() { Revision = revision }), TargetBytes, long.MaxValue, out _)
+            RangeChunks.Begin(view, WithAllKeys(new() { Revision = revision }), TargetBytes, long.MaxValue, out _)
         );
     }
 
     [Fact]
-    public void Sorts_and_filters_are_refused_in_etcds_order()
+    public void Sort_options_and_filters_are_rejected_in_the_same_order_as_in_etcd()
     {
         static StoreError Check(RangeRequest request) => RangeChunks.Check(request);
         Assert.Equal(StoreError.KeyNotProvided, Check(new() { SortOrder = (RangeRequest.Types.SortOrder)99 }));
@@ -136,13 +140,13 @@ public class RangeChunksTests
     [InlineData(20, 0, false)]
     [InlineData(0, 0, true)]
     [InlineData(45, 0, true)]
-    public void A_range_knows_its_size_before_it_is_read(long revision, long limit, bool keysOnly)
+    public void The_size_of_a_range_is_known_before_it_is_read(long revision, long limit, bool keysOnly)
     {
-        var machine = Filled(small: 40, large: 30);
+        var machine = CreateFilledMachine(small: 40, large: 30);
         machine.Grant(7);
         machine.Put("a0003", "with a lease", lease: 7);
         machine.Delete("a0005");
-        var request = All(
+        var request = WithAllKeys(
             new()
             {
                 Revision = revision,
@@ -166,7 +170,7 @@ public class RangeChunksTests
         Assert.Equal(message.CalculateSize(), range.KeyValueBytes);
     }
 
-    static Machine Filled(int small, int large)
+    static Machine CreateFilledMachine(int small, int large)
     {
         var machine = new Machine();
         for (var i = 0; i < small; i++)
@@ -176,7 +180,7 @@ public class RangeChunksTests
         return machine;
     }
 
-    static RangeRequest All(RangeRequest request)
+    static RangeRequest WithAllKeys(RangeRequest request)
     {
         request.Key = ByteString.CopyFrom(0);
         request.RangeEnd = ByteString.CopyFrom(0);
@@ -188,7 +192,7 @@ public class RangeChunksTests
         using var view = machine.View.Pin();
         Assert.Equal(
             StoreError.None,
-            RangeChunks.Begin(view, All(request), TargetBytes, long.MaxValue, out var chunks)
+            RangeChunks.Begin(view, WithAllKeys(request), TargetBytes, long.MaxValue, out var chunks)
         );
         var all = new List<RangeChunk>();
         while (chunks!.Next() is { } chunk)

@@ -9,7 +9,7 @@ public sealed class ValueCacheTests
     [InlineData(100)]
     [InlineData(5_000)]
     [InlineData(400_000)]
-    public void It_keeps_its_budget_and_gives_a_row_as_it_was_or_not_at_all(int budget)
+    public void The_cache_stays_within_its_budget_and_never_returns_a_modified_row(int budget)
     {
         var random = new Random(budget);
         var cache = new ValueCache(budget);
@@ -32,7 +32,7 @@ public sealed class ValueCacheTests
     }
 
     [Fact]
-    public void A_row_that_is_read_stays_while_many_others_come_and_go()
+    public void A_frequently_read_row_is_not_evicted()
     {
         var cache = new ValueCache(100_000);
         for (var n = 1; n <= 10_000; n++)
@@ -44,7 +44,7 @@ public sealed class ValueCacheTests
     }
 
     [Fact]
-    public void The_first_write_after_a_large_deletion_lets_only_a_few_slabs_go()
+    public void The_first_write_after_a_large_deletion_releases_only_a_few_slabs()
     {
         var (cache, row) = (new ValueCache(16 << 20), new byte[1_000]);
         for (var n = 1; n <= 15_000; n++)
@@ -56,9 +56,12 @@ public sealed class ValueCacheTests
         Assert.InRange(before - cache.Bytes, 1, 1 << 20);
     }
 
-    /// <summary>Each small event would keep a slab of its own, long after the cache has let it go.</summary>
+    /// <summary>
+    /// If the events stayed in memory, each small event would keep a whole memory slab alive long after the cache had
+    /// released that slab.
+    /// </summary>
     [Fact]
-    public void Events_leave_the_memory_when_reads_have_turned_the_cache_over()
+    public void Events_are_evicted_from_memory_when_reads_have_cycled_the_cache()
     {
         var machine = new Machine(new() { ValueCacheBytes = 100_000, EventTailBytes = 20_000 });
         for (var n = 0; n < 200; n++)
@@ -72,9 +75,12 @@ public sealed class ValueCacheTests
         Assert.False(machine.View.Events.InMemory(first));
     }
 
-    /// <summary>The garbage collector would walk them at each of its full runs, and move each new one twice.</summary>
+    /// <summary>
+    /// With one object per row, the garbage collector would trace every row in each full collection and copy each new
+    /// row twice.
+    /// </summary>
     [Fact]
-    public void No_object_stands_for_a_row()
+    public void The_cache_does_not_allocate_an_object_per_row()
     {
         var (cache, row) = (new ValueCache(64 << 20), new byte[40]);
         var before = GC.GetAllocatedBytesForCurrentThread();

@@ -1,6 +1,6 @@
 namespace Store.State.Tests;
 
-/// <summary>While <see cref="IsCorrupt"/> is set, no value can be read from this engine.</summary>
+/// <summary>An engine whose point reads fail with a corruption error while <see cref="IsCorrupt"/> is set.</summary>
 sealed class CorruptibleEngine : IKeyValueEngine
 {
     readonly MemoryEngine engine = new();
@@ -19,7 +19,7 @@ sealed class CorruptibleEngine : IKeyValueEngine
 
     public IEngineSnapshot Snapshot() => engine.Snapshot();
 
-    public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => engine.Save(pieces);
+    public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks) => engine.Save(chunks);
 
-    public IEnumerable<byte[]> Saved() => engine.Saved();
+    public IEnumerable<byte[]> ReadSaved() => engine.ReadSaved();
 }

@@ -3,11 +3,11 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>A random number that tells clusters with the same id apart.</summary>
+/// <summary>Tests the incarnation, a random number that distinguishes clusters with the same cluster ID.</summary>
 public sealed class IncarnationTests
 {
     [Fact]
-    public void The_first_leader_names_the_incarnation_and_later_ones_keep_it()
+    public void The_first_leader_sets_the_incarnation_and_later_leaders_keep_it()
     {
         var trio = new ReplicaTrio(options: own => own with { Incarnation = 100 + own.Raft.Id.Value });
         trio.Tick(10);
@@ -21,14 +21,16 @@ public sealed class IncarnationTests
         Assert.Equal(named, trio.Leader.State.View.Cluster.Incarnation);
     }
 
-    /// <summary>Velero brings the volumes of a cluster into another namespace, and the original goes on.</summary>
+    /// <summary>
+    /// Velero can restore a cluster's volumes into another namespace while the original cluster keeps running.
+    /// </summary>
     [Fact]
-    public void A_copy_in_another_namespace_gets_one_of_its_own_once()
+    public void A_copy_in_another_namespace_gets_a_new_incarnation_exactly_once()
     {
         var machine = new Machine();
         machine.Change(ConfigChangeKind.AddVoter, 1, "http://orders-1-0.orders-peers.shop.svc:2380");
         machine.Run(new() { Incarnation = new() { Value = 0x1234_5678_9abc_def0 } });
-        ulong Next(string @namespace) => CopiedClusters.Next(machine.View.Cluster, random: 5, @namespace);
+        ulong Next(string @namespace) => IncarnationRule.Next(machine.View.Cluster, random: 5, @namespace);
         Assert.All(["", "shop"], here => Assert.Equal(0x1234_5678_9abc_def0UL, Next(here)));
         var copy = Next("trial");
         Assert.Equal(0x1234_5678UL, copy >> 32);
@@ -36,13 +38,13 @@ public sealed class IncarnationTests
         Assert.NotEqual(copy, Next("other"));
         machine.Run(new() { Incarnation = new() { Value = copy } });
         Assert.Equal(copy, Next("trial"));
-        // The last member of then was replaced.
+        // Replace the last member that still has a peer URL in the original namespace.
         machine.Change(ConfigChangeKind.Update, 1, "http://orders-4-0.orders-peers.trial.svc:2380");
         Assert.Equal(copy, Next("trial"));
     }
 
     [Fact]
-    public void It_outlives_a_restart()
+    public void The_incarnation_survives_a_restart()
     {
         var machine = new Machine();
         machine.Run(new() { Incarnation = new() { Value = 7 } });
@@ -50,24 +52,24 @@ public sealed class IncarnationTests
     }
 
     [Fact]
-    public void A_cluster_that_is_made_from_a_snapshot_has_none_yet_and_knows_those_before_it()
+    public void A_restored_cluster_has_no_incarnation_yet_and_records_the_former_ones()
     {
         var machine = new Machine();
         machine.Put("key");
         machine.Run(new() { Incarnation = new() { Value = 7 } });
-        var restored = Restored(machine);
+        var restored = Restore(machine);
         Assert.Equal(0UL, restored.View.Cluster.Incarnation);
         Assert.Equal([7], restored.View.Cluster.FormerIncarnations);
 
-        Assert.Equal([7], Restored(restored).View.Cluster.FormerIncarnations);
+        Assert.Equal([7], Restore(restored).View.Cluster.FormerIncarnations);
         restored.Run(new() { Incarnation = new() { Value = 8 } });
-        Assert.Equal([8, 7], Restored(restored).View.Cluster.FormerIncarnations);
+        Assert.Equal([8, 7], Restore(restored).View.Cluster.FormerIncarnations);
     }
 
-    static Machine Restored(Machine machine)
+    static Machine Restore(Machine machine)
     {
         using var pinned = machine.View.Pin();
-        var buckets = EtcdBackend.Of(pinned).ToDictionary(bucket => bucket.Name, StringComparer.Ordinal);
+        var buckets = EtcdBackend.Buckets(pinned).ToDictionary(bucket => bucket.Name, StringComparer.Ordinal);
         var engine = new MemoryEngine();
         StateRestore.Run(name => buckets[name].Pairs, new(BumpRevision: 0, MarkCompacted: false), engine);
         return new(engine: engine);

@@ -8,11 +8,11 @@ public sealed class LeaseExpiryTests
     const int Leases = 5_000;
 
     [Fact]
-    public void Leases_that_expire_together_are_revoked_in_one_pass_each_in_its_own_revision()
+    public void Leases_that_expire_together_are_revoked_in_one_sweep_each_in_its_own_revision()
     {
-        var trio = WithLeases();
+        var trio = CreateTrioWithLeases();
         var before = trio.Leader.State.View.Revision.Value;
-        // The TTL, and the half second between two passes.
+        // Wait for the TTL plus the 500 ms interval between two expiry sweeps.
         trio.Tick(26);
         Assert.All(trio.Ids, id => Assert.Equal(0, trio[id].State.View.LeaseCount));
         Assert.Equal(before + Leases, trio.Leader.State.View.Revision.Value);
@@ -20,12 +20,12 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void A_write_waits_behind_at_most_one_batch()
+    public void A_write_waits_for_at_most_one_batch_of_lease_revocations()
     {
-        var trio = WithLeases();
+        var trio = CreateTrioWithLeases();
         var leader = trio.Leader;
         trio.Tick(19);
-        // No batch commits during these ticks.
+        // Only the leader ticks here, so no batch is committed.
         for (var tick = 0; tick < 8; tick++)
             leader.Tick();
         var before = leader.State.View.Revision.Value;
@@ -36,7 +36,7 @@ public sealed class LeaseExpiryTests
         Assert.Equal(0, leader.State.View.LeaseCount);
     }
 
-    static ReplicaTrio WithLeases()
+    static ReplicaTrio CreateTrioWithLeases()
     {
         var trio = new ReplicaTrio();
         var leader = trio.Leader;

@@ -4,81 +4,84 @@ using static Store.State.Tests.ReplicaTrio;
 
 namespace Store.State.Tests;
 
-/// <summary>What the leader keeps of its log for members that are behind.</summary>
+/// <summary>Tests how much of its log the leader retains for lagging followers.</summary>
 public sealed class LogRetentionTests
 {
-    const int Kept = 10;
-    const long AwaitedBytes = 20_000;
+    const int RetainedEntries = 10;
+    const long MaxRetainedBytes = 20_000;
 
     readonly ReplicaTrio trio = new(options: options =>
         options with
         {
-            CatchUpEntries = Kept,
-            AwaitedLogBytes = AwaitedBytes,
+            CatchUpEntries = RetainedEntries,
+            LaggingFollowerLogBytes = MaxRetainedBytes,
         }
     );
     ulong requests = 100;
 
     [Fact]
-    public void What_is_written_while_a_member_takes_a_snapshot_stays_until_it_has_caught_up()
+    public void Entries_written_during_a_snapshot_transfer_are_retained_until_the_follower_catches_up()
     {
         var leader = trio.Leader;
-        var (id, asked) = MakeNeedSnapshot(leader);
+        var (id, requestedAt) = ForceSnapshot(leader);
 
-        Write(leader, 10 * Kept);
-        Assert.Equal(asked.Next, leader.Status.FirstIndex);
+        Write(leader, 10 * RetainedEntries);
+        Assert.Equal(requestedAt.Next, leader.Status.FirstIndex);
 
-        // It has taken one of a later point, and asks for the rest.
-        leader.ReportSnapshot(id, asked + 5, delivered: true);
-        Write(leader, 10 * Kept);
-        Assert.Equal(asked + 6, leader.Status.FirstIndex);
+        // The follower has received a snapshot at a later index and needs the entries after it.
+        leader.ReportSnapshot(id, requestedAt + 5, delivered: true);
+        Write(leader, 10 * RetainedEntries);
+        Assert.Equal(requestedAt + 6, leader.Status.FirstIndex);
     }
 
-    /// <summary>It was begun for another reason, or in an earlier term, and no other one is sent meanwhile.</summary>
+    /// <summary>
+    /// The transfer in progress was started for another reason or in an earlier term. No other snapshot is sent until
+    /// that transfer ends.
+    /// </summary>
     [Fact]
-    public void What_was_written_since_an_older_snapshot_that_is_still_on_its_way_stays()
+    public void Entries_after_an_older_snapshot_are_retained_while_that_snapshot_is_in_flight()
     {
         var leader = trio.Leader;
-        var (id, asked) = MakeNeedSnapshot(leader);
-        var older = asked - 5;
-        leader.ReportSnapshotMade(id, older);
-        Write(leader, 10 * Kept);
+        var (id, requestedAt) = ForceSnapshot(leader);
+        var older = requestedAt - 5;
+        leader.ReportSnapshotCreated(id, older);
+        Write(leader, 10 * RetainedEntries);
         Assert.Equal(older.Next, leader.Status.FirstIndex);
     }
 
     [Fact]
-    public void A_member_that_goes_away_while_it_takes_a_snapshot_keeps_nothing()
+    public void No_entries_are_retained_for_a_follower_that_disconnects_during_a_snapshot_transfer()
     {
         var leader = trio.Leader;
-        var (id, _) = MakeNeedSnapshot(leader);
+        var (id, _) = ForceSnapshot(leader);
         trio.Cut(trio[id]);
         leader.ReportUnreachable(id);
-        Write(leader, 10 * Kept);
-        Assert.Equal(leader.Status.Applied - (Kept - 1), leader.Status.FirstIndex);
+        Write(leader, 10 * RetainedEntries);
+        Assert.Equal(leader.Status.Applied - (RetainedEntries - 1), leader.Status.FirstIndex);
     }
 
     [Fact]
-    public void A_member_that_would_need_more_than_the_limit_keeps_nothing()
+    public void No_entries_are_retained_for_a_follower_that_would_need_more_than_the_limit()
     {
         var leader = trio.Leader;
-        MakeNeedSnapshot(leader);
-        Write(leader, (int)AwaitedBytes / 10);
-        Assert.Equal(leader.Status.Applied - (Kept - 1), leader.Status.FirstIndex);
+        ForceSnapshot(leader);
+        Write(leader, (int)MaxRetainedBytes / 10);
+        Assert.Equal(leader.Status.Applied - (RetainedEntries - 1), leader.Status.FirstIndex);
     }
 
-    /// <summary>Who is away for long needs a snapshot when he is back.</summary>
-    (NodeId Member, LogIndex Applied) MakeNeedSnapshot(Replica leader)
+    /// <summary>Disconnects a follower for so long that it needs a snapshot when it reconnects.</summary>
+    (NodeId Member, LogIndex Applied) ForceSnapshot(Replica leader)
     {
         var follower = trio.Follower;
         var id = follower.Status.Id;
         trio.Cut(follower);
         leader.ReportUnreachable(id);
         trio.Tick(30);
-        Write(leader, 10 * Kept);
-        Assert.Empty(trio.NeedSnapshots);
+        Write(leader, 10 * RetainedEntries);
+        Assert.Empty(trio.SnapshotRequests);
         trio.Heal();
         trio.Tick(3);
-        Assert.Equal([id], trio.NeedSnapshots);
+        Assert.Equal([id], trio.SnapshotRequests);
         return (id, leader.Status.Applied);
     }
 

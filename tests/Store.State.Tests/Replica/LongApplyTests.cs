@@ -3,15 +3,15 @@ using static Store.State.Tests.ReplicaTrio;
 
 namespace Store.State.Tests;
 
-/// <summary>Consensus goes on while there is much to apply.</summary>
+/// <summary>Tests that Raft keeps making progress while a large backlog is applied.</summary>
 public sealed class LongApplyTests
 {
     [Fact]
-    public void What_is_committed_is_applied_in_slices_between_which_messages_are_heard()
+    public void Committed_entries_are_applied_in_slices_so_that_messages_are_processed_in_between()
     {
         const int Slice = 3;
         const int Writes = 20;
-        var replica = new ReplicaTrio(1, options: options => options with { ApplyEntriesMax = Slice }).Leader;
+        var replica = new ReplicaTrio(1, options: options => options with { MaxApplyEntries = Slice }).Leader;
         for (var i = 0; i < Writes; i++)
             replica.Propose(Put(100 + (ulong)i, "k"));
         replica.Persisted(replica.TakeEffects().Persist!.Sequence);
@@ -26,48 +26,56 @@ public sealed class LongApplyTests
         Assert.Equal(new Revision(1 + Writes), replica.State.View.Revision);
     }
 
-    /// <summary>Five hundred leases run out at once, and each has a thousand keys: the entries are small.</summary>
+    /// <summary>
+    /// Small log entries can change many keys. For example, 500 leases with 1,000 keys each can expire at once.
+    /// </summary>
     [Fact]
     public void Entries_that_change_many_keys_are_applied_in_smaller_slices()
     {
         const int Keys = 4;
-        const string Folders = "abcde";
-        var replica = new ReplicaTrio(1, options: options => options with { ApplyChangesMax = Keys }).Leader;
+        const string Directories = "abcde";
+        var replica = new ReplicaTrio(1, options: options => options with { MaxApplyChanges = Keys }).Leader;
         var requestId = 100UL;
-        for (var i = 0; i < Keys * Folders.Length; i++)
-            replica.Propose(Put(requestId++, $"{Folders[i % Folders.Length]}{i}"));
+        for (var i = 0; i < Keys * Directories.Length; i++)
+            replica.Propose(Put(requestId++, $"{Directories[i % Directories.Length]}{i}"));
         Finish();
-        foreach (var folder in Folders)
+        foreach (var directory in Directories)
         {
             replica.Propose(
                 new()
                 {
                     RequestId = requestId++,
-                    DeleteRange = new() { Key = Machine.Text($"{folder}"), RangeEnd = Machine.Text($"{folder}~") },
+                    DeleteRange = new()
+                    {
+                        Key = Machine.Text($"{directory}"),
+                        RangeEnd = Machine.Text($"{directory}~"),
+                    },
                 }
             );
         }
-        // Two slices a call at most.
+        // Each call applies at most two slices.
         Assert.InRange(Finish(), 1UL, 2UL);
         Assert.Equal(0, replica.State.View.KeyCount);
 
         ulong Finish()
         {
             replica.Persisted(replica.TakeEffects().Persist!.Sequence);
-            var most = 0UL;
+            var maxApplied = 0UL;
             while (replica.HasEffects)
             {
                 var before = replica.State.Applied.Value;
                 replica.TakeEffects();
-                most = Math.Max(most, replica.State.Applied.Value - before);
+                maxApplied = Math.Max(maxApplied, replica.State.Applied.Value - before);
             }
-            return most;
+            return maxApplied;
         }
     }
 
-    /// <summary>The deletion of a million keys is one entry, and cannot be cut.</summary>
+    /// <summary>
+    /// A request that deletes a million keys is a single log entry, so it cannot be applied in smaller steps.
+    /// </summary>
     [Fact]
-    public void A_leader_that_applies_for_long_and_says_that_it_is_there_is_not_replaced()
+    public void A_leader_that_sends_keepalives_during_a_long_apply_is_not_replaced()
     {
         var trio = new ReplicaTrio();
         var leader = trio.Leader;
@@ -86,7 +94,7 @@ public sealed class LongApplyTests
     }
 
     [Fact]
-    public void A_leader_stays_while_its_followers_apply_for_long_and_say_that_they_are_there()
+    public void A_leader_does_not_step_down_while_followers_send_keepalives_during_a_long_apply()
     {
         var trio = new ReplicaTrio();
         var leader = trio.Leader;

@@ -16,7 +16,7 @@ public sealed class MemoryBoundTests
         var trio = new ReplicaTrio(options: options => options with { LogMemoryBytes = LogBytes });
         for (var i = 0; i < 40; i++)
             Propose(trio, i % 2 == 0 ? trio.Leader : trio.Follower, Put("key", valueBytes: 5_000));
-        Assert.False(trio.IsAnswered(lastId));
+        Assert.False(trio.HasReply(lastId));
         Assert.Equal(trio.Ids, trio.NeedFlush.Order());
 
         for (var round = 0; round < 20; round++)
@@ -32,7 +32,7 @@ public sealed class MemoryBoundTests
     }
 
     [Fact]
-    public void A_follower_that_cannot_shorten_its_log_stops_accepting_entries()
+    public void A_follower_that_cannot_compact_its_log_stops_accepting_entries()
     {
         var trio = new ReplicaTrio(options: options => options with { LogMemoryBytes = LogBytes });
         var stuck = trio.Follower;
@@ -46,7 +46,7 @@ public sealed class MemoryBoundTests
     }
 
     [Fact]
-    public void A_small_entry_counts_as_the_whole_array_that_it_keeps_alive()
+    public void A_small_entry_is_accounted_as_the_whole_array_that_it_keeps_alive()
     {
         var trio = new ReplicaTrio(count: 1);
         var before = trio.Leader.LogMemoryBytes;
@@ -62,9 +62,9 @@ public sealed class MemoryBoundTests
     }
 
     [Fact]
-    public void A_full_state_rejects_new_keys_then_updates_and_recovers_by_compaction()
+    public void A_full_state_rejects_new_keys_then_updates_and_recovers_after_compaction()
     {
-        var trio = new ReplicaTrio(options: options => options with { State = new() { ResidentBytesMax = 4_000 } });
+        var trio = new ReplicaTrio(options: options => options with { State = new() { MaxResidentBytes = 4_000 } });
         var keys = 0;
         while (Run(trio, Put($"key{keys}")) == StoreError.None)
             keys++;
@@ -97,14 +97,14 @@ public sealed class MemoryBoundTests
         );
         var revision = trio.Leader.State.View.Revision.Value;
         Assert.Equal(StoreError.None, Run(trio, new() { Compaction = new() { Revision = revision } }));
-        while (trio.Leader.State.CompactSome(100)) { }
+        while (trio.Leader.State.CompactBatch(100)) { }
         Assert.Equal(StoreError.None, Run(trio, Put("new")));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Early_compaction_keeps_room_for_new_keys_and_half_of_the_history(bool deletes)
+    public void Early_compaction_leaves_room_for_new_keys_and_keeps_half_of_the_history(bool deletes)
     {
         const long Limit = 8_000;
         var machine = new Machine();
@@ -113,12 +113,12 @@ public sealed class MemoryBoundTests
             machine.Put(deletes ? $"key{step}" : "key");
             if (deletes)
                 machine.Delete($"key{step}");
-            Assert.InRange(machine.View.ResidentBytes, 0, StatePressure.EntriesBytesMax(Limit) - 1);
+            Assert.InRange(machine.View.ResidentBytes, 0, StatePressure.MaxEntriesBytes(Limit) - 1);
             if (StatePressure.CompactionTarget(machine.View, Limit) is not { } target)
                 continue;
             machine.Compact(target.Value);
             Assert.Null(StatePressure.CompactionTarget(machine.View, Limit));
-            while (machine.State.CompactSome(100)) { }
+            while (machine.State.CompactBatch(100)) { }
             Assert.InRange(machine.View.HistoryBytes, Limit / 4, Limit / 2);
         }
     }
@@ -134,7 +134,7 @@ public sealed class MemoryBoundTests
     }
 
     [Fact]
-    public void A_restart_counts_the_same_resident_bytes()
+    public void The_resident_byte_count_is_the_same_after_a_restart()
     {
         var (machine, random) = (new Machine(), new Random(1));
         machine.Run(
@@ -150,7 +150,7 @@ public sealed class MemoryBoundTests
             if (step % 50 != 0)
                 continue;
             machine.Compact(machine.View.Revision.Value - random.Next(10));
-            while (machine.State.CompactSome(100)) { }
+            while (machine.State.CompactBatch(100)) { }
             var before = (machine.View.ResidentBytes, machine.View.HistoryBytes);
             machine.Reopen();
             Assert.Equal(before, (machine.View.ResidentBytes, machine.View.HistoryBytes));

@@ -4,11 +4,11 @@ using static Store.State.Tests.ReplicaTrio;
 
 namespace Store.State.Tests;
 
-/// <summary>What replicas do about a corrupt or diverged state. No snapshot is delivered in these tests.</summary>
+/// <summary>Tests how replicas handle a corrupt or diverged state. No snapshot is delivered in these tests.</summary>
 public sealed class RebuildTests
 {
     [Fact]
-    public void A_member_that_has_diverged_rejects_writes()
+    public void A_diverged_member_rejects_writes()
     {
         var trio = new ReplicaTrio();
         var follower = trio.Follower;
@@ -20,36 +20,36 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public void A_finding_is_proposed_again_if_leadership_moves_when_it_is_made()
+    public void A_divergence_report_is_proposed_again_after_a_leadership_transfer()
     {
         var trio = new ReplicaTrio();
-        var (leader, heir) = (trio.Leader, trio.Follower.Status.Id);
-        var diverged = trio.Ids.Single(id => id != leader.Status.Id && id != heir);
-        leader.TransferLeadership(1, heir);
+        var (leader, successor) = (trio.Leader, trio.Follower.Status.Id);
+        var diverged = trio.Ids.Single(id => id != leader.Status.Id && id != successor);
+        leader.TransferLeadership(1, successor);
         leader.ReportDiverged([diverged]);
         trio.Tick(20);
-        Assert.Equal([diverged], trio[heir].State.View.Cluster.Diverged);
+        Assert.Equal([diverged], trio[successor].State.View.Cluster.Diverged);
     }
 
     [Fact]
-    public void A_corrupt_leader_hands_over_and_keeps_its_alarm_although_its_hash_agrees()
+    public void A_corrupt_leader_transfers_leadership_and_keeps_its_alarm_although_its_hash_matches()
     {
         var trio = new ReplicaTrio();
         var corrupt = trio.Leader;
         trio.EngineOf(corrupt).IsCorrupt = true;
-        Assert.True(corrupt.IsStateInDoubt);
+        Assert.True(corrupt.IsStateSuspect);
         corrupt.ReportReceiveStarted();
         trio.Tick(200);
         Assert.NotSame(corrupt, trio.Leader);
         Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
-        Assert.Equal([corrupt.Status.Id], trio.NeedSnapshots);
+        Assert.Equal([corrupt.Status.Id], trio.SnapshotRequests);
         Assert.Equal([corrupt.Status.Id], trio.Leader.State.View.Cluster.Corrupted);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Members_that_are_all_corrupt_keep_serving_until_they_are_verified(int members)
+    public void If_all_members_are_corrupt_they_keep_serving_and_clear_their_alarms_once_verified(int members)
     {
         var trio = new ReplicaTrio(members);
         var replicas = trio.Ids.Select(id => trio[id]).ToList();
@@ -73,7 +73,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public void A_corrupt_previous_value_fails_one_response_and_no_later_write()
+    public void A_corrupt_previous_value_fails_one_response_but_not_later_writes()
     {
         var trio = CorruptSingleMember();
         var put = Put(2, "k");
@@ -86,7 +86,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public void An_entry_that_needs_corrupt_data_halts_the_member_without_ending_it()
+    public void An_entry_that_needs_corrupt_data_halts_the_member_without_crashing_it()
     {
         var trio = CorruptSingleMember();
         var put = Put(2, "k");
@@ -97,28 +97,28 @@ public sealed class RebuildTests
         trio.Settle();
         Assert.Equal(StateCondition.Halted, trio.Leader.Condition);
         Assert.Equal(StoreError.StateCorrupt, trio.ReplyTo(2).Error);
-        Assert.Equal(StoreError.StateCorrupt, trio.ReadAnswer(3));
+        Assert.Equal(StoreError.StateCorrupt, trio.ReadResponse(3));
     }
 
     [Fact]
-    public void A_member_that_gets_no_snapshot_applies_again_and_retries_later()
+    public void A_member_that_receives_no_snapshot_resumes_applying_and_retries_later()
     {
         var trio = new ReplicaTrio();
-        var corrupt = Rebuilding(trio);
+        var corrupt = CorruptFollower(trio);
         trio.Leader.Propose(Put(1, "k"));
         TickUntil(trio, () => corrupt.Condition == StateCondition.Degraded);
         Assert.Equal(trio.Leader.State.Applied, corrupt.State.Applied);
 
-        trio.NeedSnapshots.Clear();
-        TickUntil(trio, () => trio.NeedSnapshots.Count > 0);
+        trio.SnapshotRequests.Clear();
+        TickUntil(trio, () => trio.SnapshotRequests.Count > 0);
         Assert.Equal(StateCondition.Rebuilding, corrupt.Condition);
     }
 
     [Fact]
-    public void Failed_transfers_are_retried_after_growing_pauses_in_which_the_member_serves()
+    public void Failed_snapshot_transfers_are_retried_with_backoff_while_the_member_keeps_serving()
     {
         var trio = new ReplicaTrio();
-        var corrupt = Rebuilding(trio);
+        var corrupt = CorruptFollower(trio);
         foreach (var pauseTicks in new[] { 20, 40, 80, 160 })
         {
             corrupt.ReportReceiveStarted();
@@ -145,17 +145,17 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public void A_corrupt_member_breaks_the_tie_between_the_other_two()
+    public void A_corrupt_member_breaks_the_tie_between_the_other_two_members()
     {
         var trio = new ReplicaTrio();
-        var (leader, corrupt) = (trio.Leader, Rebuilding(trio).Status.Id);
+        var (leader, corrupt) = (trio.Leader, CorruptFollower(trio).Status.Id);
         var diverged = trio.Ids.Single(id => id != leader.Status.Id && id != corrupt);
-        trio.Alter = message =>
-            message is Message.HashReply answer && answer.From == diverged ? answer with { Hash = 1 } : message;
+        trio.TransformMessage = message =>
+            message is Message.HashReply response && response.From == diverged ? response with { Hash = 1 } : message;
         leader.Propose(Put(1, "k"));
-        TickUntil(trio, () => leader.IsStateInDoubt);
+        TickUntil(trio, () => leader.IsStateSuspect);
 
-        TickUntil(trio, () => !leader.IsStateInDoubt);
+        TickUntil(trio, () => !leader.IsStateSuspect);
         Assert.Equal([diverged], leader.State.View.Cluster.Diverged);
         Assert.Equal([corrupt], leader.State.View.Cluster.Corrupted);
     }
@@ -165,9 +165,9 @@ public sealed class RebuildTests
     {
         var trio = new ReplicaTrio(5);
         trio.Cut(trio.Follower);
-        var corrupt = Rebuilding(trio);
+        var corrupt = CorruptFollower(trio);
         var responded = false;
-        trio.Alter = message =>
+        trio.TransformMessage = message =>
         {
             responded |= message is Message.HashReply && message.From == corrupt.Status.Id;
             return message;
@@ -178,7 +178,7 @@ public sealed class RebuildTests
         Assert.Equal([corrupt.Status.Id], trio.Leader.State.View.Cluster.Corrupted);
     }
 
-    static Replica Rebuilding(ReplicaTrio trio)
+    static Replica CorruptFollower(ReplicaTrio trio)
     {
         var corrupt = trio.Follower;
         trio.EngineOf(corrupt).IsCorrupt = true;

@@ -10,7 +10,7 @@ namespace Store.State.Tests;
 public sealed class ReplicaTests
 {
     [Fact]
-    public void A_proposal_is_answered_once_where_it_was_made_and_applied_everywhere()
+    public void A_proposal_is_applied_on_every_member_and_gets_exactly_one_reply()
     {
         var trio = new ReplicaTrio();
         trio.Follower.Propose(Put(7, "k"));
@@ -22,7 +22,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_proposal_made_after_the_connection_to_the_leader_broke_goes_to_the_next_leader()
+    public void A_proposal_made_while_the_leader_is_unreachable_is_sent_to_the_next_leader()
     {
         var trio = new ReplicaTrio();
         var (old, follower) = (trio.Leader, trio.Follower);
@@ -36,7 +36,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_proposal_made_after_the_connection_to_the_leader_broke_goes_to_it_once_it_is_heard_again()
+    public void A_proposal_made_while_the_leader_is_unreachable_is_sent_once_the_leader_is_back()
     {
         var trio = new ReplicaTrio();
         var (leader, follower) = (trio.Leader, trio.Follower);
@@ -48,7 +48,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_proposal_that_was_lost_with_the_leader_is_proposed_again_to_the_next_one()
+    public void A_proposal_that_was_lost_with_the_leader_is_resent_to_the_next_leader()
     {
         var trio = new ReplicaTrio();
         var (old, follower) = (trio.Leader, trio.Follower);
@@ -63,7 +63,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_proposal_forwarded_during_a_transfer_is_applied_once(bool transferAborts)
+    public void A_proposal_forwarded_during_a_leadership_transfer_is_applied_once(bool transferAborts)
     {
         var trio = new ReplicaTrio();
         var (old, follower) = (trio.Leader, trio.Follower);
@@ -91,23 +91,25 @@ public sealed class ReplicaTests
         Assert.Equal(before.LastIndex, trio.Leader.Status.LastIndex);
     }
 
-    /// <summary>The core takes each of these for a mistake of its own, and ends the process.</summary>
+    /// <summary>
+    /// The Raft core would treat each of the invalid messages as an invariant violation and stop the process.
+    /// </summary>
     [Fact]
-    public void What_cannot_be_true_is_told_before_the_core_hears_it()
+    public void Impossible_messages_are_rejected_before_they_reach_the_Raft_core()
     {
         var trio = new ReplicaTrio();
         trio.Tick(100);
         var (leader, follower) = (trio.Leader.Status.Id, trio.Follower.Status.Id);
         var (term, end) = (trio.Leader.Status.Term, trio.Follower.Status.LastIndex);
         var other = trio.Ids.Single(id => id != leader && id != follower);
-        Assert.Null(trio[follower].DoubtOf(new Message.Heartbeat(leader, follower, term, end, 0)));
-        Assert.NotNull(trio[follower].DoubtOf(new Message.Heartbeat(other, follower, term, end, 0)));
-        Assert.NotNull(trio[leader].DoubtOf(new Message.Heartbeat(other, leader, term, end, 0)));
-        Assert.NotNull(trio[follower].DoubtOf(new Message.Heartbeat(other, follower, term.Next, end.Next, 0)));
+        Assert.Null(trio[follower].ValidateMessage(new Message.Heartbeat(leader, follower, term, end, 0)));
+        Assert.NotNull(trio[follower].ValidateMessage(new Message.Heartbeat(other, follower, term, end, 0)));
+        Assert.NotNull(trio[leader].ValidateMessage(new Message.Heartbeat(other, leader, term, end, 0)));
+        Assert.NotNull(trio[follower].ValidateMessage(new Message.Heartbeat(other, follower, term.Next, end.Next, 0)));
     }
 
     [Fact]
-    public void What_the_leader_said_before_its_end_does_not_bring_it_back()
+    public void A_late_heartbeat_from_a_stopped_leader_does_not_cause_a_proposal_to_be_lost()
     {
         var trio = new ReplicaTrio();
         var (old, follower) = (trio.Leader, trio.Follower);
@@ -121,7 +123,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_lease_that_is_renewed_all_the_time_outlives_the_leaders_disk()
+    public void A_continuously_renewed_lease_survives_a_hung_disk_on_the_leader()
     {
         const int Seconds = 3;
         var trio = new ReplicaTrio();
@@ -139,12 +141,12 @@ public sealed class ReplicaTests
         for (var read = 1UL; read < 10 * Seconds * 10; read++)
         {
             trio.Tick();
-            // As the server renews: only a leader that has just been confirmed.
+            // As the server does, renew the lease only on a leader that has just confirmed its leadership.
             if (trio.Ids.Select(id => trio[id]).FirstOrDefault(replica => replica.IsLeader) is not { } leader)
                 continue;
             leader.Read(read);
             trio.Settle();
-            if (trio.ReadAnswer(read) == StoreError.None)
+            if (trio.ReadResponse(read) == StoreError.None)
                 leader.RenewLease(new(5));
         }
         Assert.False(old.IsLeader);
@@ -153,7 +155,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_read_waits_for_a_majority_and_for_the_apply()
+    public void A_read_waits_for_quorum_confirmation_and_for_the_read_index_to_be_applied()
     {
         var trio = new ReplicaTrio();
         trio.Leader.Propose(Put(7, "k"));
@@ -161,28 +163,28 @@ public sealed class ReplicaTests
         var follower = trio.Follower;
         follower.Read(1);
         trio.Settle();
-        Assert.Equal(StoreError.None, trio.ReadAnswer(1));
+        Assert.Equal(StoreError.None, trio.ReadResponse(1));
         Assert.Equal(new Revision(2), follower.State.View.Revision);
     }
 
     [Fact]
-    public void A_cut_off_leader_confirms_no_read_and_renews_no_lease_for_long()
+    public void An_isolated_leader_confirms_no_reads_and_soon_stops_renewing_leases()
     {
         var trio = new ReplicaTrio();
         var old = trio.Leader;
         trio.Cut(old);
         old.Read(1);
         trio.Settle();
-        Assert.Null(trio.ReadAnswer(1));
+        Assert.Null(trio.ReadResponse(1));
         trio.Tick(30);
         Assert.False(old.IsLeader);
         Assert.Equal(StoreError.NotLeader, old.RenewLease(new(1)).Error);
         trio.Tick(60);
-        Assert.Equal(StoreError.Timeout, trio.ReadAnswer(1));
+        Assert.Equal(StoreError.Timeout, trio.ReadResponse(1));
     }
 
     [Fact]
-    public void A_waiting_read_goes_on_under_the_next_leader()
+    public void A_pending_read_completes_under_the_next_leader()
     {
         var trio = new ReplicaTrio();
         var old = trio.Leader;
@@ -192,16 +194,16 @@ public sealed class ReplicaTests
         var next = trio.Leader;
         next.Propose(Put(7, "k"));
         trio.Settle();
-        Assert.Null(trio.ReadAnswer(1));
+        Assert.Null(trio.ReadResponse(1));
         trio.Heal();
         trio.Tick(10);
-        Assert.Equal(StoreError.None, trio.ReadAnswer(1));
-        // Not before the read's own member has what the new leader had committed.
+        Assert.Equal(StoreError.None, trio.ReadResponse(1));
+        // The read completes only after its member has applied everything that the new leader had committed.
         Assert.Equal(next.State.Applied, old.State.Applied);
     }
 
     [Fact]
-    public void A_read_whose_time_is_up_hears_that_the_leader_changed_under_it()
+    public void A_read_that_times_out_across_a_leader_change_fails_with_LeaderChanged()
     {
         var reads = new WaitingReads(firstContext: 1, timeoutTicks: 70, retryTicks: 5);
         var replies = new List<ReadReply>();
@@ -213,42 +215,42 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_proposal_of_unknown_fate_times_out()
+    public void A_proposal_with_an_unknown_outcome_times_out()
     {
         var trio = new ReplicaTrio();
         var old = trio.Leader;
         trio.Cut(old);
         old.Propose(Put(7, "k"));
         trio.Tick(69);
-        Assert.False(trio.IsAnswered(7));
+        Assert.False(trio.HasReply(7));
         trio.Tick(2);
         Assert.Equal(StoreError.Timeout, trio.ReplyTo(7).Error);
     }
 
     [Fact]
-    public void A_proposal_waits_for_a_leader_until_its_time_is_over_and_is_not_made_any_more_then()
+    public void A_proposal_that_times_out_while_waiting_for_a_leader_is_never_sent()
     {
         var trio = new ReplicaTrio();
-        var alone = trio.Leader;
-        trio.Cut(alone);
+        var isolated = trio.Leader;
+        trio.Cut(isolated);
         trio.Tick(50);
-        Assert.True(alone.Leader.IsNone);
-        alone.Propose(Put(7, "late"));
+        Assert.True(isolated.Leader.IsNone);
+        isolated.Propose(Put(7, "late"));
         trio.Tick(40);
-        alone.Propose(Put(8, "k"));
+        isolated.Propose(Put(8, "k"));
         trio.Tick(29);
-        Assert.False(trio.IsAnswered(7));
+        Assert.False(trio.HasReply(7));
         trio.Tick(2);
         Assert.Equal(StoreError.Timeout, trio.ReplyTo(7).Error);
 
         trio.Heal();
         trio.Tick(20);
         Assert.Equal(StoreError.None, trio.ReplyTo(8).Error);
-        Assert.Equal(new Revision(2), alone.State.View.Revision);
+        Assert.Equal(new Revision(2), isolated.State.View.Revision);
     }
 
     [Fact]
-    public void A_full_queue_refuses_more()
+    public void A_full_proposal_queue_rejects_new_proposals()
     {
         var trio = new ReplicaTrio();
         for (var i = 1ul; i <= 101; i++)
@@ -259,9 +261,9 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_follower_refuses_more_bytes_than_it_could_send_to_a_leader_and_takes_them_once_others_are_answered()
+    public void A_follower_rejects_proposals_over_its_byte_limit_until_pending_ones_complete()
     {
-        static ReplicaOptions Small(ReplicaOptions options) => options with { PendingBytesMax = 10_000 };
+        static ReplicaOptions Small(ReplicaOptions options) => options with { MaxPendingBytes = 10_000 };
         static Command Large(ulong requestId)
         {
             var put = Put(requestId, $"k{requestId}");
@@ -270,7 +272,7 @@ public sealed class ReplicaTests
         }
         var trio = new ReplicaTrio(options: Small);
         var follower = trio.Follower;
-        // Sent to a leader whom they do not reach, and then kept for the next one.
+        // These proposals are sent to an unreachable leader and then retained for the next leader.
         trio.Cut(trio.Leader);
         for (var i = 1ul; i <= 5; i++)
             follower.Propose(Large(i));
@@ -278,7 +280,7 @@ public sealed class ReplicaTests
         for (var i = 6ul; i <= 11; i++)
             follower.Propose(Large(i));
         trio.Settle();
-        Assert.False(trio.IsAnswered(10));
+        Assert.False(trio.HasReply(10));
         Assert.Equal(StoreError.TooManyRequests, trio.ReplyTo(11).Error);
 
         trio.Tick(80);
@@ -288,7 +290,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void An_expired_lease_is_revoked_through_the_log_and_only_then_not_found()
+    public void An_expired_lease_is_reported_as_not_found_only_after_its_revocation_is_applied()
     {
         var trio = new ReplicaTrio();
         trio.Leader.Propose(
@@ -302,7 +304,8 @@ public sealed class ReplicaTests
         Assert.Equal(new LeaseRenewal(StoreError.None, 3), trio.Leader.RenewLease(new(5)));
         trio.Tick(25);
         var leader = trio.Leader;
-        // Time passes at the leader alone and nothing is carried yet: the revocation stands in its log, unapplied.
+        // Tick only the leader and do not execute its effects. The revocation is then in the leader's log but not yet
+        // applied.
         for (var i = 0; i < 8; i++)
             leader.Tick();
         Assert.True(leader.RenewLease(new(5)).IsPending);
@@ -311,9 +314,11 @@ public sealed class ReplicaTests
         Assert.All(trio.Ids, id => Assert.Null(trio[id].State.FindLease(new(5))));
     }
 
-    /// <summary>A command without a quota says that there is none, which settles every alarm.</summary>
+    /// <summary>
+    /// A command that carries no quota is treated as unlimited, so applying it would clear the alarm.
+    /// </summary>
     [Fact]
-    public void What_a_leader_proposes_by_itself_leaves_the_alarm_of_a_full_store()
+    public void Internal_proposals_of_the_leader_do_not_clear_the_NOSPACE_alarm()
     {
         const long quota = 10_000;
         var trio = new ReplicaTrio(1, quota);
@@ -338,9 +343,9 @@ public sealed class ReplicaTests
         Assert.Equal(AlarmType.Nospace, Assert.Single(trio.Leader.State.View.Cluster.Alarms).Alarm);
     }
 
-    /// <summary>Members are started again with a larger quota, one after the other.</summary>
+    /// <summary>Models a rolling restart with a larger quota.</summary>
     [Fact]
-    public void A_new_leader_with_room_lowers_the_alarm_before_anybody_writes()
+    public void A_new_leader_with_a_larger_quota_clears_the_alarm_before_any_client_writes()
     {
         var trio = new ReplicaTrio();
         for (ulong id = 10; id < 15; id++)
@@ -357,7 +362,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_new_leader_goes_on_with_what_the_old_one_had_checkpointed()
+    public void A_new_leader_resumes_a_lease_from_its_last_checkpoint()
     {
         var trio = new ReplicaTrio();
         trio.Leader.Propose(
@@ -377,7 +382,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_lease_that_was_renewed_outlives_the_leader_that_said_so_for_all_of_its_time()
+    public void A_renewed_lease_keeps_its_full_TTL_after_a_leader_change()
     {
         var trio = new ReplicaTrio();
         trio.Leader.Propose(
@@ -395,7 +400,9 @@ public sealed class ReplicaTests
         Assert.InRange(trio.Leader.TimeToLive(new(5)).RemainingSeconds, 990, 1_001);
     }
 
-    /// <summary>As the loop does: nothing is carried on once there is an answer.</summary>
+    /// <summary>
+    /// Renews the lease as the event loop does. No further effects are executed once the renewal has completed.
+    /// </summary>
     static long Renew(ReplicaTrio trio, LeaseId id)
     {
         while (true)
@@ -408,9 +415,9 @@ public sealed class ReplicaTests
         }
     }
 
-    /// <summary>Else a new leader would grant all of it again, as often as the leader changes.</summary>
+    /// <summary>Without a new checkpoint, every leader change would reset the lease to its full TTL.</summary>
     [Fact]
-    public void A_lease_that_is_renewed_after_a_checkpoint_has_what_is_left_written_down_again()
+    public void A_lease_that_is_renewed_after_a_checkpoint_is_checkpointed_again()
     {
         var trio = new ReplicaTrio();
         trio.Leader.Propose(
@@ -431,7 +438,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_new_leader_takes_up_very_many_leases_by_and_by_and_renews_each_at_once()
+    public void A_new_leader_loads_many_leases_incrementally_but_renews_any_of_them_immediately()
     {
         const int Leases = 12_000;
         var trio = TrioWithLeases(Leases);
@@ -445,22 +452,22 @@ public sealed class ReplicaTests
         Assert.Equal([Leases], trio.Leader.State.Leases.Select(lease => (int)lease.Id.Value));
     }
 
-    /// <summary>No tick passes here. To note a lease anywhere takes at least the eight bytes of its id.</summary>
+    /// <summary>No tick occurs in this test. Tracking a lease would allocate at least the 8 bytes of its ID.</summary>
     [Fact]
-    public void A_new_leader_commits_its_first_entry_without_work_for_each_lease()
+    public void A_new_leader_commits_its_first_entry_without_per_lease_work()
     {
         const int Leases = 12_000;
-        Assert.InRange(BytesToTakeOver(Leases) - BytesToTakeOver(10), long.MinValue, 4 * Leases);
+        Assert.InRange(MeasureFailoverAllocation(Leases) - MeasureFailoverAllocation(10), long.MinValue, 4 * Leases);
 
-        static long BytesToTakeOver(int leases)
+        static long MeasureFailoverAllocation(int leases)
         {
             var trio = TrioWithLeases(leases);
-            var (former, heir) = (trio.Leader, trio.Follower);
+            var (former, successor) = (trio.Leader, trio.Follower);
             var (before, committed) = (GC.GetAllocatedBytesForCurrentThread(), former.CommitIndex);
-            former.TransferLeadership(ulong.MaxValue, heir.Status.Id);
+            former.TransferLeadership(ulong.MaxValue, successor.Status.Id);
             trio.Settle();
             var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
-            Assert.True(heir.IsLeader && heir.CommitIndex > committed);
+            Assert.True(successor.IsLeader && successor.CommitIndex > committed);
             return bytes;
         }
     }
@@ -483,7 +490,7 @@ public sealed class ReplicaTests
         return trio;
     }
 
-    const ulong AFollower = 0;
+    const ulong AnyFollower = 0;
 
     [Theory]
     [InlineData(ConfigChangeKind.AddVoter, 1, "http://new:2380", StoreError.MemberExists)]
@@ -492,18 +499,23 @@ public sealed class ReplicaTests
     [InlineData(ConfigChangeKind.Promote, 2, "", StoreError.MemberNotLearner)]
     [InlineData(ConfigChangeKind.Update, 1, "http://m2:2380", StoreError.PeerUrlExists)]
     [InlineData(ConfigChangeKind.AddLearner, 9, "http://new:2380", StoreError.None)]
-    [InlineData(ConfigChangeKind.Remove, AFollower, "", StoreError.None)]
-    public void A_change_of_membership_is_judged_first(ConfigChangeKind kind, ulong id, string url, StoreError expected)
+    [InlineData(ConfigChangeKind.Remove, AnyFollower, "", StoreError.None)]
+    public void A_membership_change_is_validated_before_it_is_proposed(
+        ConfigChangeKind kind,
+        ulong id,
+        string url,
+        StoreError expected
+    )
     {
         var trio = new ReplicaTrio(settled: true);
-        var member = id == AFollower ? trio.Follower.Status.Id.Value : id;
+        var member = id == AnyFollower ? trio.Follower.Status.Id.Value : id;
         trio.Leader.ChangeMembership(kind, Change(7, member, url));
         trio.Tick(2);
         Assert.Equal(expected, trio.ReplyTo(7).Error);
     }
 
     [Fact]
-    public void A_member_that_is_silent_for_a_moment_holds_no_change_up()
+    public void A_briefly_unresponsive_member_does_not_block_a_membership_change()
     {
         var trio = new ReplicaTrio(settled: true);
         trio.Cut(trio.Follower);
@@ -516,7 +528,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Nobody_is_added_or_removed_while_that_could_stop_the_cluster(bool connectionBroke)
+    public void Membership_changes_that_could_cause_quorum_loss_are_rejected(bool connectionBroke)
     {
         var trio = new ReplicaTrio(settled: true);
         var down = trio.Follower;
@@ -539,7 +551,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void Nobody_is_added_or_removed_before_the_members_have_been_connected_for_five_seconds()
+    public void Membership_changes_are_rejected_until_members_have_been_connected_for_five_seconds()
     {
         var trio = new ReplicaTrio();
         AssertAll(StoreError.UnhealthyCluster, firstRequest: 10);
@@ -567,15 +579,15 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void While_a_snapshot_is_being_installed_no_other_is_taken_in()
+    public void A_second_snapshot_is_ignored_while_one_is_being_installed()
     {
         var trio = new ReplicaTrio();
         var follower = trio.Follower;
         trio.Cut(follower);
-        Assert.Equal(new LogIndex(50), Offer(50)?.Index);
-        Assert.Null(Offer(60));
+        Assert.Equal(new LogIndex(50), OfferSnapshot(50)?.Index);
+        Assert.Null(OfferSnapshot(60));
 
-        SnapshotMetadata? Offer(ulong index)
+        SnapshotMetadata? OfferSnapshot(ulong index)
         {
             var status = follower.Status;
             follower.Receive(
@@ -594,33 +606,33 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void A_removed_member_is_told_to_stop()
+    public void A_removed_member_is_signaled_to_stop()
     {
         var trio = new ReplicaTrio(settled: true);
-        var leaver = trio.Follower.Status.Id;
-        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(7, leaver.Value));
+        var removedMember = trio.Follower.Status.Id;
+        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(7, removedMember.Value));
         trio.Tick(3);
         Assert.Equal(StoreError.None, trio.ReplyTo(7).Error);
         Assert.Empty(trio.Removed);
         trio.Tick(30);
-        Assert.Equal([leaver], trio.Removed);
+        Assert.Equal([removedMember], trio.Removed);
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_leader_that_is_to_be_removed_hands_over_first(int members)
+    public void A_leader_transfers_leadership_before_it_is_removed(int members)
     {
         var trio = new ReplicaTrio(members, settled: true);
-        var leaver = trio.Leader;
-        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(7, leaver.Status.Id.Value));
+        var removedMember = trio.Leader;
+        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(7, removedMember.Status.Id.Value));
         trio.Tick(3);
         Assert.Equal(StoreError.NotLeader, trio.ReplyTo(7).Error);
-        Assert.NotSame(leaver, trio.Leader);
-        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(8, leaver.Status.Id.Value));
+        Assert.NotSame(removedMember, trio.Leader);
+        trio.Leader.ChangeMembership(ConfigChangeKind.Remove, Change(8, removedMember.Status.Id.Value));
         trio.Tick(40);
         Assert.Equal(StoreError.None, trio.ReplyTo(8).Error);
-        Assert.Equal([leaver.Status.Id], trio.Removed);
+        Assert.Equal([removedMember.Status.Id], trio.Removed);
         Assert.Equal(members - 1, trio.Leader.Status.Config.Voters.Count);
     }
 }

@@ -6,8 +6,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>Three replicas on memory engines with a network and disks that work at once, moved by hand:
-/// <see cref="Settle"/>, <see cref="Tick"/>.</summary>
+/// <summary>
+/// A cluster of replicas (three by default) on in-memory engines, with an instantaneous network and disks. Tests drive
+/// it with <see cref="Settle"/> and <see cref="Tick"/>.
+/// </summary>
 sealed class ReplicaTrio
 {
     readonly Dictionary<NodeId, Replica> replicas = [];
@@ -17,11 +19,15 @@ sealed class ReplicaTrio
     readonly List<Reply> replies = [];
     readonly List<ReadReply> reads = [];
 
-    /// <summary>After so long changes of membership are allowed.</summary>
+    /// <summary>The number of ticks that members must be connected before membership changes are allowed.</summary>
     const int HealthTicks = 50;
 
-    /// <param name="settled">The members have known each other for a while.</param>
-    /// <param name="options">Changes those that every member has.</param>
+    /// <summary>Creates the replicas and elects a leader.</summary>
+    /// <param name="count">The number of members.</param>
+    /// <param name="quotaBytes">The storage quota of each member.</param>
+    /// <param name="settled">Whether to run until membership changes are allowed.</param>
+    /// <param name="options">Modifies the options of every member.</param>
+    /// <param name="valueCacheBytes">The size of each member's value cache.</param>
     public ReplicaTrio(
         int count = 3,
         long quotaBytes = 2L << 30,
@@ -31,7 +37,9 @@ sealed class ReplicaTrio
     )
     {
         Ids = [.. Enumerable.Range(1, count).Select(i => new NodeId((ulong)i))];
-        var entries = Ids.Select((id, i) => new Entry(new(1), new((ulong)i + 1), EntryKind.ConfigChange, First(id)))
+        var entries = Ids.Select(
+                (id, i) => new Entry(new(1), new((ulong)i + 1), EntryKind.ConfigChange, EncodeBootstrapChange(id))
+            )
             .ToList();
         foreach (var id in Ids)
         {
@@ -73,17 +81,17 @@ sealed class ReplicaTrio
 
     public Replica this[NodeId id] => replicas[id];
 
-    /// <summary>Whether the effects ever said that the member was removed.</summary>
+    /// <summary>The members that have reported their own removal from the cluster.</summary>
     public HashSet<NodeId> Removed { get; } = [];
 
-    /// <summary>Members that were said to need a snapshot. None is sent.</summary>
-    public HashSet<NodeId> NeedSnapshots { get; } = [];
+    /// <summary>The members for which a snapshot was requested. No snapshot is sent.</summary>
+    public HashSet<NodeId> SnapshotRequests { get; } = [];
 
-    /// <summary>Members that have asked for a flush of their engine. None is done.</summary>
+    /// <summary>The members that have requested an engine flush. No flush is performed.</summary>
     public HashSet<NodeId> NeedFlush { get; } = [];
 
-    /// <summary>Applied to every message before it is delivered.</summary>
-    public Func<Message, Message> Alter { get; set; } = message => message;
+    /// <summary>A transformation that is applied to every message before it is delivered.</summary>
+    public Func<Message, Message> TransformMessage { get; set; } = message => message;
 
     public static ReplicaOptions Options(NodeId id) =>
         new()
@@ -91,17 +99,17 @@ sealed class ReplicaTrio
             Raft = new() { Id = id },
             TickMilliseconds = 100,
             State = new(),
-            PendingProposalsMax = 100,
+            MaxPendingProposals = 100,
         };
 
-    /// <summary>Nothing reaches the member and nothing leaves it.</summary>
+    /// <summary>Drops all messages to and from the member.</summary>
     public void Cut(Replica replica) => cut.Add(replica.Status.Id);
 
     public CorruptibleEngine EngineOf(Replica replica) => engines[replica.Status.Id];
 
     public void Heal() => cut.Clear();
 
-    /// <summary>What the replica writes from here on never arrives.</summary>
+    /// <summary>Simulates a hung disk, so that further log writes of the replica never complete.</summary>
     public void HangDisk(Replica replica) => hanging.Add(replica.Status.Id);
 
     public void Tick(int count = 1)
@@ -114,18 +122,18 @@ sealed class ReplicaTrio
         }
     }
 
-    /// <summary>Carries everything that the members want done, until they want nothing more.</summary>
+    /// <summary>Executes the effects of all members until none remain.</summary>
     public void Settle()
     {
         while (Ids.FirstOrDefault(id => replicas[id].HasEffects) is { IsNone: false } id)
-            Carry(replicas[id], replicas[id].TakeEffects());
+            ExecuteEffects(replicas[id], replicas[id].TakeEffects());
     }
 
     public Reply ReplyTo(ulong requestId) => Assert.Single(replies, reply => reply.RequestId == requestId);
 
-    public bool IsAnswered(ulong requestId) => replies.Exists(reply => reply.RequestId == requestId);
+    public bool HasReply(ulong requestId) => replies.Exists(reply => reply.RequestId == requestId);
 
-    public StoreError? ReadAnswer(ulong readId) =>
+    public StoreError? ReadResponse(ulong readId) =>
         reads.Exists(read => read.ReadId == readId) ? reads.Single(read => read.ReadId == readId).Error : null;
 
     public static Command Put(ulong requestId, string key) =>
@@ -142,7 +150,7 @@ sealed class ReplicaTrio
             Member = new() { ID = id, PeerURLs = { peerUrls } },
         };
 
-    void Carry(Replica replica, Effects effects)
+    void ExecuteEffects(Replica replica, Effects effects)
     {
         var id = replica.Status.Id;
         if (effects.Persist is { } request && !hanging.Contains(id))
@@ -150,18 +158,18 @@ sealed class ReplicaTrio
         foreach (var message in effects.Send)
         {
             if (!cut.Contains(id) && !cut.Contains(message.To) && replicas.TryGetValue(message.To, out var to))
-                to.Receive(Alter(message));
+                to.Receive(TransformMessage(message));
         }
         replies.AddRange(effects.Replies);
         reads.AddRange(effects.Reads);
-        NeedSnapshots.UnionWith(effects.SnapshotsNeeded);
+        SnapshotRequests.UnionWith(effects.SnapshotsNeeded);
         if (effects.FlushEngine)
             NeedFlush.Add(id);
         if (effects.Removed)
             Removed.Add(id);
     }
 
-    static byte[] First(NodeId id)
+    static byte[] EncodeBootstrapChange(NodeId id)
     {
         var member = new Member
         {

@@ -11,37 +11,37 @@ public sealed class StateComparisonTests
         Learner = new(9);
 
     [Fact]
-    public void Whoever_differs_from_a_majority_has_diverged() =>
-        Assert.Equal("diverged 3, agreed 1 2", Judge(Voters(1, 2, 3), (One, 7), (Two, 7), (Three, 9)));
+    public void A_member_whose_hash_differs_from_the_majority_has_diverged() =>
+        Assert.Equal("diverged 3, agreed 1 2", Evaluate(Voters(1, 2, 3), (One, 7), (Two, 7), (Three, 9)));
 
     [Fact]
-    public void The_leader_has_no_more_say_than_others() =>
-        Assert.Equal("diverged 1, agreed 2 3", Judge(Voters(1, 2, 3), (One, 9), (Two, 7), (Three, 7)));
+    public void The_hash_of_the_leader_counts_no_more_than_the_others() =>
+        Assert.Equal("diverged 1, agreed 2 3", Evaluate(Voters(1, 2, 3), (One, 9), (Two, 7), (Three, 7)));
 
     [Fact]
-    public void A_majority_is_enough_to_judge() =>
-        Assert.Equal("diverged , agreed 1 2", Judge(Voters(1, 2, 3), (One, 7), (Two, 7)));
+    public void A_majority_of_matching_hashes_is_enough_for_a_verdict() =>
+        Assert.Equal("diverged , agreed 1 2", Evaluate(Voters(1, 2, 3), (One, 7), (Two, 7)));
 
     [Fact]
-    public void Two_of_three_that_differ_wait_for_the_third() =>
-        Assert.Equal("diverged , agreed ", Judge(Voters(1, 2, 3), (One, 7), (Two, 9)));
+    public void When_two_of_three_hashes_differ_the_verdict_waits_for_the_third() =>
+        Assert.Equal("diverged , agreed ", Evaluate(Voters(1, 2, 3), (One, 7), (Two, 9)));
 
     [Fact]
-    public void Of_two_voters_nobody_can_tell_who_is_right() =>
-        Assert.Equal("undecidable", Judge(Voters(1, 2), (One, 7), (Two, 9)));
+    public void A_mismatch_between_two_voters_is_undecidable() =>
+        Assert.Equal("undecidable", Evaluate(Voters(1, 2), (One, 7), (Two, 9)));
 
     [Fact]
-    public void A_learner_is_judged_but_does_not_count() =>
-        Assert.Equal("diverged 9, agreed 1", Judge(Voters(1) with { Learners = [Learner] }, (One, 7), (Learner, 8)));
+    public void A_learner_is_checked_but_does_not_count_toward_the_majority() =>
+        Assert.Equal("diverged 9, agreed 1", Evaluate(Voters(1) with { Learners = [Learner] }, (One, 7), (Learner, 8)));
 
     static MembershipConfig Voters(params ulong[] ids) => MembershipConfig.Of(ids.Select(id => new NodeId(id)));
 
-    static string Judge(MembershipConfig config, params (NodeId Member, ulong Hash)[] told)
+    static string Evaluate(MembershipConfig config, params (NodeId Member, ulong Hash)[] hashes)
     {
         var comparison = new StateComparison(new(5));
-        foreach (var (member, hash) in told)
-            comparison.Tell(member, hash);
-        var verdict = comparison.Judge(config);
+        foreach (var (member, hash) in hashes)
+            comparison.Record(member, hash);
+        var verdict = comparison.Evaluate(config);
         return verdict.Undecidable
             ? "undecidable"
             : $"diverged {string.Join(' ', verdict.Diverged.Select(id => id.Value))}, agreed"

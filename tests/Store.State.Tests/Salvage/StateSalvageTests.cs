@@ -15,7 +15,7 @@ public sealed class StateSalvageTests
     }
 
     [Fact]
-    public void A_full_disk_whose_end_is_unreadable_does_not_reject_the_replayed_writes()
+    public void A_disk_alarm_whose_clearing_may_be_unreadable_does_not_reject_replayed_writes()
     {
         machine.Run(
             new()
@@ -24,7 +24,7 @@ public sealed class StateSalvageTests
             }
         );
 
-        var salvage = ReplayPut(new(Table.Meta, MetaKeys.Time(new(1)), null, 0));
+        var salvage = ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(new(1)), null, 0));
 
         Assert.False(salvage.Losses.IsEmpty);
         Assert.Equal(2, salvage.View.KeyCount);
@@ -32,8 +32,10 @@ public sealed class StateSalvageTests
     }
 
     [Fact]
-    public void Unreadable_revision_times_lose_no_data() =>
-        Assert.True(ReplayPut(new(Table.Meta, MetaKeys.Time(new(1)), MetaKeys.Time(new(9)), 0)).Losses.IsEmpty);
+    public void Unreadable_revision_timestamps_do_not_count_as_data_loss() =>
+        Assert.True(
+            ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(new(1)), MetaKeys.RevisionTime(new(9)), 0)).Losses.IsEmpty
+        );
 
     StateSalvage ReplayPut(UnreadableRange unreadable)
     {

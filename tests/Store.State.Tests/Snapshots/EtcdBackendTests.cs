@@ -3,18 +3,18 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>The state as etcd's buckets and back again.</summary>
+/// <summary>Tests exporting the state to etcd's buckets and restoring it from them.</summary>
 public class EtcdBackendTests
 {
-    static readonly RestoreOptions AsItWas = new(0, MarkCompacted: false);
+    static readonly RestoreOptions KeepHistory = new(0, MarkCompacted: false);
 
     [Fact]
-    public void What_comes_back_reads_alike_at_every_revision_above_the_compacted_one()
+    public void A_restored_state_matches_the_original_at_every_uncompacted_revision()
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(6);
         machine.CompactAll();
-        var restored = Restored(machine, AsItWas, out _);
+        var restored = Restore(machine, KeepHistory, out _);
         for (var revision = 6; revision <= machine.View.Revision.Value; revision++)
             Assert.Equal(machine.Dump(revision), restored.Dump(revision));
         Assert.Equal("Compacted", restored.Dump(5));
@@ -27,75 +27,75 @@ public class EtcdBackendTests
     }
 
     [Fact]
-    public void A_snapshot_does_not_tell_how_far_compaction_has_physically_come()
+    public void A_snapshot_does_not_depend_on_the_progress_of_physical_compaction()
     {
-        var (behind, done) = (History(), History());
-        behind.Compact(7);
+        var (pending, done) = (CreateHistory(), CreateHistory());
+        pending.Compact(7);
         done.Compact(7);
         done.CompactAll();
-        Assert.Equal(Text(done), Text(behind));
-        Assert.NotEqual(Text(History()), Text(behind));
+        Assert.Equal(Text(done), Text(pending));
+        Assert.NotEqual(Text(CreateHistory()), Text(pending));
     }
 
     [Fact]
-    public void A_snapshot_of_a_restored_state_is_the_same_again()
+    public void A_snapshot_of_a_restored_state_equals_the_original_snapshot()
     {
-        var machine = History();
+        var machine = CreateHistory();
         machine.Compact(7);
-        var restored = Restored(machine, AsItWas, out _);
-        // Entries of the log, and so members and positions in it, are a cluster's own.
-        static string Kept(Machine machine) =>
+        var restored = Restore(machine, KeepHistory, out _);
+        // Ignore the member and meta buckets, because membership and log positions are specific to a cluster.
+        static string ComparableText(Machine machine) =>
             string.Join(
                 '\n',
                 Text(machine).Split('\n').Where(line => !line.StartsWith("me", StringComparison.Ordinal))
             );
-        Assert.Equal(Kept(machine), Kept(restored));
+        Assert.Equal(ComparableText(machine), ComparableText(restored));
     }
 
     [Fact]
-    public void By_default_the_revision_is_raised_and_everything_before_is_compacted()
+    public void By_default_a_restore_bumps_the_revision_and_compacts_all_earlier_revisions()
     {
-        var machine = History();
+        var machine = CreateHistory();
         var before = machine.View.Revision.Value;
-        var restored = Restored(machine, RestoreOptions.Default, out var told);
+        var restored = Restore(machine, RestoreOptions.Default, out var summary);
         Assert.Equal(
             (new Revision(before + 1_000_000_000), new Revision(before)),
-            (told.Revision, told.SnapshotRevision)
+            (summary.Revision, summary.SnapshotRevision)
         );
-        Assert.Equal(told.Revision, restored.View.Revision);
-        Assert.Equal(told.Revision, restored.View.Compacted);
+        Assert.Equal(summary.Revision, restored.View.Revision);
+        Assert.Equal(summary.Revision, restored.View.Compacted);
         Assert.Equal(machine.Dump(), restored.Dump());
         Assert.Equal("Compacted", restored.Dump(before));
         restored.CompactAll();
         Assert.Equal(machine.Dump(), restored.Dump());
-        // Live bytes are those of the newest values alone.
+        // Only the latest value of each key counts toward the size of the live data.
         machine.Compact(before);
         Assert.Equal(machine.View.LiveBytes, restored.View.LiveBytes);
-        Assert.Equal(told.Revision.Value + 1, restored.Put("after").Revision.Value);
-        Assert.Equal(StoreError.None, restored.Compact(told.Revision.Value + 1).Error);
+        Assert.Equal(summary.Revision.Value + 1, restored.Put("after").Revision.Value);
+        Assert.Equal(StoreError.None, restored.Compact(summary.Revision.Value + 1).Error);
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(5_000_000_000)]
-    public void The_revision_lies_above_the_snapshots_and_above_what_was_handed_out_since(long above)
+    public void The_restored_revision_exceeds_both_the_snapshot_revision_and_AboveRevision(long above)
     {
-        var machine = History();
-        var restored = Restored(machine, RestoreOptions.Default with { AboveRevision = above }, out var told);
-        Assert.Equal(new Revision(Math.Max(machine.View.Revision.Value, above) + 1_000_000_000), told.Revision);
-        Assert.Equal((told.Revision, told.Revision), (restored.View.Revision, restored.View.Compacted));
+        var machine = CreateHistory();
+        var restored = Restore(machine, RestoreOptions.Default with { AboveRevision = above }, out var summary);
+        Assert.Equal(new Revision(Math.Max(machine.View.Revision.Value, above) + 1_000_000_000), summary.Revision);
+        Assert.Equal((summary.Revision, summary.Revision), (restored.View.Revision, restored.View.Compacted));
         Assert.Equal(machine.Dump(), restored.Dump());
     }
 
-    /// <summary>All of them in memory, some, or none.</summary>
+    /// <summary>Depending on its size, the in-memory event buffer contains all, some or none of the rows.</summary>
     [Theory]
     [InlineData(1 << 20)]
     [InlineData(1_000)]
     [InlineData(0)]
-    public void Rows_are_the_same_wherever_they_are_read(long eventTailBytes)
+    public void Exported_rows_are_the_same_whether_they_are_read_from_memory_or_from_the_engine(long eventTailBytes)
     {
-        var (machine, other) = (History(new() { EventTailBytes = eventTailBytes }), History());
+        var (machine, other) = (CreateHistory(new() { EventTailBytes = eventTailBytes }), CreateHistory());
         Assert.Equal(Text(other), Text(machine));
         machine.Compact(6);
         other.Compact(6);
@@ -108,7 +108,7 @@ public class EtcdBackendTests
                     .Where(pair => Main(pair) > after)
                     .Select(pair => Convert.ToHexString(pair.Key.Span)),
                 EtcdBackend
-                    .Of(view, new(after))
+                    .Buckets(view, new(after))
                     .Single(bucket => bucket.Name == "key")
                     .Pairs.Select(pair => Convert.ToHexString(pair.Key.Span))
             );
@@ -117,10 +117,10 @@ public class EtcdBackendTests
     }
 
     [Fact]
-    public void Leases_come_back_with_their_keys()
+    public void Leases_are_restored_with_their_keys()
     {
-        var restored = Restored(History(), AsItWas, out var told);
-        Assert.Equal(2, told.Leases);
+        var restored = Restore(CreateHistory(), KeepHistory, out var summary);
+        Assert.Equal(2, summary.Leases);
         var lease = restored.State.FindLease(new(77))!;
         Assert.Equal(
             (600, "leased"),
@@ -133,9 +133,9 @@ public class EtcdBackendTests
     }
 
     [Fact]
-    public void The_gap_that_etcdutl_leaves_under_a_bumped_revision_is_borne()
+    public void A_restore_accepts_the_revision_gap_that_etcdutl_leaves_when_it_bumps_the_revision()
     {
-        var machine = History();
+        var machine = CreateHistory();
         var bumped = machine.View.Revision.Value + 5000;
         IEnumerable<BackendPair> Read(string bucket) =>
             bucket switch
@@ -149,7 +149,7 @@ public class EtcdBackendTests
                 _ => Bucket(machine, bucket),
             };
         var engine = new MemoryEngine();
-        Assert.Equal(new Revision(bumped), StateRestore.Run(Read, AsItWas, engine).Revision);
+        Assert.Equal(new Revision(bumped), StateRestore.Run(Read, KeepHistory, engine).Revision);
         var restored = new Machine(engine: engine);
         Assert.Equal(machine.Dump(), restored.Dump());
         restored.CompactAll();
@@ -162,7 +162,7 @@ public class EtcdBackendTests
     [InlineData("00000000000000055F0000000000000000", "0A01611005180628012A0178")]
     [InlineData("00000000000000055F0000000000000000", "10051805")]
     [InlineData("FFFFFFFFFFFFFFFF5F0000000000000000", "0A0161")]
-    public void Rows_that_etcd_would_not_write_are_refused(string key, string value)
+    public void Rows_that_etcd_would_never_write_are_rejected(string key, string value)
     {
         IEnumerable<BackendPair> Read(string bucket) =>
             bucket == "key" ? [new(Convert.FromHexString(key), Convert.FromHexString(value))] : [];
@@ -170,26 +170,26 @@ public class EtcdBackendTests
     }
 
     [Fact]
-    public void Missing_revisions_are_refused_where_they_would_be_needed()
+    public void Missing_revisions_are_rejected_only_if_the_restore_keeps_the_history()
     {
-        var machine = History();
+        var machine = CreateHistory();
         IEnumerable<BackendPair> Read(string bucket) =>
             bucket == "key" ? Bucket(machine, "key").Where((_, i) => i != 3) : Bucket(machine, bucket);
-        Assert.Throws<BackendFormatException>(() => StateRestore.Run(Read, AsItWas, new MemoryEngine()));
+        Assert.Throws<BackendFormatException>(() => StateRestore.Run(Read, KeepHistory, new MemoryEngine()));
         StateRestore.Run(Read, RestoreOptions.Default, new MemoryEngine());
     }
 
     [Fact]
     public void Restoring_twice_gives_the_same_hash()
     {
-        var machine = History();
+        var machine = CreateHistory();
         Assert.Equal(
-            Restored(machine, RestoreOptions.Default, out _).View.StateHash,
-            Restored(machine, RestoreOptions.Default, out _).View.StateHash
+            Restore(machine, RestoreOptions.Default, out _).View.StateHash,
+            Restore(machine, RestoreOptions.Default, out _).View.StateHash
         );
     }
 
-    static Machine History(StateOptions? options = null)
+    static Machine CreateHistory(StateOptions? options = null)
     {
         var machine = new Machine(options);
         machine.Change(ConfigChangeKind.AddVoter, 8, "http://x:1");
@@ -229,19 +229,19 @@ public class EtcdBackendTests
         return machine;
     }
 
-    static Machine Restored(Machine machine, RestoreOptions options, out RestoredState told)
+    static Machine Restore(Machine machine, RestoreOptions options, out RestoredState summary)
     {
         using var view = machine.View.Pin();
-        var buckets = EtcdBackend.Of(view);
+        var buckets = EtcdBackend.Buckets(view);
         var engine = new MemoryEngine();
-        told = StateRestore.Run(name => buckets.Single(bucket => bucket.Name == name).Pairs, options, engine);
+        summary = StateRestore.Run(name => buckets.Single(bucket => bucket.Name == name).Pairs, options, engine);
         return new(engine: engine);
     }
 
     static List<BackendPair> Bucket(Machine machine, string name)
     {
         using var view = machine.View.Pin();
-        return [.. EtcdBackend.Of(view).Single(bucket => bucket.Name == name).Pairs];
+        return [.. EtcdBackend.Buckets(view).Single(bucket => bucket.Name == name).Pairs];
     }
 
     static string Text(Machine machine)
@@ -250,7 +250,7 @@ public class EtcdBackendTests
         return string.Join(
             '\n',
             EtcdBackend
-                .Of(view)
+                .Buckets(view)
                 .SelectMany(
                     bucket => bucket.Pairs,
                     (bucket, pair) =>

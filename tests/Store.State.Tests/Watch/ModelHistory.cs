@@ -2,7 +2,10 @@ using System.Text;
 
 namespace Store.State.Tests;
 
-/// <summary>The event log as a list: what the hub is compared with, and what it reads in these tests.</summary>
+/// <summary>
+/// A list-based event history. In these tests, the history is both the input of the watch hub and the reference for
+/// checking the hub's output.
+/// </summary>
 sealed class ModelHistory(int tailRevisions = int.MaxValue) : IEventHistory
 {
     readonly SortedDictionary<string, (RowId Id, long Create, byte[] Encoded)> live = new(StringComparer.Ordinal);
@@ -10,17 +13,17 @@ sealed class ModelHistory(int tailRevisions = int.MaxValue) : IEventHistory
 
     public List<RevisionEvents> All { get; } = [];
 
-    /// <summary>What each event replaced, whatever compaction did since.</summary>
+    /// <summary>The value that each event replaced, regardless of later compactions.</summary>
     public Dictionary<RowId, byte[]?> Replaced { get; } = [];
 
     public Revision Revision { get; private set; } = Revision.Initial;
 
     public Revision Compacted { get; private set; } = new(-1);
 
-    /// <summary>Reads that went behind the tail.</summary>
+    /// <summary>The number of reads that started at a revision older than the events in memory.</summary>
     public int DiskReads { get; private set; }
 
-    /// <summary>One revision: puts, and deletions (null value) of keys that live.</summary>
+    /// <summary>Writes one revision. A <c>null</c> value deletes the key if it exists.</summary>
     public void Write(params (string Key, string? Value)[] changes)
     {
         var revision = Revision.Next;

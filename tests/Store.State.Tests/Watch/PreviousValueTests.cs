@@ -4,8 +4,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>What a watcher with prev_kv is told of a key that one transaction changes twice. Only a nested transaction
-/// can.</summary>
+/// <summary>
+/// Tests the previous value that a watcher with prev_kv receives for a key that one transaction changes twice. Only a
+/// nested transaction can do that.
+/// </summary>
 public sealed class PreviousValueTests
 {
     [Theory]
@@ -13,7 +15,10 @@ public sealed class PreviousValueTests
     [InlineData(true, true)]
     [InlineData(false, false)]
     [InlineData(true, false)]
-    public void It_is_the_value_before_the_transaction_from_memory_and_from_the_engine(bool existed, bool fromMemory)
+    public void The_previous_value_predates_the_transaction_whether_read_from_memory_or_the_engine(
+        bool existed,
+        bool fromMemory
+    )
     {
         var machine = new Machine();
         if (existed)

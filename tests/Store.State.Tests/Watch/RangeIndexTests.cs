@@ -8,7 +8,7 @@ public sealed class RangeIndexTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Finds_what_looking_at_every_range_finds(int seed)
+    public void The_index_finds_the_same_ranges_as_a_linear_scan(int seed)
     {
         var random = new Random(seed);
         var index = new RangeIndex<string>();
@@ -44,7 +44,7 @@ public sealed class RangeIndexTests
     static string Name(WatchRange range) => $"{Convert.ToHexString(range.Key)}-{range.GetHashCode()}";
 
     static WatchRange RandomRange(Random random) =>
-        WatchRange.Of(
+        WatchRange.Create(
             RandomKey(random),
             random.Next(4) switch
             {

@@ -3,8 +3,10 @@ using Xunit;
 
 namespace Store.State.Tests;
 
-/// <summary>One stream, driven exactly as the shell drives it: a turn only when it was woken, has requests, or said
-/// that there is more.</summary>
+/// <summary>
+/// Drives one watch stream as the server does. The stream is polled only if it was signaled, has pending requests, or
+/// reported that more data is available.
+/// </summary>
 sealed class WatchClient
 {
     readonly WatchHub hub;
@@ -23,7 +25,7 @@ sealed class WatchClient
 
     int wakesSeen;
 
-    public List<WatchAnswer> Received { get; } = [];
+    public List<WatchReply> Received { get; } = [];
 
     public bool HasWork => more || requests.Count > 0 || Wakes > wakesSeen;
 
@@ -39,53 +41,53 @@ sealed class WatchClient
         more = true;
     }
 
-    /// <summary>What the new answers are.</summary>
-    public List<WatchAnswer> Turn()
+    /// <summary>Polls the stream once and returns the new responses.</summary>
+    public List<WatchReply> Poll()
     {
-        var answers = new List<WatchAnswer>();
+        var responses = new List<WatchReply>();
         if (!HasWork)
-            return answers;
+            return responses;
         wakesSeen = Wakes;
         foreach (var request in requests)
             request(stream);
         requests.Clear();
-        stream.Take();
-        more = stream.Pull(history, answers);
-        Received.AddRange(answers);
-        return answers;
+        stream.Advance();
+        more = stream.Pull(history, responses);
+        Received.AddRange(responses);
+        return responses;
     }
 
-    /// <summary>Turns until there is nothing left to do.</summary>
-    public List<WatchAnswer> Drain()
+    /// <summary>Polls the stream until it has no more work.</summary>
+    public List<WatchReply> Drain()
     {
-        var answers = new List<WatchAnswer>();
-        for (var turns = 0; HasWork; turns++)
+        var responses = new List<WatchReply>();
+        for (var iterations = 0; HasWork; iterations++)
         {
-            Assert.True(turns < 100_000, "the stream finds no rest");
-            answers.AddRange(Turn());
+            Assert.True(iterations < 100_000, "the stream never became idle");
+            responses.AddRange(Poll());
         }
-        return answers;
+        return responses;
     }
 
     public void Close() => stream.Close();
 
     public static WatchSpec Key(string key, long start = 0, long id = 0) =>
-        new(WatchRange.Of(Encoding.UTF8.GetBytes(key), []), start, id);
+        new(WatchRange.Create(Encoding.UTF8.GetBytes(key), []), start, id);
 
     public static WatchSpec Range(string from, string end, long start = 0, long id = 0) =>
-        new(WatchRange.Of(Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(end)), start, id);
+        new(WatchRange.Create(Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(end)), start, id);
 
-    public static string Words(IEnumerable<WatchAnswer> answers) => string.Join("; ", answers.Select(Words));
+    public static string Format(IEnumerable<WatchReply> responses) => string.Join("; ", responses.Select(Format));
 
-    /// <summary>"0 events@5 a=1@5,b=2@5", "-1 progress@7".</summary>
-    public static string Words(WatchAnswer answer)
+    /// <summary>Formats a response, for example as "0 events@5 a=1@5,b=2@5" or "-1 progress@7".</summary>
+    public static string Format(WatchReply response)
     {
-        var text = $"{answer.WatchId} {answer.Kind.ToString().ToLowerInvariant()}@{answer.Revision}";
-        if (answer.Kind == WatchAnswerKind.Refused)
-            text += $" {answer.Refusal}";
-        if (answer.Kind == WatchAnswerKind.Compacted)
-            text += $" {answer.CompactRevision}";
-        if (answer.Events is { } events)
+        var text = $"{response.WatchId} {response.Kind.ToString().ToLowerInvariant()}@{response.Revision}";
+        if (response.Kind == WatchReplyKind.Rejected)
+            text += $" {response.Rejection}";
+        if (response.Kind == WatchReplyKind.Compacted)
+            text += $" {response.CompactRevision}";
+        if (response.Events is { } events)
             text +=
                 " "
                 + string.Join(
@@ -93,7 +95,7 @@ sealed class WatchClient
                     events.Select(change =>
                         Encoding.UTF8.GetString(change.Stored.KeyValue.Span)
                         + (
-                            answer.WithPrevious && change.Previous is { } previous
+                            response.WithPrevious && change.Previous is { } previous
                                 ? $"<{Encoding.UTF8.GetString(previous.Span)}"
                                 : ""
                         )

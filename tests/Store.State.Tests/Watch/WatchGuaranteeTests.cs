@@ -4,15 +4,15 @@ using Xunit;
 namespace Store.State.Tests;
 
 /// <summary>
-/// Random writes, compactions, watchers and reading speeds; every watcher's stream of answers is held against the nine
-/// guarantees by looking at the whole history anew for each.
+/// Runs random writes and compactions with random watchers that read at different rates. Each watcher's responses are
+/// checked against the nine watch guarantees, using the full history as the reference.
 /// </summary>
 public sealed class WatchGuaranteeTests
 {
     static int Seeds => int.TryParse(Environment.GetEnvironmentVariable("WATCH_SEEDS"), out var seeds) ? seeds : 100;
 
     [Fact]
-    public void The_nine_guarantees_hold_in_random_histories()
+    public void The_nine_watch_guarantees_hold_in_random_histories()
     {
         var (events, compacted, progress) = (0, 0, 0);
         for (var seed = 1; seed <= Seeds; seed++)
@@ -20,7 +20,7 @@ public sealed class WatchGuaranteeTests
             var run = new RandomRun(seed);
             try
             {
-                run.Go();
+                run.Run();
             }
             catch (Exception e)
             {
@@ -28,12 +28,12 @@ public sealed class WatchGuaranteeTests
             }
             events += run.Checks.Sum(check => check.Events);
             compacted += run.Checks.Count(check => check.WasCompacted);
-            progress += run.Answered;
+            progress += run.ProgressResponses;
         }
-        // The walks must have gone to the places that matter.
+        // Verify that the random runs covered the relevant cases.
         Assert.True(
             events > 100 * Seeds && compacted > Seeds / 10 && progress > Seeds,
-            $"{events} events, {compacted} compacted, {progress} progress answers"
+            $"{events} events, {compacted} compacted watchers, {progress} progress responses"
         );
     }
 
@@ -55,8 +55,8 @@ public sealed class WatchGuaranteeTests
             hub = new(history.Revision);
             var limits = new WatchLimits
             {
-                PieceBytesMax = random.Next(1, 200),
-                PieceRevisionsMax = random.Next(1, 20),
+                MaxBatchBytes = random.Next(1, 200),
+                MaxBatchRevisions = random.Next(1, 20),
             };
             clients = [.. Enumerable.Range(0, 3).Select(_ => new WatchClient(hub, history, limits))];
             requested = new int[clients.Count];
@@ -65,14 +65,14 @@ public sealed class WatchGuaranteeTests
 
         public List<WatchCheck> Checks { get; } = [];
 
-        public int Answered { get; private set; }
+        public int ProgressResponses { get; private set; }
 
-        public void Go()
+        public void Run()
         {
             for (var step = 0; step < 400; step++)
                 Step();
-            // Everything that may still be waiting can be told now: starts in the future come to pass, and everybody
-            // reads.
+            // Flush all pending responses. First write until the store has passed the start revision of every watcher,
+            // and then drain every client.
             for (var i = 0; i < 20; i++)
                 Write();
             hub.Publish(history.Revision, history);
@@ -113,7 +113,7 @@ public sealed class WatchGuaranteeTests
                     clients[at].TickProgress();
                     break;
                 default:
-                    clients[at].Turn();
+                    clients[at].Poll();
                     break;
             }
         }
@@ -130,7 +130,7 @@ public sealed class WatchGuaranteeTests
 
         void Create(int at)
         {
-            // The id is known here, and every request is worked off in the turn that it is given.
+            // The watch ID is predictable, because each request is processed in the poll that submits it.
             var start = random.Next(4) switch
             {
                 0 or 1 => 0,
@@ -152,7 +152,7 @@ public sealed class WatchGuaranteeTests
             };
             specs.Add((at, nextId[at]++), spec);
             clients[at].Create(spec);
-            clients[at].Turn();
+            clients[at].Poll();
         }
 
         void Cancel(int at)
@@ -164,129 +164,139 @@ public sealed class WatchGuaranteeTests
 
         void RequestProgress(int at)
         {
-            clients[at].Turn();
+            clients[at].Poll();
             clients[at].RequestProgress();
-            var gone = clients[at]
-                .Received.Where(answer => answer.Kind is WatchAnswerKind.Canceled or WatchAnswerKind.Compacted)
-                .Select(answer => answer.WatchId);
-            if (nextId[at] > gone.Distinct().Count())
+            var endedIds = clients[at]
+                .Received.Where(response => response.Kind is WatchReplyKind.Canceled or WatchReplyKind.Compacted)
+                .Select(response => response.WatchId);
+            if (nextId[at] > endedIds.Distinct().Count())
                 requested[at]++;
-            clients[at].Turn();
+            clients[at].Poll();
         }
 
         void Check(int at)
         {
             var received = clients[at].Received;
-            var progress = received.Count(answer =>
-                answer is { Kind: WatchAnswerKind.Progress, WatchId: WatchAnswer.NoWatcher }
+            var progress = received.Count(response =>
+                response is { Kind: WatchReplyKind.Progress, WatchId: WatchReply.NoWatcher }
             );
             Assert.Equal(requested[at], progress);
-            Answered += progress;
+            ProgressResponses += progress;
             for (long id = 0; id < nextId[at]; id++)
             {
                 var check = new WatchCheck(specs[(at, id)], history, canceled.Contains((at, id)));
-                foreach (var answer in received)
+                foreach (var response in received)
                     if (
-                        answer.WatchId == id
-                        || (answer.Kind == WatchAnswerKind.Progress && answer.WatchId == WatchAnswer.NoWatcher)
+                        response.WatchId == id
+                        || (response.Kind == WatchReplyKind.Progress && response.WatchId == WatchReply.NoWatcher)
                     )
-                        check.Add(answer);
+                        check.Add(response);
                 check.End();
                 Checks.Add(check);
             }
         }
     }
 
-    /// <summary>One watcher's answers, in order, against the history.</summary>
+    /// <summary>Checks one watcher's responses, in order, against the history.</summary>
     sealed class WatchCheck(WatchSpec spec, ModelHistory history, bool mayBeCanceled)
     {
-        readonly List<WatchEvent> got = [];
+        readonly List<WatchEvent> receivedEvents = [];
         long start = -1;
         long header;
         long bookmark;
         bool ended;
 
-        public int Events => got.Count;
+        public int Events => receivedEvents.Count;
 
         public bool WasCompacted { get; private set; }
 
-        public void Add(WatchAnswer answer)
+        public void Add(WatchReply response)
         {
             if (start < 0)
             {
-                if (answer.Kind == WatchAnswerKind.Progress)
+                if (response.Kind == WatchReplyKind.Progress)
                     return;
-                Assert.Equal(WatchAnswerKind.Created, answer.Kind);
-                start = spec.Start == 0 ? answer.Revision.Value + 1 : spec.Start;
-                header = answer.Revision.Value;
+                Assert.Equal(WatchReplyKind.Created, response.Kind);
+                start = spec.Start == 0 ? response.Revision.Value + 1 : spec.Start;
+                header = response.Revision.Value;
                 return;
             }
-            if (answer.WatchId == WatchAnswer.NoWatcher && ended)
+            if (response.WatchId == WatchReply.NoWatcher && ended)
                 return;
-            Assert.False(ended, "an answer after the end");
-            Assert.True(answer.Revision.Value >= header, $"header {answer.Revision} after {header}");
-            header = answer.Revision.Value;
-            switch (answer.Kind)
+            Assert.False(ended, "received a response after the watch ended");
+            Assert.True(
+                response.Revision.Value >= header,
+                $"the header revision decreased to {response.Revision} from {header}"
+            );
+            header = response.Revision.Value;
+            switch (response.Kind)
             {
-                case WatchAnswerKind.Events:
-                    AddEvents(answer);
+                case WatchReplyKind.Events:
+                    AddEvents(response);
                     break;
-                case WatchAnswerKind.Progress:
-                    // Bookmarkable, and Reliable up to it.
+                case WatchReplyKind.Progress:
+                    // Check the Bookmarkable guarantee. Also check the Reliable guarantee for all revisions up to the
+                    // bookmark.
                     if (spec.Start > 0)
                         Assert.True(
-                            answer.Revision.Value >= spec.Start || spec.Start <= history.Compacted.Value,
-                            "progress before the start"
+                            response.Revision.Value >= spec.Start || spec.Start <= history.Compacted.Value,
+                            "received a progress notification before the start revision"
                         );
-                    bookmark = answer.Revision.Value;
+                    bookmark = response.Revision.Value;
                     Assert.Equal(
                         Expected(bookmark).Select(change => change.Id),
-                        got.Select(change => change.Stored.Id)
+                        receivedEvents.Select(change => change.Stored.Id)
                     );
                     break;
-                case WatchAnswerKind.Canceled:
+                case WatchReplyKind.Canceled:
                     Assert.True(mayBeCanceled);
                     ended = true;
                     break;
-                case WatchAnswerKind.Compacted:
+                case WatchReplyKind.Compacted:
                     WasCompacted = ended = true;
-                    var missed = Expected(long.MaxValue).Skip(got.Count).FirstOrDefault();
+                    var missed = Expected(long.MaxValue).Skip(receivedEvents.Count).FirstOrDefault();
                     Assert.True(
-                        missed is null || missed.Id.Main < answer.CompactRevision || Unknowable(answer),
-                        "cancelled without need"
+                        missed is null || missed.Id.Main < response.CompactRevision || MayHaveMissedEvents(response),
+                        "the watch was canceled although it missed no compacted event"
                     );
                     break;
             }
         }
 
-        /// <summary>A stream overtaken by compaction cannot tell which of its watchers missed something: those older
-        /// than the compaction all go.</summary>
-        bool Unknowable(WatchAnswer answer) => start < answer.CompactRevision.Value;
+        /// <summary>
+        /// When a stream falls behind the compacted revision, it cannot determine which of its watchers missed events.
+        /// The stream therefore cancels all watchers that started before the compacted revision.
+        /// </summary>
+        bool MayHaveMissedEvents(WatchReply response) => start < response.CompactRevision.Value;
 
-        void AddEvents(WatchAnswer answer)
+        void AddEvents(WatchReply response)
         {
-            Assert.NotEmpty(answer.Events!);
-            foreach (var change in answer.Events!)
+            Assert.NotEmpty(response.Events!);
+            foreach (var change in response.Events!)
             {
                 var id = change.Stored.Id;
-                Assert.True(got.Count == 0 || id.CompareTo(got[^1].Stored.Id) > 0, "not ordered or not unique");
-                Assert.True(id.Main.Value > bookmark, "an event at or below a bookmark");
-                Assert.True(id.Main.Value <= header, "a header below its event");
+                Assert.True(
+                    receivedEvents.Count == 0 || id.CompareTo(receivedEvents[^1].Stored.Id) > 0,
+                    "received an event out of order or twice"
+                );
+                Assert.True(id.Main.Value > bookmark, "received an event at or below the last bookmark");
+                Assert.True(id.Main.Value <= header, "the header revision is lower than the revision of its event");
                 Assert.True(
                     spec.Range.Contains(change.Stored.Key.Span) && id.Main.Value >= start,
-                    "an event nobody asked for"
+                    "received an event outside the watched range or before the start revision"
                 );
-                CheckPrevious(change, answer);
-                got.Add(change);
+                CheckPrevious(change, response);
+                receivedEvents.Add(change);
             }
-            // Reliable, Filter, IsCreate (all as part of the same records) and Atomic: whole revisions, without holes.
-            var last = answer.Events[^1].Stored.Id.Main.Value;
-            Assert.Equal(Expected(last), got.Select(change => change.Stored));
+            // Comparing whole records verifies that revisions are complete and have no gaps. This covers the Reliable,
+            // Filter, IsCreate and Atomic guarantees.
+            var last = response.Events[^1].Stored.Id.Main.Value;
+            Assert.Equal(Expected(last), receivedEvents.Select(change => change.Stored));
         }
 
-        void CheckPrevious(WatchEvent change, WatchAnswer answer)
+        void CheckPrevious(WatchEvent change, WatchReply response)
         {
-            Assert.Equal(spec.PrevKv, answer.WithPrevious);
+            Assert.Equal(spec.PrevKv, response.WithPrevious);
             if (!spec.PrevKv || change.Previous is null)
             {
                 if (spec.PrevKv)
@@ -304,11 +314,11 @@ public sealed class WatchGuaranteeTests
 
         public void End()
         {
-            Assert.True(start >= 0, "never created");
+            Assert.True(start >= 0, "the watch was never created");
             if (!ended)
                 Assert.Equal(
                     Expected(long.MaxValue).Select(change => change.Id),
-                    got.Select(change => change.Stored.Id)
+                    receivedEvents.Select(change => change.Stored.Id)
                 );
         }
 

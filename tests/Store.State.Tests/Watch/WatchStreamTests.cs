@@ -22,10 +22,10 @@ public sealed class WatchStreamTests
         hub.Publish(history.Revision, history);
     }
 
-    string Drain() => WatchClient.Words(client.Drain());
+    string Drain() => WatchClient.Format(client.Drain());
 
     [Fact]
-    public void A_watcher_is_created_before_its_events_and_sees_what_comes_after()
+    public void A_watcher_receives_the_created_response_first_and_then_later_events()
     {
         Write(("a", "1"));
         client.Create(WatchClient.Key("a"));
@@ -36,7 +36,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_watcher_that_starts_in_the_past_catches_up_with_the_present_revision_in_the_header()
+    public void A_watcher_that_starts_in_the_past_catches_up_with_the_current_revision_in_the_header()
     {
         Write(("a", "1"));
         Write(("b", "1"));
@@ -49,7 +49,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_watcher_that_starts_in_the_future_sees_nothing_before()
+    public void A_watcher_that_starts_at_a_future_revision_receives_no_earlier_events()
     {
         client.Create(WatchClient.Key("a", start: 4));
         Write(("a", "2"));
@@ -59,27 +59,32 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void Ids_are_counted_up_or_chosen_and_may_not_come_twice()
+    public void Watch_IDs_are_assigned_or_chosen_by_the_client_and_must_be_unique()
     {
         client.Create(WatchClient.Key("a"));
         client.Create(WatchClient.Key("a", id: 1));
         client.Create(WatchClient.Key("a"));
         client.Create(WatchClient.Key("a", id: 1));
-        Assert.Equal("0 created@1; 1 created@1; 2 created@1; -1 refused@1 DuplicateId", Drain());
+        Assert.Equal("0 created@1; 1 created@1; 2 created@1; -1 rejected@1 DuplicateId", Drain());
     }
 
     [Theory]
     [InlineData("b", "b", 0, "EmptyRange")]
     [InlineData("b", "a", 0, "EmptyRange")]
     [InlineData("a", "b", -1, "NegativeStart")]
-    public void What_makes_no_sense_is_refused_with_id_minus_one(string from, string end, long start, string refusal)
+    public void An_invalid_watch_is_rejected_with_watch_ID_minus_one(
+        string from,
+        string end,
+        long start,
+        string rejection
+    )
     {
         client.Create(WatchClient.Range(from, end, start));
-        Assert.Equal($"-1 refused@1 {refusal}", Drain());
+        Assert.Equal($"-1 rejected@1 {rejection}", Drain());
     }
 
     [Fact]
-    public void After_a_cancel_is_acknowledged_nothing_comes_and_unknown_ids_are_ignored()
+    public void No_events_follow_a_cancel_response_and_canceling_an_unknown_ID_is_ignored()
     {
         client.Create(WatchClient.Key("a"));
         client.Drain();
@@ -94,7 +99,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void Filters_prev_kv_and_ranges_without_end_do_what_they_say()
+    public void Filters_PrevKv_and_open_ended_ranges_select_the_expected_events()
     {
         client.Create(WatchClient.Range("b", "\0") with { Filter = WatchFilter.NoPut, PrevKv = true });
         client.Create(WatchClient.Range("b", "\0") with { Filter = WatchFilter.NoDelete });
@@ -103,33 +108,33 @@ public sealed class WatchStreamTests
         Write(("a", "1"), ("b", "1"), ("c", "1"));
         Assert.Equal(
             "2 events@2 c=1@2; 1 events@2 b=1@2,c=1@2",
-            WatchClient.Words(client.Drain().OrderByDescending(answer => answer.WatchId))
+            WatchClient.Format(client.Drain().OrderByDescending(response => response.WatchId))
         );
         Write(("c", null), ("a", null));
         Assert.Equal(
             "2 events@3 c=-@3<c=1@2; 0 events@3 c=-@3<c=1@2",
-            WatchClient.Words(client.Drain().OrderByDescending(answer => answer.WatchId))
+            WatchClient.Format(client.Drain().OrderByDescending(response => response.WatchId))
         );
     }
 
     [Fact]
-    public void A_start_below_the_compacted_revision_is_cancelled_and_one_at_it_is_served_without_prev_kv()
+    public void A_watch_before_the_compacted_revision_is_canceled_and_one_at_it_has_no_PrevKv()
     {
         for (var i = 0; i < 200; i++)
             Write(("a", $"{i}"));
         history.Compact(new(50));
         client.Create(WatchClient.Key("a", start: 49));
         client.Create(WatchClient.Key("a", start: 50) with { PrevKv = true });
-        var answers = client.Drain();
-        Assert.Equal("0 created@201; 1 created@201; 0 compacted@201 50", WatchClient.Words(answers.Take(3)));
-        var events = answers.Skip(3).SelectMany(answer => answer.Events!).ToList();
+        var responses = client.Drain();
+        Assert.Equal("0 created@201; 1 created@201; 0 compacted@201 50", WatchClient.Format(responses.Take(3)));
+        var events = responses.Skip(3).SelectMany(response => response.Events!).ToList();
         Assert.Equal(152, events.Count);
         Assert.Null(events[0].Previous);
         Assert.NotNull(events[1].Previous);
     }
 
     [Fact]
-    public void A_compaction_right_behind_the_writes_does_not_cancel_who_keeps_up()
+    public void A_compaction_right_after_a_write_does_not_cancel_a_synced_watcher()
     {
         client.Create(WatchClient.Key("a"));
         client.Drain();
@@ -141,7 +146,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_stream_that_does_not_read_until_compaction_has_passed_it_is_told_so()
+    public void A_slow_stream_that_compaction_overtakes_receives_a_compacted_response()
     {
         client.Create(WatchClient.Key("a"));
         client.Drain();
@@ -155,7 +160,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void After_a_jump_that_memory_does_not_hold_every_stream_looks_for_itself()
+    public void A_stream_reads_from_disk_after_a_revision_jump_that_exceeds_the_in_memory_tail()
     {
         client.Create(WatchClient.Key("a"));
         client.Drain();
@@ -168,21 +173,21 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_member_whose_state_was_replaced_by_an_older_one_tells_every_write_that_follows()
+    public void A_member_whose_state_was_replaced_by_an_older_one_delivers_all_later_writes()
     {
         for (var i = 0; i < 5; i++)
             Write(("a", $"wrong {i}"));
-        var right = new ModelHistory();
-        right.Write(("a", "1"));
-        var late = new WatchClient(hub, right);
+        var replacement = new ModelHistory();
+        replacement.Write(("a", "1"));
+        var late = new WatchClient(hub, replacement);
         late.Create(WatchClient.Key("a"));
-        hub.Publish(right.Revision, right);
-        Assert.Equal("0 created@2; 0 compacted@2 7", WatchClient.Words(late.Drain()));
+        hub.Publish(replacement.Revision, replacement);
+        Assert.Equal("0 created@2; 0 compacted@2 7", WatchClient.Format(late.Drain()));
         late.Create(WatchClient.Key("a"));
-        Assert.Equal("1 created@2", WatchClient.Words(late.Drain()));
-        right.Write(("a", "2"));
-        hub.Publish(right.Revision, right);
-        Assert.Equal("1 events@3 a=2@3", WatchClient.Words(late.Drain()));
+        Assert.Equal("1 created@2", WatchClient.Format(late.Drain()));
+        replacement.Write(("a", "2"));
+        hub.Publish(replacement.Revision, replacement);
+        Assert.Equal("1 events@3 a=2@3", WatchClient.Format(late.Drain()));
     }
 
     [Fact]
@@ -192,19 +197,19 @@ public sealed class WatchStreamTests
         var stream = new WatchStream(hub, WatchLimits.Default, () => { });
         stream.Create(WatchClient.Key("a") with { PrevKv = true });
         Write(("a", null));
-        stream.Take();
+        stream.Advance();
 
-        List<WatchAnswer> answers = [];
-        Assert.True(stream.Pull(history, answers, bytesMax: 100_000));
-        Assert.Equal("0 created@2", WatchClient.Words(answers));
+        List<WatchReply> responses = [];
+        Assert.True(stream.Pull(history, responses, maxBytes: 100_000));
+        Assert.Equal("0 created@2", WatchClient.Format(responses));
         Assert.InRange(stream.PostponedBytes, 500_000, 501_000);
 
-        Assert.False(stream.Pull(history, answers));
-        Assert.InRange(answers[^1].Events![0].ReadPrevious().Length, 500_000, stream.PulledBytes);
+        Assert.False(stream.Pull(history, responses));
+        Assert.InRange(responses[^1].Events![0].ReadPrevious().Length, 500_000, stream.PulledBytes);
     }
 
     [Fact]
-    public void A_progress_request_is_answered_behind_the_events_before_it()
+    public void A_progress_response_is_sent_after_all_earlier_events()
     {
         client.RequestProgress();
         Assert.Equal("", Drain());
@@ -218,7 +223,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_progress_request_waits_for_the_watcher_that_catches_up_and_for_the_start_in_the_future()
+    public void A_progress_request_waits_for_unsynced_watchers_and_future_start_revisions()
     {
         for (var i = 0; i < 3000; i++)
             Write(("b", $"{i}"));
@@ -234,7 +239,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void Progress_notifications_come_to_quiet_watchers_that_keep_up()
+    public void Progress_notifications_are_sent_to_idle_synced_watchers()
     {
         client.Create(WatchClient.Key("a") with { ProgressNotify = true });
         client.Create(WatchClient.Key("b") with { ProgressNotify = true });
@@ -250,23 +255,23 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_long_catch_up_does_not_hold_up_the_watchers_that_keep_up()
+    public void A_long_catch_up_does_not_delay_synced_watchers()
     {
         for (var i = 0; i < 5000; i++)
             Write(("old", $"{i}"));
         client.Create(WatchClient.Key("new"));
         client.Create(WatchClient.Key("old", start: 2));
-        client.Turn();
+        client.Poll();
         Write(("new", "1"));
-        var answers = client.Turn();
-        Assert.Equal("0 events@5002 new=1@5002", WatchClient.Words(answers[0]));
+        var responses = client.Poll();
+        Assert.Equal("0 events@5002 new=1@5002", WatchClient.Format(responses[0]));
         Assert.Equal(
             5000,
             client
                 .Drain()
                 .Concat(client.Received)
-                .Where(answer => answer.WatchId == 1)
-                .SelectMany(answer => answer.Events ?? [])
+                .Where(response => response.WatchId == 1)
+                .SelectMany(response => response.Events ?? [])
                 .Select(change => change.Stored.Id)
                 .Distinct()
                 .Count()
@@ -274,7 +279,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_write_that_nobody_watches_wakes_nobody()
+    public void A_write_to_an_unwatched_key_wakes_no_stream()
     {
         client.Create(WatchClient.Range("a", "b"));
         client.Create(WatchClient.Key("k"));
@@ -289,33 +294,35 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_piece_ends_at_its_limit_but_never_within_a_revision()
+    public void A_batch_ends_at_its_size_limit_but_never_within_a_revision()
     {
         for (var i = 0; i < 10; i++)
             Write(("a", new string('x', 400)), ("b", new string('y', 400)));
-        var small = new WatchClient(hub, history, new() { PieceBytesMax = 1000 });
+        var small = new WatchClient(hub, history, new() { MaxBatchBytes = 1000 });
         small.Create(WatchClient.Range("a", "c", start: 2));
-        var pieces = small.Drain().Where(answer => answer.Kind == WatchAnswerKind.Events).ToList();
-        Assert.Equal(5, pieces.Count);
-        Assert.All(pieces, piece => Assert.Equal(4, piece.Events!.Count));
+        var batches = small.Drain().Where(response => response.Kind == WatchReplyKind.Events).ToList();
+        Assert.Equal(5, batches.Count);
+        Assert.All(batches, batch => Assert.Equal(4, batch.Events!.Count));
     }
 
-    /// <summary>Else it would keep a thread for as long as it takes to read a large history.</summary>
+    /// <summary>
+    /// Without this limit, the stream would occupy a thread for as long as it takes to read a large history.
+    /// </summary>
     [Fact]
-    public void A_piece_also_ends_after_many_changes_that_nobody_here_wants()
+    public void A_batch_also_ends_after_scanning_many_changes_that_match_no_watcher()
     {
         for (var i = 0; i < 10; i++)
             Write(("a", "x"), ("b", "y"));
         Write(("c", "z"));
-        var client = new WatchClient(hub, history, new() { PieceChangesMax = 4 });
+        var client = new WatchClient(hub, history, new() { MaxBatchChanges = 4 });
         client.Create(WatchClient.Key("c", start: 2));
         for (var turn = 0; turn < 5; turn++)
-            Assert.DoesNotContain(client.Turn(), answer => answer.Kind == WatchAnswerKind.Events);
-        Assert.Single(client.Drain(), answer => answer.Kind == WatchAnswerKind.Events);
+            Assert.DoesNotContain(client.Poll(), response => response.Kind == WatchReplyKind.Events);
+        Assert.Single(client.Drain(), response => response.Kind == WatchReplyKind.Events);
     }
 
     [Fact]
-    public void Ten_thousand_idle_watchers_cost_less_than_twenty_mebibytes_and_writes_do_not_notice_them()
+    public void Ten_thousand_idle_watchers_use_less_than_20_MiB_and_are_not_woken_by_unrelated_writes()
     {
         var clients = Enumerable.Range(0, 100).Select(_ => new WatchClient(hub, history)).ToList();
         var before = GC.GetTotalMemory(forceFullCollection: true);
@@ -324,50 +331,50 @@ public sealed class WatchStreamTests
             var prefix = $"/registry/things/namespace-{i / 10}/name-{i}";
             clients[i % 100].Create(i % 2 == 0 ? WatchClient.Key(prefix) : WatchClient.Range(prefix, prefix + "0"));
         }
-        foreach (var one in clients)
+        foreach (var watchClient in clients)
         {
-            one.Drain();
-            one.Received.Clear();
-            one.Received.TrimExcess();
+            watchClient.Drain();
+            watchClient.Received.Clear();
+            watchClient.Received.TrimExcess();
         }
         var cost = GC.GetTotalMemory(forceFullCollection: true) - before;
         Assert.Equal(10_000, hub.WatcherCount);
         Assert.True(cost < 20 << 20, $"{cost / 1024} KiB");
 
-        var wakes = clients.Sum(one => one.Wakes);
+        var wakes = clients.Sum(watchClient => watchClient.Wakes);
         for (var i = 0; i < 1000; i++)
             Write(("/registry/things/namespace-", "x"));
-        Assert.Equal(wakes, clients.Sum(one => one.Wakes));
+        Assert.Equal(wakes, clients.Sum(watchClient => watchClient.Wakes));
         Write(("/registry/things/namespace-77/name-771", "x"));
-        Assert.Equal(wakes + 1, clients.Sum(one => one.Wakes));
-        foreach (var one in clients)
-            one.Close();
+        Assert.Equal(wakes + 1, clients.Sum(watchClient => watchClient.Wakes));
+        foreach (var watchClient in clients)
+            watchClient.Close();
         Assert.Equal((0, 0), (hub.WatcherCount, hub.StreamCount - 1));
     }
 
     [Fact]
-    public void Very_many_watchers_of_the_future_hold_nobody_up()
+    public void Many_watchers_with_future_start_revisions_do_not_slow_down_the_stream()
     {
         const int Watchers = 300_000;
-        const int Turns = 3_000;
+        const int Iterations = 3_000;
         var started = ThreadTime();
         for (var i = 0; i < Watchers; i++)
             client.Create(WatchClient.Key("a", start: 1_000_000 + i));
         client.Drain();
-        for (var i = 0; i < Turns; i++)
+        for (var i = 0; i < Iterations; i++)
         {
             Write(("b", "1"));
             client.RequestProgress();
-            Assert.Empty(client.Turn());
+            Assert.Empty(client.Poll());
         }
         client.Cancel(Watchers / 2);
         client.Drain();
         client.Close();
         Assert.Equal((0, 0), (hub.WatcherCount, hub.StreamCount));
-        // Looked through in each turn, and one by one at the end, they took minutes.
+        // Scanning all watchers in every poll and removing them one at a time would take minutes.
         Assert.InRange(ThreadTime() - started, TimeSpan.Zero, TimeSpan.FromSeconds(10));
 
-        // Of the processor: the other suites run beside.
+        // Measure the thread's CPU time, because other test suites run concurrently.
         static TimeSpan ThreadTime() =>
             TimeSpan.FromMicroseconds(
                 long.Parse(File.ReadAllText("/proc/thread-self/schedstat").Split(' ')[0], CultureInfo.InvariantCulture)
@@ -376,25 +383,25 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public void A_thousand_watchers_of_one_key_share_one_list_of_events()
+    public void A_thousand_watchers_of_one_key_share_one_event_list()
     {
         for (var i = 0; i < 1000; i++)
             client.Create(WatchClient.Key("a"));
         client.Drain();
         Write(("a", "1"));
-        var answers = client.Drain();
-        Assert.Equal(1000, answers.Count);
-        Assert.Single(answers.Select(answer => answer.Events).Distinct());
-        Assert.Equal("999 events@2 a=1@2", WatchClient.Words(answers[^1]));
+        var responses = client.Drain();
+        Assert.Equal(1000, responses.Count);
+        Assert.Single(responses.Select(response => response.Events).Distinct());
+        Assert.Equal("999 events@2 a=1@2", WatchClient.Format(responses[^1]));
     }
 
     [Fact]
-    public void Empty_key_means_the_lowest_and_keys_are_compared_as_bytes()
+    public void An_empty_key_is_the_lowest_key_and_keys_are_compared_as_bytes()
     {
-        var everything = WatchRange.Of([], [0]);
+        var everything = WatchRange.Create([], [0]);
         Assert.True(everything.Contains([0]) && everything.Contains([0xff, 0xff]));
-        Assert.True(WatchRange.Of("a"u8, []).Equals(WatchRange.Of(Encoding.UTF8.GetBytes("a"), [])));
-        Assert.False(WatchRange.Of("a"u8, "b"u8).Contains("b"u8));
-        Assert.True(WatchRange.Of("a"u8, "b"u8).Contains([(byte)'a', 0xff]));
+        Assert.True(WatchRange.Create("a"u8, []).Equals(WatchRange.Create(Encoding.UTF8.GetBytes("a"), [])));
+        Assert.False(WatchRange.Create("a"u8, "b"u8).Contains("b"u8));
+        Assert.True(WatchRange.Create("a"u8, "b"u8).Contains([(byte)'a', 0xff]));
     }
 }

@@ -4,15 +4,19 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <summary>Alone, after all others: the collector counts what everybody in the process holds.</summary>
+/// <summary>
+/// These tests run in isolation after all others, because the garbage collector measures the memory of the whole
+/// process.
+/// </summary>
 [Collection(nameof(BoltImageMemoryTests))]
 [CollectionDefinition(nameof(BoltImageMemoryTests), DisableParallelization = true)]
 public sealed class BoltImageMemoryTests
 {
     [Fact]
-    public void Few_pages_are_held_however_many_pairs_there_are()
+    public void Memory_usage_does_not_grow_with_the_number_of_pairs()
     {
-        // 60 MB go through; what the garbage collector finds alive at the end of each thousand pieces stays far below.
+        // The bbolt image is 60 MB. The live heap size is sampled while the image is written and must stay far below 60
+        // MB.
         IEnumerable<BackendPair> Pairs()
         {
             for (var i = 0; i < 60_000; i++)
@@ -20,18 +24,20 @@ public sealed class BoltImageMemoryTests
         }
         BackendBucket[] buckets = [new("key", Pairs())];
         using var layout = BoltImage.Measure(buckets, CancellationToken.None);
-        var (before, pieces, most) = (GC.GetTotalMemory(forceFullCollection: true), 0, 0L);
+        var (before, pieces, maxBytes) = (GC.GetTotalMemory(forceFullCollection: true), 0, 0L);
         foreach (var _ in BoltImage.Write(buckets, layout))
             if (++pieces % 5000 == 0)
-                most = Math.Max(most, GC.GetTotalMemory(forceFullCollection: true) - before);
-        Assert.InRange(most, long.MinValue, 2 << 20);
+                maxBytes = Math.Max(maxBytes, GC.GetTotalMemory(forceFullCollection: true) - before);
+        Assert.InRange(maxBytes, long.MinValue, 2 << 20);
         Assert.True(layout.SizeBytes > 60_000_000);
     }
 
-    /// <summary>Every collection stops all requests; a backup goes through what is new every two seconds. The first one
-    /// fills the pool.</summary>
+    /// <summary>
+    /// Every garbage collection pauses all requests, and an incremental backup runs every two seconds. The first copy
+    /// warms up the buffer pool.
+    /// </summary>
     [Fact]
-    public void Pages_leave_no_garbage()
+    public void Writing_pages_allocates_almost_no_memory()
     {
         BackendBucket[] buckets =
         [

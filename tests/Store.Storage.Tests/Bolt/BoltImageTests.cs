@@ -4,20 +4,22 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <summary>The bbolt file that snapshots are, written and read back. That etcd reads it, too, is for the tests with
-/// real processes.</summary>
+/// <summary>
+/// Writes and reads the bbolt file format that snapshots use. Tests with real processes verify that etcd can read it
+/// too.
+/// </summary>
 public sealed class BoltImageTests : IDisposable
 {
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
 
-    string File => Path.Combine(folder.Path, "db");
+    string File => Path.Combine(directory.Path, "db");
 
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 1)]
     [InlineData(3, 300)]
     [InlineData(4, 60_000)]
-    public void Pairs_come_back_as_they_were(int seed, int pairs)
+    public void Key_value_pairs_round_trip(int seed, int pairs)
     {
         var buckets = Random(seed, pairs);
         Write(buckets);
@@ -28,8 +30,10 @@ public sealed class BoltImageTests : IDisposable
         Assert.Equal(new FileInfo(File).Length, file.SizeBytes);
     }
 
-    /// <summary>Users and roles have names of any length up to bbolt's limit: a page for a few, for one, and pages for
-    /// one.</summary>
+    /// <summary>
+    /// User and role names can have any length up to bbolt's limit. The cases cover several keys per page, one key per
+    /// page, and keys that span pages.
+    /// </summary>
     [Theory]
     [InlineData(3_000, 4_200, 200)]
     [InlineData(4_030, 4_100, 70)]
@@ -37,7 +41,7 @@ public sealed class BoltImageTests : IDisposable
     [InlineData(8_000, 8_300, 40)]
     [InlineData(32_700, 32_768, 69)]
     [InlineData(1, 32_768, 300)]
-    public void Keys_near_and_over_the_size_of_a_page_come_back_as_they_were(int shortest, int longest, int count)
+    public void Keys_near_and_above_the_page_size_round_trip(int shortest, int longest, int count)
     {
         var random = new Random(count);
         var pairs = Enumerable
@@ -58,25 +62,25 @@ public sealed class BoltImageTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_was_cut_off_says_so()
+    public void A_truncated_file_is_reported_as_truncated()
     {
         Write(Random(5, 1000));
         using (var stream = new FileStream(File, FileMode.Open))
             stream.SetLength(stream.Length - 4096);
-        Assert.Contains("was cut off", Fail(), StringComparison.Ordinal);
+        Assert.Matches(@"truncated \(\d+ of \d+ bytes\)", Fail());
     }
 
     [Fact]
-    public void A_file_of_something_else_says_so()
+    public void A_file_in_another_format_is_reported_as_not_an_etcd_snapshot()
     {
         System.IO.File.WriteAllBytes(File, new byte[100_000]);
-        Assert.Contains("this is no snapshot of etcd", Fail(), StringComparison.Ordinal);
+        Assert.Contains("not an etcd snapshot", Fail(), StringComparison.Ordinal);
         System.IO.File.WriteAllBytes(File, []);
-        Assert.Contains("this is no snapshot of etcd", Fail(), StringComparison.Ordinal);
+        Assert.Contains("not an etcd snapshot", Fail(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void One_damaged_meta_page_is_borne()
+    public void One_corrupt_meta_page_is_tolerated()
     {
         Write(Random(6, 10));
         Damage(at: 20);
@@ -85,17 +89,17 @@ public sealed class BoltImageTests : IDisposable
     }
 
     [Fact]
-    public void Damage_anywhere_is_an_error_or_another_value_but_never_anything_else()
+    public void Random_corruption_causes_no_exception_other_than_a_StorageException()
     {
         var buckets = Random(7, 400);
         Write(buckets);
-        var whole = System.IO.File.ReadAllBytes(File);
+        var original = System.IO.File.ReadAllBytes(File);
         var random = new Random(7);
         for (var round = 0; round < 500; round++)
         {
-            System.IO.File.WriteAllBytes(File, whole);
+            System.IO.File.WriteAllBytes(File, original);
             for (var i = 0; i < 4; i++)
-                Damage(random.Next(whole.Length / 4096) * 4096 + random.Next(400));
+                Damage(random.Next(original.Length / 4096) * 4096 + random.Next(400));
             try
             {
                 using var file = BoltFile.Open(File);
@@ -109,10 +113,12 @@ public sealed class BoltImageTests : IDisposable
         }
     }
 
-    /// <summary>Each of the branches has the one below it 200 times, the last an empty page: nothing is out of order,
-    /// and there is no end.</summary>
+    /// <summary>
+    /// Each branch page references the next branch page 200 times, and the last branch page references an empty leaf.
+    /// No keys are out of order, but a traversal would practically never finish.
+    /// </summary>
     [Fact]
-    public void Branches_that_lead_to_the_same_page_again_and_again_are_damage()
+    public void Branches_that_repeatedly_reference_the_same_page_are_reported_as_corruption()
     {
         const int Branches = 28;
         const ulong Buckets = 2;
@@ -123,36 +129,39 @@ public sealed class BoltImageTests : IDisposable
         var image = new byte[(int)(Root + 1) * BoltPage.Bytes];
         for (var transaction = 0UL; transaction < 2; transaction++)
             new BoltMeta(BoltPage.Bytes, Buckets, Root + 1, transaction).Write(At(transaction));
-        Draw(Buckets, BoltFormat.LeafPage, [new("key"u8.ToArray(), bucket, BoltFormat.BucketElement, 0)]);
-        Draw(Empty, BoltFormat.LeafPage, []);
+        WritePage(Buckets, BoltFormat.LeafPage, [new("key"u8.ToArray(), bucket, BoltFormat.BucketElement, 0)]);
+        WritePage(Empty, BoltFormat.LeafPage, []);
         for (var id = Empty + 1; id <= Root; id++)
-            Draw(id, BoltFormat.BranchPage, Enumerable.Repeat(new BoltElement(default, default, 0, id - 1), 200));
+            WritePage(id, BoltFormat.BranchPage, Enumerable.Repeat(new BoltElement(default, default, 0, id - 1), 200));
         System.IO.File.WriteAllBytes(File, image);
 
         using var file = BoltFile.Open(File);
         Assert.Contains(
-            "more pages than the file has",
+            "more pages than the file",
             Assert.Throws<StorageException>(() => file.Read("key").Count()).Message,
             StringComparison.Ordinal
         );
 
         Span<byte> At(ulong id) => image.AsSpan((int)id * BoltPage.Bytes, BoltPage.Bytes);
 
-        void Draw(ulong id, ushort kind, IEnumerable<BoltElement> elements)
+        void WritePage(ulong id, ushort kind, IEnumerable<BoltElement> elements)
         {
             var page = new BoltPage(kind);
             foreach (var element in elements)
                 page.Add(element);
-            page.Draw(At(id), id);
+            page.Render(At(id), id);
         }
     }
 
-    /// <summary>On both sides of the limit up to which pages are kept, and far from it.</summary>
+    /// <summary>
+    /// Pages are buffered in memory up to a size limit. The cases cover a file far below that limit, a file just below
+    /// it, and a file above it.
+    /// </summary>
     [Theory]
     [InlineData(1, 1)]
     [InlineData(15, 1)]
     [InlineData(20, 2)]
-    public void Only_the_pairs_of_a_long_file_are_gone_through_twice(int mebibytes, int times)
+    public void The_pairs_are_enumerated_twice_only_for_a_large_file(int mebibytes, int times)
     {
         var (read, content) = (0, new byte[1 << 20]);
         IEnumerable<BackendPair> Pairs()
@@ -167,7 +176,7 @@ public sealed class BoltImageTests : IDisposable
         Assert.Equal(mebibytes, file.Read("key").Count());
     }
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose() => directory.Dispose();
 
     string Fail() => Assert.Throws<StorageException>(() => BoltFile.Open(File)).Message;
 
@@ -188,7 +197,10 @@ public sealed class BoltImageTests : IDisposable
             stream.Write(piece.Span);
     }
 
-    /// <summary>Three buckets, one of them empty, one with values up to several pages.</summary>
+    /// <summary>
+    /// Creates three buckets. The first is empty, the second contains a single key-value pair, and the third contains
+    /// values that are up to several pages long.
+    /// </summary>
     static BackendBucket[] Random(int seed, int count)
     {
         var random = new Random(seed);

@@ -3,19 +3,22 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <content>Files whose reads fail with EIO at startup.</content>
+/// <content>Tests files whose reads fail with EIO at startup.</content>
 public sealed partial class DataDirectoryTests
 {
     [Theory]
     [InlineData("*.wal", CorruptPart.Log)]
     [InlineData("current", CorruptPart.State)]
     [InlineData("MANIFEST-*", CorruptPart.State)]
-    public void A_bad_sector_is_corruption_of_the_part_that_has_it(string pattern, CorruptPart part)
+    public void A_bad_sector_is_reported_as_corruption_of_the_log_or_state_that_contains_it(
+        string pattern,
+        CorruptPart part
+    )
     {
         CreateWithBadSector(pattern);
         Assert.Equal(ExitCode.DataCorrupt, Assert.Throws<StorageException>(() => Start()).ExitCode);
-        using var data = DataDirectory.Open(folder["m"]);
-        Assert.Equal(part, data.Locate(Member.Describe));
+        using var data = DataDirectory.Open(directory["m"]);
+        Assert.Equal(part, data.FindCorruptPart(Member.Describe));
     }
 
     [Fact]
@@ -23,7 +26,7 @@ public sealed partial class DataDirectoryTests
     {
         CreateWithBadSector("index");
         using var member = Start();
-        Assert.Empty(member.Engine.Saved());
+        Assert.Empty(member.Engine.ReadSaved());
     }
 
     void CreateWithBadSector(string pattern)
@@ -35,7 +38,7 @@ public sealed partial class DataDirectoryTests
             member.Engine.Flush();
             member.Engine.Save([new byte[100]]);
         }
-        var path = Directory.GetFiles(folder["m"], pattern, SearchOption.AllDirectories).Max()!;
+        var path = Directory.GetFiles(directory["m"], pattern, SearchOption.AllDirectories).Max()!;
         File.Delete(path);
         // Address zero is never mapped, so reading this file from its start fails with EIO.
         File.CreateSymbolicLink(path, "/proc/self/mem");

@@ -1,11 +1,14 @@
 using Store.Protocol;
 using Store.Raft;
 using Xunit;
-using static Store.Storage.Tests.WalTesting;
+using static Store.Storage.Tests.WalTestHelpers;
 
 namespace Store.Storage.Tests;
 
-/// <content>A crash at every file operation of a snapshot installation and of a quarantine.</content>
+/// <content>
+/// Simulates a crash at every file operation while a snapshot is installed and while data is
+/// quarantined.
+/// </content>
 public sealed partial class DataDirectoryTests
 {
     [Theory]
@@ -13,7 +16,7 @@ public sealed partial class DataDirectoryTests
     [InlineData(false)]
     public async Task A_member_starts_after_a_crash_at_any_file_operation_of_two_installations(bool logFirst)
     {
-        using var leader = new Member(folder["leader"], One with { Member = new(0xa2) });
+        using var leader = new Member(directory["leader"], One with { Member = new(0xa2) });
         using var member = Start();
         member.Append(1, 5, 1);
         member.Apply(5, 1);
@@ -35,7 +38,7 @@ public sealed partial class DataDirectoryTests
             Assert.Equal([before, index], applied.Distinct());
             Assert.Equal(applied.Order(), applied);
 
-            // The installed state changes, and no longer matches the list of files that it was received with.
+            // Modify the installed state so that it no longer matches the file list of the received snapshot.
             before = index + 1;
             member.Append(before, before, 3);
             member.Apply(before, 3);
@@ -46,14 +49,17 @@ public sealed partial class DataDirectoryTests
     static async Task InstallAsync(Member member, List<ReadOnlyMemory<byte>> pieces, bool logFirst)
     {
         var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), CancellationToken.None);
-        PersistRequest restart = new(9, Hard(3, 0, received.Metadata.Index.Value), [], received.Metadata);
+        PersistRequest restart = new(9, CreateHardState(3, 0, received.Metadata.Index.Value), [], received.Metadata);
         if (logFirst)
             member.Storage.Log.Persist([restart]);
         var replaced = member.Engine;
         member.Engine = member.Data.Snapshots.Install(received, new());
-        // The order of the server is not fixed: the log may be written after the old state was deleted in part.
+        // The server does not enforce an order for these steps, so the log may be written after the old state is
+        // partially deleted.
         replaced.Dispose();
-        var old = Directory.GetDirectories(Path.GetDirectoryName(received.Folder)!).Single(d => d != received.Folder);
+        var old = Directory
+            .GetDirectories(Path.GetDirectoryName(received.DirectoryPath)!)
+            .Single(d => d != received.DirectoryPath);
         foreach (var file in Directory.GetFiles(old).OrderBy(file => Path.GetFileName(file) == SnapshotManifest.Name))
             Disk.Try(file, "cannot be deleted", () => File.Delete(file));
         StateDirectories.Remove(old);
@@ -76,11 +82,11 @@ public sealed partial class DataDirectoryTests
             member.Append(1, 300, 1);
             member.Apply(280, 1);
         }
-        var segments = Segment.List(folder["m/member/wal"]);
+        var segments = Segment.List(directory["m/member/wal"]);
         Assert.True(segments.Count > 1);
         File.WriteAllBytes(segments[^1].Path, [1, 2, 3]);
 
-        var crashes = await CrashesDuringAsync(() => Task.Run(() => Quarantine(folder["m"])));
+        var crashes = await CrashesDuringAsync(() => Task.Run(() => Quarantine(directory["m"])));
         foreach (var path in crashes)
         {
             if (Record.Exception(() => new Member(path, One).Dispose()) is { } failure)
@@ -96,15 +102,15 @@ public sealed partial class DataDirectoryTests
         static void Quarantine(string path)
         {
             using var data = DataDirectory.Open(path);
-            Assert.Equal(CorruptPart.Log, data.Locate(Member.Describe));
-            data.QuarantineLog(Member.Describe, Small);
+            Assert.Equal(CorruptPart.Log, data.FindCorruptPart(Member.Describe));
+            data.QuarantineLog(Member.Describe, SmallSegments);
         }
     }
 
     [Fact]
-    public void A_log_that_lost_its_restart_is_not_taken_for_an_interrupted_installation()
+    public void A_log_that_lost_its_restart_record_is_not_mistaken_for_an_interrupted_installation()
     {
-        var log = new WalContent(Hard(1, 0, 0), new(LogIndex.Zero, Term.Zero, Config), [], null);
+        var log = new WalContent(CreateHardState(1, 0, 0), new(LogIndex.Zero, Term.Zero, Config), [], null);
         var installed = new InstalledSnapshot(new(100), new(3));
         Assert.NotNull(BootRule.Decide(log, new(100), new(3), Config, installed).Repair);
         Assert.Throws<StorageException>(() => BootRule.Decide(log, new(101), new(3), Config, installed));
@@ -120,9 +126,9 @@ public sealed partial class DataDirectoryTests
             member.Append(1, 300, 1);
             member.Apply(300, 1);
             member.Engine.Flush();
-            member.Storage.Log.Cut(new(300));
+            member.Storage.Log.Compact(new(300));
         }
-        var engine = folder["m/member/state/engine-00000001"];
+        var engine = directory["m/member/state/engine-00000001"];
         var file = Directory.GetFiles(engine, pattern).Single();
         if (pattern == "CURRENT")
             File.Delete(file);
@@ -132,8 +138,8 @@ public sealed partial class DataDirectoryTests
 
         Assert.Equal(ExitCode.DataCorrupt, Assert.Throws<StorageException>(() => Start()).ExitCode);
         Assert.Equal(files, Directory.GetFiles(engine));
-        using var data = DataDirectory.Open(folder["m"]);
-        Assert.Equal(CorruptPart.State, data.Locate(Member.Describe));
+        using var data = DataDirectory.Open(directory["m"]);
+        Assert.Equal(CorruptPart.State, data.FindCorruptPart(Member.Describe));
     }
 
     [Theory]
@@ -144,38 +150,40 @@ public sealed partial class DataDirectoryTests
     {
         using (var member = Start())
             member.Data.SavePeers(new(1), []);
-        var identity = folder["m/member/identity"];
+        var identity = directory["m/member/identity"];
         var original = File.ReadAllText(identity);
         if (isMissing)
             File.Delete(identity);
         else
             File.WriteAllText(identity, original.Replace("a1", "a3", StringComparison.Ordinal));
         if (isPeersFileCorrupt)
-            File.WriteAllText(folder["m/member/peers"], "corrupt");
+            File.WriteAllText(directory["m/member/peers"], "corrupt");
 
-        using var again = Start();
-        Assert.Contains("restored from its copy", Assert.Single(again.Data.Notices), StringComparison.Ordinal);
+        using var restarted = Start();
+        Assert.Contains("redundant copy", Assert.Single(restarted.Data.Notices), StringComparison.Ordinal);
         Assert.Equal(original, File.ReadAllText(identity));
     }
 
-    /// <summary>Returns a copy of the directory "m" for each distinct state that the work takes it through.</summary>
+    /// <summary>
+    /// Runs <paramref name="work"/> and returns a copy of the data directory "m" for each distinct intermediate state.
+    /// </summary>
     async Task<List<string>> CrashesDuringAsync(Func<Task> work)
     {
         var (crashes, last) = (new List<string>(), "");
         Disk.BeforeOperation.Value = Crash;
         await work();
         Disk.BeforeOperation.Value = null;
-        crashes.Add(Kill("m"));
+        crashes.Add(CopyAsCrashed("m"));
         return crashes;
 
         void Crash()
         {
-            var files = new DirectoryInfo(folder["m"]).GetFiles("*", SearchOption.AllDirectories);
+            var files = new DirectoryInfo(directory["m"]).GetFiles("*", SearchOption.AllDirectories);
             var now = string.Join(' ', files.Select(file => (file.FullName, file.LastWriteTimeUtc.Ticks)));
             lock (crashes)
             {
                 if (now != last)
-                    crashes.Add(Kill("m"));
+                    crashes.Add(CopyAsCrashed("m"));
                 last = now;
             }
         }

@@ -3,7 +3,7 @@ using System.Text;
 using Store.Raft;
 using Store.State;
 using Xunit;
-using static Store.Storage.Tests.WalTesting;
+using static Store.Storage.Tests.WalTestHelpers;
 
 namespace Store.Storage.Tests;
 
@@ -12,11 +12,13 @@ public sealed partial class DataDirectoryTests : IDisposable
     static readonly DataOwner One = new(0xc1, new(0xa1));
     static readonly MembershipConfig Config = MembershipConfig.Of(new NodeId(0xa1), new NodeId(0xa2));
 
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose() => directory.Dispose();
 
-    /// <summary>A running member as the server would start one; its state is the applied index and term.</summary>
+    /// <summary>
+    /// Opens a member's storage as the server does. The state machine stores only the applied index and term.
+    /// </summary>
     sealed class Member : IDisposable
     {
         internal DataDirectory Data { get; }
@@ -29,7 +31,7 @@ public sealed partial class DataDirectoryTests : IDisposable
             Data = DataDirectory.Open(path);
             try
             {
-                Storage = Data.OpenStorage(identity, Small, new(), Describe);
+                Storage = Data.OpenStorage(identity, SmallSegments, new(), Describe);
             }
             catch
             {
@@ -42,7 +44,7 @@ public sealed partial class DataDirectoryTests : IDisposable
                 if (Data.Identity is null)
                 {
                     Storage.Log.Persist([new(0, null, [], new(LogIndex.Zero, Term.Zero, Config))]);
-                    Data.Begin(identity);
+                    Data.Initialize(identity);
                 }
                 var (applied, term) = Applied(Engine);
                 Boot = BootRule.Decide(Storage.Content, applied, term, Config, Storage.Installed);
@@ -95,18 +97,20 @@ public sealed partial class DataDirectoryTests : IDisposable
         }
     }
 
-    Member Start(string name = "m", DataOwner? identity = null) => new(folder[name], identity ?? One);
+    Member Start(string name = "m", DataOwner? identity = null) => new(directory[name], identity ?? One);
 
-    /// <summary>What a process finds that starts after this one was killed now.</summary>
-    string Kill(string name)
+    /// <summary>
+    /// Simulates a crash by copying the data directory in its current state, and returns the path of the copy.
+    /// </summary>
+    string CopyAsCrashed(string name)
     {
-        var killed = folder[$"killed-{Guid.NewGuid():n}"];
-        TemporaryFolder.Copy(folder[name], killed);
+        var killed = directory[$"killed-{Guid.NewGuid():n}"];
+        TemporaryDirectory.Copy(directory[name], killed);
         File.SetUnixFileMode(killed, Disk.OwnerOnly);
         return killed;
     }
 
-    static string Refusal(Action start)
+    static string AssertRejected(Action start)
     {
         var message = Assert.Throws<StorageException>(start).Message;
         Assert.DoesNotContain('\n', message);
@@ -114,98 +118,96 @@ public sealed partial class DataDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_fresh_directory_begins_and_is_known_again()
+    public void A_new_data_directory_is_initialized_and_can_be_reopened()
     {
         using (var member = Start())
         {
             Assert.Equal(One, member.Data.Identity);
             Assert.Empty(member.Data.Notices);
-            Assert.Equal(Disk.OwnerOnly, File.GetUnixFileMode(folder["m"]));
+            Assert.Equal(Disk.OwnerOnly, File.GetUnixFileMode(directory["m"]));
         }
-        using var again = Start();
-        Assert.Equal(Config, again.Boot.Start.Snapshot.Config);
-        Assert.Equal(LogIndex.Zero, again.Boot.Start.Snapshot.Index);
+        using var restarted = Start();
+        Assert.Equal(Config, restarted.Boot.Start.Snapshot.Config);
+        Assert.Equal(LogIndex.Zero, restarted.Boot.Start.Snapshot.Index);
     }
 
     [Fact]
-    public void A_second_process_is_told_so_in_one_line()
+    public void A_second_process_is_rejected_with_a_one_line_error()
     {
         using var member = Start();
-        Assert.Contains("another process uses this data directory", Refusal(() => Start()), StringComparison.Ordinal);
+        var rejection = Assert.Throws<StorageException>(() => Start());
+        Assert.Equal(Protocol.ExitCode.DataLocked, rejection.ExitCode);
+        Assert.DoesNotContain('\n', rejection.Message);
     }
 
     [Fact]
-    public void The_data_of_another_member_is_refused()
+    public void The_data_directory_of_another_member_is_rejected()
     {
         Start().Dispose();
-        var refusal = Refusal(() => Start(identity: One with { ClusterId = 0xc2 }));
-        Assert.Contains(
-            "belongs to member a1 of cluster c1, this is member a1 of cluster c2",
-            refusal,
-            StringComparison.Ordinal
-        );
+        var rejection = AssertRejected(() => Start(identity: One with { ClusterId = 0xc2 }));
+        Assert.Matches("member a1 of cluster c1.*member a1 of cluster c2", rejection);
     }
 
     [Fact]
-    public void A_data_directory_of_etcd_is_refused()
+    public void An_etcd_data_directory_is_rejected()
     {
-        Directory.CreateDirectory(folder["m/member/snap"]);
-        File.WriteAllText(folder["m/member/snap/db"], "");
-        Assert.Contains("data directory of etcd", Refusal(() => Start()), StringComparison.Ordinal);
+        Directory.CreateDirectory(directory["m/member/snap"]);
+        File.WriteAllText(directory["m/member/snap/db"], "");
+        Assert.Contains("etcd data directory", AssertRejected(() => Start()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Foreign_files_are_refused_inside_and_told_outside()
+    public void Unexpected_files_are_rejected_inside_the_member_directory_and_reported_outside_it()
     {
         Start().Dispose();
-        File.WriteAllText(folder["m/notes.txt"], "");
-        File.SetUnixFileMode(folder["m"], Disk.OwnerOnly | UnixFileMode.GroupRead);
+        File.WriteAllText(directory["m/notes.txt"], "");
+        File.SetUnixFileMode(directory["m"], Disk.OwnerOnly | UnixFileMode.GroupRead);
         using (var member = Start())
             Assert.Equal(2, member.Data.Notices.Count);
-        File.WriteAllText(folder["m/member/notes.txt"], "");
-        Assert.Contains("notes.txt: this does not belong", Refusal(() => Start()), StringComparison.Ordinal);
+        File.WriteAllText(directory["m/member/notes.txt"], "");
+        Assert.Contains("notes.txt: unexpected file", AssertRejected(() => Start()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_flipped_bit_in_the_pointer_to_the_state_is_refused()
+    public void A_flipped_bit_in_the_current_state_pointer_is_rejected()
     {
         const string file = "member/state/current";
         Start().Dispose();
-        var original = File.ReadAllBytes(folder[$"m/{file}"]);
+        var original = File.ReadAllBytes(directory[$"m/{file}"]);
         for (var at = 0; at < original.Length; at++)
         {
             var damaged = (byte[])original.Clone();
             damaged[at] ^= 1;
-            File.WriteAllBytes(folder[$"m/{file}"], damaged);
-            Assert.Contains(file, Refusal(() => Start()), StringComparison.Ordinal);
+            File.WriteAllBytes(directory[$"m/{file}"], damaged);
+            Assert.Contains(file, AssertRejected(() => Start()), StringComparison.Ordinal);
         }
     }
 
     [Theory]
     [InlineData("member/identity", "identity: the file is missing")]
-    [InlineData("member/wal", "the log is missing")]
+    [InlineData("member/wal", "WAL is missing")]
     [InlineData("member/state/current", "current: the file is missing")]
-    public void What_is_missing_is_named(string file, string expected)
+    public void A_missing_file_is_reported_by_name(string file, string expected)
     {
         using (var member = Start())
             member.Append(1, 3, 1);
-        if (Directory.Exists(folder[$"m/{file}"]))
-            Directory.Delete(folder[$"m/{file}"], true);
+        if (Directory.Exists(directory[$"m/{file}"]))
+            Directory.Delete(directory[$"m/{file}"], true);
         else
-            File.Delete(folder[$"m/{file}"]);
-        Assert.Contains(expected, Refusal(() => Start()), StringComparison.Ordinal);
+            File.Delete(directory[$"m/{file}"]);
+        Assert.Contains(expected, AssertRejected(() => Start()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_newer_format_is_refused_by_name()
+    public void A_newer_format_is_rejected_with_both_format_versions()
     {
         Start().Dispose();
-        ChecksummedText.Write(folder["m/member/identity"], ("format", "2"), ("cluster", "c1"), ("member", "a1"));
-        Assert.Contains("format 2, this program knows only 1", Refusal(() => Start()), StringComparison.Ordinal);
+        ChecksummedText.Write(directory["m/member/identity"], ("format", "2"), ("cluster", "c1"), ("member", "a1"));
+        Assert.Matches("format 2.*format 1", AssertRejected(() => Start()));
     }
 
     [Fact]
-    public void A_state_that_is_behind_the_log_is_brought_forward_from_there()
+    public void A_state_that_is_behind_the_log_catches_up_by_replaying_the_log()
     {
         using var member = Start();
         member.Append(1, 10, 1);
@@ -214,39 +216,39 @@ public sealed partial class DataDirectoryTests : IDisposable
         member.Engine.Flush();
         for (ulong i = 7; i <= 10; i++)
             member.Apply(i, 1);
-        using var after = new Member(Kill("m"), One);
+        using var after = new Member(CopyAsCrashed("m"), One);
         Assert.Equal(new LogIndex(6), after.Boot.Start.Applied);
         Assert.Equal(new LogIndex(10), after.Boot.Start.Entries[^1].Index);
         Assert.Null(after.Boot.Repair);
     }
 
     [Fact]
-    public void A_log_that_lost_its_end_is_refused()
+    public void A_log_that_has_lost_its_last_entries_is_rejected()
     {
         using (var member = Start())
         {
             member.Append(1, 10, 1);
             member.Apply(10, 1);
-            var wal = Segment.PathOf(folder["m/member/wal"], 1);
+            var wal = Segment.PathOf(directory["m/member/wal"], 1);
             var bytes = File.ReadAllBytes(wal);
             bytes.AsSpan(Frame.Sector * 8).Clear();
             File.WriteAllBytes(wal, bytes);
         }
-        Assert.Contains("the log has lost its end", Refusal(() => Start()), StringComparison.Ordinal);
+        Assert.Contains("WAL has lost entries", AssertRejected(() => Start()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_state_that_lost_what_the_log_has_cut_is_refused()
+    public void A_state_that_has_lost_entries_compacted_from_the_log_is_rejected()
     {
         using (var member = Start())
         {
             member.Append(1, 300, 1);
             member.Apply(300, 1);
             member.Engine.Flush();
-            member.Storage.Log.Cut(new(300));
+            member.Storage.Log.Compact(new(300));
         }
-        Directory.Delete(folder["m/member/state/engine-00000001"], recursive: true);
-        Assert.Contains("those between are lost", Refusal(() => Start()), StringComparison.Ordinal);
+        Directory.Delete(directory["m/member/state/engine-00000001"], recursive: true);
+        Assert.Contains("entries in between are lost", AssertRejected(() => Start()), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -254,12 +256,12 @@ public sealed partial class DataDirectoryTests : IDisposable
     [InlineData(10UL)]
     public async Task A_snapshot_install_survives_a_crash_after_each_step_in_either_order(ulong snapshotIndex)
     {
-        using var leader = new Member(folder["leader"], One with { Member = new(0xa2) });
+        using var leader = new Member(directory["leader"], One with { Member = new(0xa2) });
         leader.Apply(snapshotIndex, 3);
         using var outgoing = leader.Data.Snapshots.Create(leader.Engine, Member.Describe);
         Assert.Equal(new LogIndex(snapshotIndex), outgoing.Metadata.Index);
 
-        var stop = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         foreach (var logFirst in new[] { true, false })
         {
             var name = $"m-{logFirst}";
@@ -268,13 +270,13 @@ public sealed partial class DataDirectoryTests : IDisposable
             member.Apply(5, 1);
             member.Engine.Flush();
             var sender = new SnapshotSender(long.MaxValue);
-            var pieces = sender.Round(outgoing).Concat(Enumerable.Repeat(sender, 1).Select(ended => ended.End()));
-            var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), stop);
+            var pieces = sender.Round(outgoing).Concat(Enumerable.Repeat(sender, 1).Select(finished => finished.End()));
+            var received = await member.Data.Snapshots.ReceiveAsync(pieces.ToAsyncEnumerable(), cancellationToken);
             Assert.Equal(outgoing.Metadata, received.Metadata);
             AssertBoots(name, applied: 5, end: 20, engines: 1);
 
             if (logFirst)
-                member.Storage.Log.Persist([new(9, Hard(3, 0, snapshotIndex), [], received.Metadata)]);
+                member.Storage.Log.Persist([new(9, CreateHardState(3, 0, snapshotIndex), [], received.Metadata)]);
             else
                 Install();
             AssertBoots(name, applied: snapshotIndex, end: snapshotIndex, engines: 1);
@@ -282,9 +284,9 @@ public sealed partial class DataDirectoryTests : IDisposable
             if (logFirst)
                 Install();
             else
-                member.Storage.Log.Persist([new(9, Hard(3, 0, snapshotIndex), [], received.Metadata)]);
+                member.Storage.Log.Persist([new(9, CreateHardState(3, 0, snapshotIndex), [], received.Metadata)]);
             AssertBoots(name, applied: snapshotIndex, end: snapshotIndex, engines: 1);
-            Assert.Single(Directory.GetDirectories(folder[$"{name}/member/state"]));
+            Assert.Single(Directory.GetDirectories(directory[$"{name}/member/state"]));
 
             void Install()
             {
@@ -297,7 +299,7 @@ public sealed partial class DataDirectoryTests : IDisposable
 
     void AssertBoots(string name, ulong applied, ulong end, int engines)
     {
-        var killed = Kill(name);
+        var killed = CopyAsCrashed(name);
         for (var start = 0; start < 2; start++)
         {
             using var after = new Member(killed, One);

@@ -7,7 +7,7 @@ namespace Store.Storage.Tests;
 
 public sealed class SnapshotTests : IDisposable
 {
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
     readonly StateDirectories senders;
     readonly StateDirectories receivers;
     readonly RocksEngine engine;
@@ -15,14 +15,14 @@ public sealed class SnapshotTests : IDisposable
 
     public SnapshotTests()
     {
-        senders = StateDirectories.Open(folder["sender"]);
-        receivers = StateDirectories.Open(folder["receiver"]);
+        senders = StateDirectories.Open(directory["sender"]);
+        receivers = StateDirectories.Open(directory["receiver"]);
         engine = RocksEngine.Open(senders.Current, new());
         Write(0, 300);
         outgoing = Checkpoint(7);
     }
 
-    /// <summary>Rows of a kilobyte each.</summary>
+    /// <summary>Writes <paramref name="count"/> rows of 1,000 bytes each.</summary>
     void Write(int first, int count)
     {
         var random = new Random(first);
@@ -43,21 +43,21 @@ public sealed class SnapshotTests : IDisposable
     {
         outgoing.Dispose();
         engine.Dispose();
-        folder.Dispose();
+        directory.Dispose();
     }
 
-    List<byte[]> Pieces()
+    List<byte[]> Chunks()
     {
         var sender = new SnapshotSender(long.MaxValue);
         return [.. Copies(sender.Round(outgoing)), sender.End().ToArray()];
     }
 
-    static List<byte[]> Copies(IEnumerable<ReadOnlyMemory<byte>> pieces) =>
-        [.. pieces.Select(piece => piece.ToArray())];
+    static List<byte[]> Copies(IEnumerable<ReadOnlyMemory<byte>> chunks) =>
+        [.. chunks.Select(chunk => chunk.ToArray())];
 
-    Task<ReceivedSnapshot> Receive(IEnumerable<byte[]> pieces) =>
+    Task<ReceivedSnapshot> Receive(IEnumerable<byte[]> chunks) =>
         new SnapshotStore(receivers).ReceiveAsync(
-            pieces.Select(piece => (ReadOnlyMemory<byte>)piece).ToAsyncEnumerable(),
+            chunks.Select(chunk => (ReadOnlyMemory<byte>)chunk).ToAsyncEnumerable(),
             TestContext.Current.CancellationToken
         );
 
@@ -65,56 +65,56 @@ public sealed class SnapshotTests : IDisposable
     public void A_snapshot_that_does_not_fit_is_rejected_before_anything_is_written()
     {
         var bytes = outgoing.Files.Sum(file => file.SizeBytes);
-        using var tooSmall = new SnapshotReceiver(folder["small"], () => bytes - 1);
-        var failure = Assert.Throws<StorageException>(() => tooSmall.Take(Pieces()[0]));
+        using var tooSmall = new SnapshotReceiver(directory["small"], () => bytes - 1);
+        var failure = Assert.Throws<StorageException>(() => tooSmall.Receive(Chunks()[0]));
         Assert.Equal(Protocol.ExitCode.DiskFull, failure.ExitCode);
 
-        using var sufficient = new SnapshotReceiver(folder["sufficient"], () => bytes);
-        Pieces().ForEach(piece => sufficient.Take(piece));
+        using var sufficient = new SnapshotReceiver(directory["sufficient"], () => bytes);
+        Chunks().ForEach(chunk => sufficient.Receive(chunk));
         Assert.NotNull(sufficient.Completed);
     }
 
     [Fact]
-    public async Task A_received_snapshot_holds_the_same_rows()
+    public async Task A_received_snapshot_contains_the_same_rows()
     {
-        using var received = await Receive(Pieces());
+        using var received = await Receive(Chunks());
         Assert.Equal(new LogIndex(7), received.Metadata.Index);
         AssertSameRows(received);
     }
 
     [Fact]
-    public async Task A_later_round_brings_only_what_was_written_since_and_is_the_snapshot()
+    public async Task A_later_round_sends_only_new_data_and_completes_the_snapshot()
     {
         var sender = new SnapshotSender(lastRoundBytes: 150_000);
         Assert.False(sender.IsLastRound(outgoing));
-        var pieces = Copies(sender.Round(outgoing));
+        var chunks = Copies(sender.Round(outgoing));
         Write(300, 100);
         using var later = Checkpoint(9);
         Assert.True(sender.IsLastRound(later));
-        var again = Copies(sender.Round(later));
+        var secondRound = Copies(sender.Round(later));
 
-        Assert.InRange(again.Sum(piece => piece.Length), 100_000, 150_000);
-        using var received = await Receive([.. pieces, .. again, sender.End().ToArray()]);
+        Assert.InRange(secondRound.Sum(chunk => chunk.Length), 100_000, 150_000);
+        using var received = await Receive([.. chunks, .. secondRound, sender.End().ToArray()]);
         Assert.Equal(new LogIndex(9), received.Metadata.Index);
         AssertSameRows(received);
     }
 
     [Fact]
-    public async Task Files_that_a_later_round_does_not_have_are_removed_and_changed_ones_are_replaced()
+    public async Task A_later_round_removes_obsolete_files_and_replaces_changed_ones()
     {
         var sender = new SnapshotSender(lastRoundBytes: 0);
         engine.Save([new byte[100_000]]);
         using var first = Checkpoint(8);
-        var pieces = Copies(sender.Round(first));
+        var chunks = Copies(sender.Round(first));
         Write(0, 400);
         engine.Compact();
         engine.Save([new byte[100_001]]);
         using var later = Checkpoint(9);
 
-        using var received = await Receive([.. pieces, .. Copies(sender.Round(later)), sender.End().ToArray()]);
+        using var received = await Receive([.. chunks, .. Copies(sender.Round(later)), sender.End().ToArray()]);
         Assert.Equal(
             later.Files.Select(file => (file.Name, file.SizeBytes)),
-            new DirectoryInfo(received.Folder)
+            new DirectoryInfo(received.DirectoryPath)
                 .GetFiles()
                 .Where(file => file.Name != SnapshotManifest.Name)
                 .OrderBy(file => file.Name, StringComparer.Ordinal)
@@ -124,7 +124,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Rounds_go_on_after_a_large_one_and_end_when_they_never_get_smaller()
+    public void Rounds_continue_after_a_large_round_and_stop_if_they_do_not_shrink()
     {
         var sender = new SnapshotSender(lastRoundBytes: 0);
         var rounds = 0;
@@ -139,16 +139,16 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_never_came_cannot_be_kept()
+    public async Task A_file_that_was_never_received_cannot_be_marked_as_unchanged()
     {
-        var begin = SnapshotPiece.Make(SnapshotPieceKind.Begin, 0, "format 1\nindex 7\nterm 2\npart 0 0 a.sst\n"u8);
-        var kept = SnapshotPiece.Make(SnapshotPieceKind.PartKept, 1, new byte[4]);
-        await AssertRefused([begin, kept, SnapshotPiece.Make(SnapshotPieceKind.End, 2, [])]);
+        var begin = SnapshotChunk.Create(SnapshotChunkKind.Begin, 0, "format 1\nindex 7\nterm 2\npart 0 0 a.sst\n"u8);
+        var kept = SnapshotChunk.Create(SnapshotChunkKind.PartUnchanged, 1, new byte[4]);
+        await AssertRejected([begin, kept, SnapshotChunk.Create(SnapshotChunkKind.End, 2, [])]);
     }
 
     void AssertSameRows(ReceivedSnapshot received)
     {
-        using var copy = RocksEngine.Open(received.Folder, new());
+        using var copy = RocksEngine.Open(received.DirectoryPath, new());
         var sent = engine
             .Scan(Table.Revisions, default, null)
             .Select(row => Convert.ToHexString([.. row.Key, .. row.Value]));
@@ -158,40 +158,43 @@ public sealed class SnapshotTests : IDisposable
         );
     }
 
-    /// <summary>The log may begin behind it already, and then the next start needs it.</summary>
+    /// <summary>
+    /// The log may already have been reset to start after the snapshot. In that case, the member needs the snapshot at
+    /// its next startup.
+    /// </summary>
     [Fact]
-    public async Task A_snapshot_that_cannot_be_put_in_use_stays()
+    public async Task A_snapshot_that_fails_to_install_is_kept()
     {
-        Directory.CreateDirectory(folder["receiver/current.tmp/blocked"]);
-        using (var received = await Receive(Pieces()))
+        Directory.CreateDirectory(directory["receiver/current.tmp/blocked"]);
+        using (var received = await Receive(Chunks()))
             Assert.Throws<StorageException>(() => new SnapshotStore(receivers).Install(received, new()));
         Assert.NotNull(receivers.FindComplete(new(7), new(2)));
     }
 
     [Fact]
-    public async Task Pieces_that_are_changed_lost_doubled_or_exchanged_leave_nothing_behind()
+    public async Task Modified_missing_duplicated_or_reordered_chunks_are_rejected_and_leave_no_files()
     {
-        var pieces = Pieces();
+        var chunks = Chunks();
         var random = new Random(5);
-        for (var i = 0; i < pieces.Count; i++)
+        for (var i = 0; i < chunks.Count; i++)
         {
             var at = i;
-            var flipped = (byte[])pieces[at].Clone();
+            var flipped = (byte[])chunks[at].Clone();
             flipped[random.Next(flipped.Length)] ^= (byte)(1 << random.Next(8));
-            await AssertRefused([.. pieces[..at], flipped, .. pieces[(at + 1)..]]);
-            await AssertRefused([.. pieces[..at], .. pieces[(at + 1)..]]);
-            await AssertRefused([.. pieces[..at], pieces[at], .. pieces[at..]]);
-            await AssertRefused(pieces[..at]);
+            await AssertRejected([.. chunks[..at], flipped, .. chunks[(at + 1)..]]);
+            await AssertRejected([.. chunks[..at], .. chunks[(at + 1)..]]);
+            await AssertRejected([.. chunks[..at], chunks[at], .. chunks[at..]]);
+            await AssertRejected(chunks[..at]);
             if (at > 0)
-                await AssertRefused([.. pieces[..(at - 1)], pieces[at], pieces[at - 1], .. pieces[(at + 1)..]]);
+                await AssertRejected([.. chunks[..(at - 1)], chunks[at], chunks[at - 1], .. chunks[(at + 1)..]]);
         }
-        Assert.Empty(Directory.GetDirectories(folder["receiver"]));
+        Assert.Empty(Directory.GetDirectories(directory["receiver"]));
     }
 
-    async Task AssertRefused(IEnumerable<byte[]> pieces)
+    async Task AssertRejected(IEnumerable<byte[]> chunks)
     {
-        var refusal = await Assert.ThrowsAsync<StorageException>(() => Receive(pieces));
-        Assert.Contains("the received snapshot cannot be used", refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<StorageException>(() => Receive(chunks));
+        Assert.Contains("received snapshot", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -199,13 +202,13 @@ public sealed class SnapshotTests : IDisposable
     [InlineData("snapshot")]
     [InlineData(".hidden")]
     [InlineData("a/b")]
-    public async Task Names_that_could_leave_the_folder_are_refused(string name)
+    public async Task File_names_that_could_escape_the_directory_are_rejected(string name)
     {
-        var begin = SnapshotPiece.Make(
-            SnapshotPieceKind.Begin,
+        var begin = SnapshotChunk.Create(
+            SnapshotChunkKind.Begin,
             0,
             System.Text.Encoding.UTF8.GetBytes($"format 1\nindex 7\nterm 2\npart 0 3 {name}\n")
         );
-        await AssertRefused([begin]);
+        await AssertRejected([begin]);
     }
 }

@@ -5,21 +5,23 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <summary>An engine notices corrupt files, remembers that, keeps working, and passes them to no other member.
+/// <summary>
+/// Verifies that the engine detects corrupt files, records the corruption, keeps working, and never sends those files
+/// to another member.
 /// </summary>
 public sealed class CorruptionTests : IDisposable
 {
     static readonly SnapshotMetadata Point = new(new(7), new(2), MembershipConfig.Of(new NodeId(1)));
 
-    readonly TemporaryFolder folder = new();
-    readonly StateDirectories folders;
+    readonly TemporaryDirectory directory = new();
+    readonly StateDirectories directories;
     readonly List<string> repaired = [];
     RocksEngine engine;
 
     public CorruptionTests()
     {
-        folders = StateDirectories.Open(folder["state"]);
-        engine = RocksEngine.Open(folders.Current, new());
+        directories = StateDirectories.Open(directory["state"]);
+        engine = RocksEngine.Open(directories.Current, new());
         WriteAndFlush(300);
         engine.Save([new byte[1000]]);
     }
@@ -40,7 +42,7 @@ public sealed class CorruptionTests : IDisposable
     {
         Scrub();
         Assert.False(engine.IsCorrupt);
-        Inflict(damage, Largest("*.sst"));
+        ApplyDamage(damage, Largest("*.sst"));
         Scrub();
         Assert.True(engine.IsCorrupt);
     }
@@ -49,13 +51,13 @@ public sealed class CorruptionTests : IDisposable
     [MemberData(nameof(Damages))]
     public void The_sender_of_a_snapshot_finds_a_corrupt_table(Damage damage)
     {
-        Inflict(damage, Largest("*.sst"));
-        Assert.True(Assert.Throws<StorageException>(Pieces).IsCorruption);
+        ApplyDamage(damage, Largest("*.sst"));
+        Assert.True(Assert.Throws<StorageException>(Chunks).IsCorruption);
         Assert.True(engine.IsCorrupt);
     }
 
     [Fact]
-    public void No_flipped_byte_of_the_manifest_goes_unnoticed()
+    public void Every_flipped_byte_in_the_MANIFEST_is_detected()
     {
         var content = File.ReadAllBytes(Largest("MANIFEST-*"));
         StateFileChecks.Manifest(new MemoryStream(content), content.Length);
@@ -69,31 +71,32 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_corrupt_index_is_left_out_of_a_snapshot()
+    public async Task A_corrupt_index_is_omitted_from_a_snapshot()
     {
-        Inflict(Damage.FlipData, Largest("index"));
-        using var received = await ReceiveAsync(Pieces());
+        ApplyDamage(Damage.FlipData, Largest("index"));
+        using var received = await ReceiveAsync(Chunks());
         SnapshotStore.Check(received, _ => Point);
-        Assert.False(File.Exists(Path.Combine(received.Folder, "index")));
+        Assert.False(File.Exists(Path.Combine(received.DirectoryPath, "index")));
         Assert.False(engine.IsCorrupt);
     }
 
     [Fact]
     public async Task The_receiver_rejects_a_table_that_the_sender_did_not_verify()
     {
-        using var snapshot = new SnapshotStore(folders).Create(engine, _ => Point);
+        using var snapshot = new SnapshotStore(directories).Create(engine, _ => Point);
         ((Dictionary<string, StateFile>)snapshot.Tables).Clear();
-        Inflict(Damage.FlipData, Largest("*.sst"));
-        using var received = await ReceiveAsync(PiecesOf(snapshot));
+        ApplyDamage(Damage.FlipData, Largest("*.sst"));
+        using var received = await ReceiveAsync(ChunksOf(snapshot));
         Assert.Throws<StorageException>(() => SnapshotStore.Check(received, _ => Point));
     }
 
-    /// <summary>RocksDB would reject writes after the failed compaction, and stall them from 36 files in level 0.
+    /// <summary>
+    /// By default, RocksDB rejects writes after a failed compaction and stalls them once level 0 has 36 files.
     /// </summary>
     [Fact]
-    public void A_failed_background_compaction_is_reported_and_stops_no_writes()
+    public void A_failed_background_compaction_is_reported_and_does_not_stop_writes()
     {
-        Inflict(Damage.FlipData, Largest("*.sst"));
+        ApplyDamage(Damage.FlipData, Largest("*.sst"));
         for (var i = 0; i < 5; i++)
             WriteAndFlush(2);
         Assert.True(SpinWait.SpinUntil(() => engine.IsCorrupt, TimeSpan.FromSeconds(30)));
@@ -103,17 +106,17 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public void A_finding_survives_a_restart_until_all_files_are_verified()
+    public void Detected_corruption_is_remembered_across_restarts_until_all_files_are_verified()
     {
         var table = Largest("*.sst");
-        Inflict(Damage.FlipData, table);
+        ApplyDamage(Damage.FlipData, table);
         Assert.True(Assert.Throws<StorageException>(() => engine.Get(Table.Revisions, Key(0))).IsCorruption);
         Reopen();
         Assert.True(engine.IsCorrupt);
         Scrub();
         Assert.True(engine.IsCorrupt);
 
-        Inflict(Damage.FlipData, table);
+        ApplyDamage(Damage.FlipData, table);
         Scrub();
         Reopen();
         Assert.False(engine.IsCorrupt);
@@ -126,7 +129,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData("index", Damage.FlipFooter)]
     public void The_scrubber_repairs_files_that_are_derived_from_memory(string pattern, Damage damage)
     {
-        Inflict(damage, Largest(pattern));
+        ApplyDamage(damage, Largest(pattern));
         Scrub();
         Scrub();
         Assert.Single(repaired);
@@ -145,7 +148,7 @@ public sealed class CorruptionTests : IDisposable
     public void Dispose()
     {
         engine.Dispose();
-        folder.Dispose();
+        directory.Dispose();
     }
 
     static byte[] Key(int number) => BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(number));
@@ -166,33 +169,33 @@ public sealed class CorruptionTests : IDisposable
     void Reopen()
     {
         engine.Dispose();
-        engine = RocksEngine.Open(folders.Current, new());
+        engine = RocksEngine.Open(directories.Current, new());
     }
 
     void Scrub() => new StateScrub(engine, new(_ => { }), repaired.Add).Run();
 
-    List<byte[]> Pieces()
+    List<byte[]> Chunks()
     {
-        using var snapshot = new SnapshotStore(folders).Create(engine, _ => Point);
-        return PiecesOf(snapshot);
+        using var snapshot = new SnapshotStore(directories).Create(engine, _ => Point);
+        return ChunksOf(snapshot);
     }
 
-    static List<byte[]> PiecesOf(OutgoingSnapshot snapshot)
+    static List<byte[]> ChunksOf(OutgoingSnapshot snapshot)
     {
         var sender = new SnapshotSender(long.MaxValue);
-        return [.. sender.Round(snapshot).Select(piece => piece.ToArray()), sender.End().ToArray()];
+        return [.. sender.Round(snapshot).Select(chunk => chunk.ToArray()), sender.End().ToArray()];
     }
 
-    Task<ReceivedSnapshot> ReceiveAsync(List<byte[]> pieces) =>
-        new SnapshotStore(StateDirectories.Open(folder["receiver"])).ReceiveAsync(
-            pieces.Select(piece => (ReadOnlyMemory<byte>)piece).ToAsyncEnumerable(),
+    Task<ReceivedSnapshot> ReceiveAsync(List<byte[]> chunks) =>
+        new SnapshotStore(StateDirectories.Open(directory["receiver"])).ReceiveAsync(
+            chunks.Select(chunk => (ReadOnlyMemory<byte>)chunk).ToAsyncEnumerable(),
             TestContext.Current.CancellationToken
         );
 
     string Largest(string pattern) =>
-        new DirectoryInfo(folders.Current).GetFiles(pattern).MaxBy(file => file.Length)!.FullName;
+        new DirectoryInfo(directories.Current).GetFiles(pattern).MaxBy(file => file.Length)!.FullName;
 
-    static void Inflict(Damage damage, string path)
+    static void ApplyDamage(Damage damage, string path)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         var length = RandomAccess.GetLength(file);

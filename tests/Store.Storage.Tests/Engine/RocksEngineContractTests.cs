@@ -3,22 +3,22 @@ using Store.State.Tests;
 
 namespace Store.Storage.Tests;
 
-/// <summary>RocksDB keeps the contract that the managed engine keeps.</summary>
+/// <summary>Verifies that the RocksDB engine satisfies the same contract as the in-memory engine.</summary>
 public sealed class RocksEngineContractTests : EngineContract, IDisposable
 {
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
     readonly List<RocksEngine> engines = [];
 
     public void Dispose()
     {
         foreach (var engine in engines)
             engine.Dispose();
-        folder.Dispose();
+        directory.Dispose();
     }
 
     protected override IKeyValueEngine Open()
     {
-        var engine = RocksEngine.Open(folder[$"state{engines.Count}"], new());
+        var engine = RocksEngine.Open(directory[$"state{engines.Count}"], new());
         engines.Add(engine);
         return engine;
     }

@@ -6,9 +6,9 @@ namespace Store.Storage.Tests;
 
 public sealed class RocksEngineTests : IDisposable
 {
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose() => directory.Dispose();
 
     static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
@@ -26,7 +26,7 @@ public sealed class RocksEngineTests : IDisposable
             rows.Select(row => $"{Encoding.UTF8.GetString(row.Key)}={Encoding.UTF8.GetString(row.Value)}")
         );
 
-    RocksEngine Open(string name = "state") => RocksEngine.Open(folder[name], new());
+    RocksEngine Open(string name = "state") => RocksEngine.Open(directory[name], new());
 
     [Fact]
     public void Rows_are_read_back_in_key_order_within_their_table()
@@ -43,7 +43,7 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_takes_effect_in_the_order_of_its_operations()
+    public void A_batch_applies_its_operations_in_order()
     {
         using var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1"), ("b", "2"), ("c", "3")));
@@ -58,35 +58,35 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void Saved_pieces_are_there_after_a_restart_and_in_a_checkpoint()
+    public void Saved_chunks_survive_a_restart_and_are_included_in_a_checkpoint()
     {
-        ReadOnlyMemory<byte>[] pieces = [Bytes("one"), default, new byte[300_000], Bytes("last")];
+        ReadOnlyMemory<byte>[] chunks = [Bytes("one"), default, new byte[300_000], Bytes("last")];
         using (var engine = Open())
         {
             engine.Write(Puts(Table.Revisions, ("a", "1")));
             engine.Save([Bytes("former")]);
-            engine.Save(pieces);
-            engine.Checkpoint(folder["copy"]);
+            engine.Save(chunks);
+            engine.Checkpoint(directory["copy"]);
         }
         foreach (var name in new[] { "state", "copy" })
         {
             using var engine = Open(name);
-            Assert.Equal(pieces.Select(piece => piece.ToArray()), engine.Saved());
+            Assert.Equal(chunks.Select(chunk => chunk.ToArray()), engine.ReadSaved());
             Assert.Equal("a=1", Text(engine.Scan(Table.Revisions, default, null)));
         }
     }
 
     [Fact]
-    public void Saved_pieces_end_where_the_file_is_damaged()
+    public void Reading_saved_chunks_stops_at_the_first_corrupt_chunk()
     {
         using var engine = Open();
-        Assert.Empty(engine.Saved());
+        Assert.Empty(engine.ReadSaved());
         engine.Save([Bytes("one"), Bytes("two"), Bytes("three")]);
-        var file = Path.Combine(folder["state"], "index");
+        var file = Path.Combine(directory["state"], "index");
         var content = File.ReadAllBytes(file);
         content[^7] ^= 1;
         File.WriteAllBytes(file, content);
-        Assert.Equal(["one", "two"], engine.Saved().Select(Encoding.UTF8.GetString));
+        Assert.Equal(["one", "two"], engine.ReadSaved().Select(Encoding.UTF8.GetString));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void Abandoned_enumerators_are_freed_by_the_collector()
+    public void Abandoned_enumerators_are_freed_by_the_garbage_collector()
     {
         using var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1"), ("b", "1")));
@@ -120,7 +120,7 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void A_reader_outlives_the_closing_of_the_engine()
+    public void An_open_scan_remains_valid_after_the_engine_is_disposed()
     {
         var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1"), ("b", "2")));
@@ -132,11 +132,11 @@ public sealed class RocksEngineTests : IDisposable
             Assert.Equal("2", Encoding.UTF8.GetString(rows.Current.Value));
         }
         Assert.Throws<ObjectDisposedException>(() => engine.Get(Table.Revisions, "a"u8));
-        using var again = Open();
+        using var reopened = Open();
     }
 
     [Fact]
-    public void A_closed_engine_answers_for_as_long_as_a_snapshot_holds_it()
+    public void A_disposed_engine_remains_readable_while_a_snapshot_references_it()
     {
         var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1")));
@@ -146,7 +146,7 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void After_a_kill_exactly_what_was_flushed_is_there_in_all_tables()
+    public void After_a_crash_every_table_contains_exactly_the_flushed_data()
     {
         using var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1")));
@@ -154,17 +154,17 @@ public sealed class RocksEngineTests : IDisposable
         engine.Flush();
         engine.Write(Puts(Table.Revisions, ("b", "2")));
         engine.Write(Puts(Table.Meta, ("applied", "2")));
-        TemporaryFolder.Copy(folder["state"], folder["killed"]);
+        TemporaryDirectory.Copy(directory["state"], directory["killed"]);
         using var after = Open("killed");
         Assert.Equal("a=1", Text(after.Scan(Table.Revisions, default, null)));
         Assert.Equal("applied=1", Text(after.Scan(Table.Meta, default, null)));
     }
 
     [Fact]
-    public void Memtables_that_fill_up_are_flushed_together()
+    public void Full_memtables_are_flushed_atomically()
     {
         var random = new Random(1);
-        using var engine = RocksEngine.Open(folder["state"], new() { MemtableBytes = 256 << 10 });
+        using var engine = RocksEngine.Open(directory["state"], new() { MemtableBytes = 256 << 10 });
         var batch = new EngineBatch();
         for (var i = 0; i < 2_000; i++)
         {
@@ -175,7 +175,7 @@ public sealed class RocksEngineTests : IDisposable
             batch.Put(Table.Meta, Bytes("applied"), BitConverter.GetBytes(i));
             engine.Write(batch);
         }
-        TemporaryFolder.Copy(folder["state"], folder["killed"]);
+        TemporaryDirectory.Copy(directory["state"], directory["killed"]);
         using var after = Open("killed");
         var applied = BitConverter.ToInt32(after.Get(Table.Meta, "applied"u8)!);
         Assert.InRange(applied, 1, 1_999);
@@ -183,12 +183,12 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void A_checkpoint_is_a_whole_copy_that_later_writes_do_not_touch()
+    public void A_checkpoint_is_a_complete_copy_that_is_unaffected_by_later_writes()
     {
         using var engine = Open();
         engine.Write(Puts(Table.Revisions, ("a", "1")));
         engine.Write(Puts(Table.Meta, ("applied", "1")));
-        engine.Checkpoint(folder["copy"]);
+        engine.Checkpoint(directory["copy"]);
         engine.Write(Puts(Table.Revisions, ("a", "2")));
         engine.Flush();
         using var copy = Open("copy");
@@ -197,7 +197,7 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void The_size_grows_with_the_rows()
+    public void The_allocated_size_grows_as_rows_are_written()
     {
         using var engine = Open();
         var before = engine.AllocatedBytes;
@@ -209,23 +209,23 @@ public sealed class RocksEngineTests : IDisposable
     }
 
     [Fact]
-    public void A_second_opening_is_refused_in_one_line()
+    public void Opening_the_engine_twice_fails_with_a_one_line_error()
     {
         using var engine = Open();
-        var refusal = Assert.Throws<StorageException>(() => Open());
-        Assert.Contains("another process uses this data directory", refusal.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', refusal.Message);
+        var rejection = Assert.Throws<StorageException>(() => Open());
+        Assert.Equal(Protocol.ExitCode.DataLocked, rejection.ExitCode);
+        Assert.DoesNotContain('\n', rejection.Message);
     }
 
     [Fact]
-    public void Damage_is_told_and_never_read_as_data_or_as_the_end()
+    public void Corruption_is_reported_and_never_mistaken_for_data_or_for_the_end_of_a_scan()
     {
         using (var engine = Open())
         {
             for (var i = 0; i < 1000; i++)
                 engine.Write(Puts(Table.Revisions, ($"{i:d4}", $"value {i}")));
         }
-        var table = new DirectoryInfo(folder["state"]).GetFiles("*.sst").MaxBy(file => file.Length)!;
+        var table = new DirectoryInfo(directory["state"]).GetFiles("*.sst").MaxBy(file => file.Length)!;
         using (var file = table.Open(FileMode.Open))
         {
             file.Position = 3000;
@@ -233,11 +233,11 @@ public sealed class RocksEngineTests : IDisposable
             file.Position = 3000;
             file.WriteByte((byte)(original ^ 0x10));
         }
-        var refusal = Assert.Throws<StorageException>(() =>
+        var rejection = Assert.Throws<StorageException>(() =>
         {
             using var engine = Open();
             _ = engine.Scan(Table.Revisions, default, null).Count();
         });
-        Assert.Contains(folder["state"], refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(directory["state"], rejection.Message, StringComparison.Ordinal);
     }
 }

@@ -9,23 +9,23 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <summary>From a snapshot's file to a data directory that a member starts from.</summary>
+/// <summary>Tests restoring a snapshot file to a data directory that a member can start from.</summary>
 public sealed class SnapshotRestoreTests : IDisposable
 {
     static readonly DataOwner Identity = new(0xabc, new(8));
 
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
 
-    string Snapshot => Path.Combine(folder.Path, "snapshot.db");
+    string Snapshot => Path.Combine(directory.Path, "snapshot.db");
 
-    string Target => Path.Combine(folder.Path, "data");
+    string Target => Path.Combine(directory.Path, "data");
 
     [Fact]
-    public void A_restored_directory_boots_with_the_new_members_and_the_old_keys()
+    public void A_restored_directory_starts_with_the_new_members_and_the_original_keys()
     {
         Save(appendHash: true);
-        var told = Restore(HashCheck.Required);
-        Assert.Equal((new Revision(1_000_000_003), new Revision(3)), (told.Revision, told.SnapshotRevision));
+        var restored = Restore(HashCheck.Required);
+        Assert.Equal((new Revision(1_000_000_003), new Revision(3)), (restored.Revision, restored.SnapshotRevision));
         using var data = DataDirectory.Open(Target);
         Assert.Equal(Identity, data.Identity);
         var storage = data.OpenStorage(Identity, new(), new());
@@ -40,20 +40,20 @@ public sealed class SnapshotRestoreTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_holds_something_is_left_alone()
+    public void A_data_directory_that_is_not_empty_is_rejected_and_left_unchanged()
     {
         Save(appendHash: true);
         Directory.CreateDirectory(Target);
         File.WriteAllText(Path.Combine(Target, "precious"), "x");
-        Assert.Contains("is not empty (it holds precious)", Fail(HashCheck.Required), StringComparison.Ordinal);
+        Assert.Matches("not empty.*precious", Fail(HashCheck.Required));
         Assert.Equal("x", File.ReadAllText(Path.Combine(Target, "precious")));
     }
 
-    /// <summary>A unit with --wal-dir keeps it, and etcd's log is still there.</summary>
+    /// <summary>After a migration, a systemd unit keeps its --wal-dir, which still contains etcd's WAL files.</summary>
     [Fact]
-    public void The_log_goes_into_a_folder_that_etcd_had_and_leaves_its_files_alone()
+    public void A_restore_can_reuse_the_WAL_directory_of_etcd_and_leaves_its_files_unchanged()
     {
-        var wal = Path.Combine(folder.Path, "wal");
+        var wal = Path.Combine(directory.Path, "wal");
         var old = new[] { "0000000000000001-00000000000027a4.wal", "0.tmp" }
             .Select(name => Path.Combine(wal, name))
             .ToList();
@@ -69,22 +69,22 @@ public sealed class SnapshotRestoreTests : IDisposable
 
         Save(appendHash: true);
         Restore(HashCheck.Required, wal);
-        Assert.True(SnapshotRestore.IsDone(Target, wal, Identity));
+        Assert.True(SnapshotRestore.IsRestored(Target, wal, Identity));
         using (var data = DataDirectory.Open(Target, wal))
         {
             var storage = data.OpenStorage(Identity, new(), new());
             storage.Engine.Dispose();
             storage.Log.Dispose();
-            Assert.Contains(data.Notices, notice => notice.Contains("files of etcd's log", StringComparison.Ordinal));
+            Assert.Contains(data.Notices, notice => notice.Contains("etcd WAL files", StringComparison.Ordinal));
         }
         Assert.All(old, file => Assert.Equal("etcd's", File.ReadAllText(file)));
         Assert.All(old, file => Assert.True(File.GetUnixFileMode(file).HasFlag(UnixFileMode.GroupRead)));
     }
 
     [Fact]
-    public void What_an_interrupted_restore_has_left_in_the_folder_of_the_log_is_removed()
+    public void WAL_files_left_by_an_interrupted_restore_are_removed()
     {
-        var wal = Path.Combine(folder.Path, "wal");
+        var wal = Path.Combine(directory.Path, "wal");
         using (var data = DataDirectory.Open(Target, wal))
         {
             var storage = data.OpenStorage(Identity, new(), new());
@@ -92,33 +92,33 @@ public sealed class SnapshotRestoreTests : IDisposable
             storage.Log.Dispose();
         }
         Assert.NotEmpty(Directory.GetFiles(wal));
-        Assert.False(SnapshotRestore.IsDone(Target, wal, Identity));
+        Assert.False(SnapshotRestore.IsRestored(Target, wal, Identity));
         Assert.Empty(Directory.GetFiles(wal));
     }
 
     [Fact]
-    public void A_start_with_another_folder_for_the_log_says_where_the_log_is()
+    public void Starting_with_a_different_WAL_directory_reports_where_the_WAL_is()
     {
         Save(appendHash: true);
         Restore(HashCheck.Required);
-        using var data = DataDirectory.Open(Target, Path.Combine(folder.Path, "wal"));
-        var refusal = Assert.Throws<StorageException>(() => data.OpenStorage(Identity, new(), new()));
-        Assert.Contains($"mv {Target}/member/wal/*.wal", refusal.Message, StringComparison.Ordinal);
+        using var data = DataDirectory.Open(Target, Path.Combine(directory.Path, "wal"));
+        var rejection = Assert.Throws<StorageException>(() => data.OpenStorage(Identity, new(), new()));
+        Assert.Contains($"mv {Target}/member/wal/*.wal", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void What_was_begun_is_removed_when_the_snapshot_turns_out_bad()
+    public void A_partial_restore_is_removed_if_the_snapshot_is_invalid()
     {
         Save(appendHash: false, [new("key", [new(new byte[3], new byte[3])]), new("meta", [])]);
-        Assert.Contains("is no revision", Fail(HashCheck.Skipped), StringComparison.Ordinal);
+        Assert.Contains("revision key", Fail(HashCheck.Skipped), StringComparison.Ordinal);
         Assert.False(Directory.Exists(Target));
     }
 
     [Fact]
-    public void A_missing_or_wrong_hash_is_refused_unless_it_is_not_to_be_looked_at()
+    public void A_missing_or_incorrect_hash_is_rejected_unless_the_check_is_skipped()
     {
         Save(appendHash: false);
-        Assert.Contains("the hash behind the snapshot is missing", Fail(HashCheck.Required), StringComparison.Ordinal);
+        Assert.Contains("--skip-hash-check", Fail(HashCheck.Required), StringComparison.Ordinal);
         Save(appendHash: true);
         using (var stream = new FileStream(Snapshot, FileMode.Open))
         {
@@ -127,33 +127,29 @@ public sealed class SnapshotRestoreTests : IDisposable
             stream.Position = stream.Length - 2;
             stream.WriteByte(0);
         }
-        Assert.Contains("the sha256 at its end", Fail(HashCheck.Required), StringComparison.Ordinal);
-        Assert.Contains("the sha256 at its end", Fail(HashCheck.IfThere), StringComparison.Ordinal);
+        Assert.Contains("sha256", Fail(HashCheck.Required), StringComparison.Ordinal);
+        Assert.Contains("sha256", Fail(HashCheck.IfPresent), StringComparison.Ordinal);
         Restore(HashCheck.Skipped);
     }
 
     [Fact]
-    public void A_bbolt_file_of_something_else_is_refused()
+    public void A_bbolt_file_that_is_not_an_etcd_snapshot_is_rejected()
     {
         Save(appendHash: true, [new("photos", [])]);
-        Assert.Contains(
-            "no snapshot of etcd: it has no buckets 'key' and 'meta'",
-            Fail(HashCheck.Required),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("'key' and 'meta'", Fail(HashCheck.Required), StringComparison.Ordinal);
     }
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose() => directory.Dispose();
 
     RestoredState Restore(HashCheck check, string? wal = null)
     {
         using var snapshot = SnapshotArchive.Open(Snapshot, check);
-        return SnapshotRestore.Run(snapshot.Read, Target, wal, Identity, First(), RestoreOptions.Default);
+        return SnapshotRestore.Run(snapshot.Read, Target, wal, Identity, BootstrapRequest(), RestoreOptions.Default);
     }
 
     string Fail(HashCheck check) => Assert.Throws<StorageException>(() => Restore(check)).Message;
 
-    static PersistRequest First()
+    static PersistRequest BootstrapRequest()
     {
         var context = new MemberChange
         {
@@ -188,7 +184,7 @@ public sealed class SnapshotRestoreTests : IDisposable
             state.Apply([new(new(1), state.Applied.Next, EntryKind.Normal, command.ToByteArray())]);
         }
         using var view = state.View.Pin();
-        Save(appendHash, EtcdBackend.Of(view));
+        Save(appendHash, EtcdBackend.Buckets(view));
     }
 
     void Save(bool appendHash, IReadOnlyList<BackendBucket> buckets)

@@ -8,7 +8,9 @@ using Store.State.Tests;
 
 namespace Store.Storage.Tests;
 
-/// <summary>Writes a random history to a real data directory, and to a model that no damage reaches.</summary>
+/// <summary>
+/// Writes a random history to both a real data directory and an in-memory model that is never damaged.
+/// </summary>
 sealed class RandomMember(Random random)
 {
     public static readonly DataOwner Identity = new(7, new(1));
@@ -17,11 +19,13 @@ sealed class RandomMember(Random random)
 
     public StateMachine Model { get; } = StateMachine.Open(new MemoryEngine(), new());
 
-    /// <summary>The entry and the revision that changed each key last, and whether a lease ended there.</summary>
+    /// <summary>
+    /// The log index and revision of the last change to each key, and whether that change was a lease revocation.
+    /// </summary>
     public Dictionary<string, (LogIndex Index, Revision Revision, bool IsRevoke)> LastChanges { get; } =
         new(StringComparer.Ordinal);
 
-    public static PersistRequest First()
+    public static PersistRequest BootstrapRequest()
     {
         var context = new MemberChange
         {
@@ -41,32 +45,35 @@ sealed class RandomMember(Random random)
             .KeyValues.Select(encoded => KeyValue.Parser.ParseFrom(encoded.Span))
             .ToDictionary(found => found.Key.ToStringUtf8(), StringComparer.Ordinal);
 
-    /// <param name="cutsLog">Whether segments are removed once the state has them.</param>
-    /// <param name="savesIndex">Whether the last flush is followed by a saved index.</param>
-    /// <param name="unflushed">Entries that reach only the log, as after kill -9. Null for a random number.</param>
-    public void Write(string path, bool cutsLog, bool savesIndex, int? unflushed = null)
+    /// <summary>Writes a random history to the data directory at <paramref name="path"/>.</summary>
+    /// <param name="compactsLog">Whether to remove WAL segments after their entries are flushed to the state.</param>
+    /// <param name="savesIndex">Whether to save the index after the last flush.</param>
+    /// <param name="unflushed">
+    /// The number of entries that are written only to the log, as after SIGKILL, or <c>null</c> for a random number.
+    /// </param>
+    public void Write(string path, bool compactsLog, bool savesIndex, int? unflushed = null)
     {
         using var data = DataDirectory.Open(path);
         var storage = data.OpenStorage(Identity, new() { SegmentBytes = 64 << 10, Sync = false }, new());
         using var log = storage.Log;
         using var engine = storage.Engine;
         var state = StateMachine.Open(engine, new());
-        log.Persist([First()]);
-        data.Begin(Identity);
-        Model.Apply(First().Entries);
-        state.Apply(First().Entries);
+        log.Persist([BootstrapRequest()]);
+        data.Initialize(Identity);
+        Model.Apply(BootstrapRequest().Entries);
+        state.Apply(BootstrapRequest().Entries);
         var flushes = random.Next(1, 6);
         for (var flush = 0; flush < flushes; flush++)
         {
             state.Apply(Append(log, random.Next(20, 250)));
-            while (state.CompactSome(50) && random.Next(8) > 0) { }
+            while (state.CompactBatch(50) && random.Next(8) > 0) { }
             engine.Flush();
             if (random.Next(4) == 0)
                 engine.Compact();
             if (savesIndex && flush == flushes - 1)
-                engine.Save(state.View.Index());
-            if (cutsLog)
-                log.Cut(state.Applied - (ulong)random.Next((int)Math.Min(state.Applied.Value, 300)));
+                engine.Save(state.View.SerializeIndex());
+            if (compactsLog)
+                log.Compact(state.Applied - (ulong)random.Next((int)Math.Min(state.Applied.Value, 300)));
         }
         Append(log, unflushed ?? random.Next(60));
     }
@@ -151,7 +158,10 @@ sealed class RandomMember(Random random)
 
     ByteString Key() => ByteString.CopyFromUtf8($"key{random.Next(keyCount):d3}");
 
-    /// <summary>Values of few sizes, so that sizes do not identify them. Some compress.</summary>
+    /// <summary>
+    /// Creates a put. Values have only a few sizes, so that a size does not identify a value, and some are
+    /// compressible.
+    /// </summary>
     PutRequest Put(ByteString? key = null)
     {
         var value = new byte[300 * random.Next(1, 3)];

@@ -6,12 +6,14 @@ using Xunit;
 
 namespace Store.Storage.Tests;
 
-/// <summary>Damages real data directories, and compares what is salvaged and reported with a model.</summary>
+/// <summary>
+/// Damages real data directories and compares the salvaged data and the reported losses with a model.
+/// </summary>
 public sealed class SalvageTests : IDisposable
 {
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
 
-    string Source => folder["source"];
+    string Source => directory["source"];
 
     public static TheoryData<int> Seeds =>
         [
@@ -27,7 +29,7 @@ public sealed class SalvageTests : IDisposable
     {
         var random = new Random(seed);
         var member = new RandomMember(random);
-        member.Write(Source, cutsLog: random.Next(4) > 0, savesIndex: random.Next(2) == 0);
+        member.Write(Source, compactsLog: random.Next(4) > 0, savesIndex: random.Next(2) == 0);
         for (var left = random.Next(1, 4); left > 0; left--)
             Damage(random, random.GetItems(["*.wal", "*.wal", "*.sst", "*.sst", "*.sst", "MANIFEST-*", "*"], 1)[0]);
 
@@ -40,9 +42,9 @@ public sealed class SalvageTests : IDisposable
     [InlineData("current")]
     [InlineData("identity")]
     [InlineData("index")]
-    public void Nothing_is_lost_with_a_file_that_holds_no_data(string pattern)
+    public void Losing_a_metadata_file_loses_no_data(string pattern)
     {
-        var member = Written(cutsLog: true);
+        var member = WriteMember(compactsLog: true);
         Overwrite(Files(pattern)[0], 10, 8);
         Assert.True(Salvage(member).IsEmpty);
 
@@ -51,9 +53,9 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public void A_complete_log_replaces_the_whole_state()
+    public void A_complete_log_is_enough_to_rebuild_the_whole_state()
     {
-        var member = Written(cutsLog: false);
+        var member = WriteMember(compactsLog: false);
         Files("*.sst").ForEach(file => Overwrite(file, 100, 8));
         Assert.True(Salvage(member).IsEmpty);
 
@@ -62,9 +64,9 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public void A_lost_segment_header_and_appended_zeros_lose_nothing()
+    public void A_lost_segment_header_or_appended_zeros_cause_no_data_loss()
     {
-        var member = Written(cutsLog: true);
+        var member = WriteMember(compactsLog: true);
         File.AppendAllBytes(Files("*.wal")[^1], new byte[1000]);
         WriteAheadLog.Open(Path.Combine(Source, "member", "wal"), new()).Log.Dispose();
         Assert.True(Salvage(member).IsEmpty);
@@ -76,7 +78,7 @@ public sealed class SalvageTests : IDisposable
     [Fact]
     public void The_blocks_of_a_table_file_are_found_without_its_index_and_footer()
     {
-        var member = Written(cutsLog: true);
+        var member = WriteMember(compactsLog: true);
         var largest = Files("*.sst").MaxBy(file => new FileInfo(file).Length)!;
         var records = new SstFile(largest).Records().Count();
         Truncate(largest, new FileInfo(largest).Length - 500);
@@ -89,7 +91,7 @@ public sealed class SalvageTests : IDisposable
     public void Keys_are_recovered_and_checked_without_the_log_and_all_metadata()
     {
         var member = new RandomMember(new(3));
-        member.Write(Source, cutsLog: true, savesIndex: false, unflushed: 0);
+        member.Write(Source, compactsLog: true, savesIndex: false, unflushed: 0);
         Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
         Files("MANIFEST-*").ForEach(File.Delete);
         Files("*.sst").FindAll(file => new SstFile(file).Table == Table.Meta).ForEach(File.Delete);
@@ -103,9 +105,9 @@ public sealed class SalvageTests : IDisposable
     }
 
     [Fact]
-    public void The_saved_index_names_the_keys_of_a_corrupt_block()
+    public void The_saved_index_identifies_the_keys_in_a_corrupt_block()
     {
-        var member = Written(cutsLog: true);
+        var member = WriteMember(compactsLog: true);
         Directory.Delete(Path.Combine(Source, "member", "wal"), recursive: true);
         foreach (var file in Files("*.sst").Where(file => new SstFile(file).Table == Table.Revisions))
             Overwrite(file, new FileInfo(file).Length / 2, 8);
@@ -121,34 +123,43 @@ public sealed class SalvageTests : IDisposable
     [InlineData("source", "link/new/deeper")]
     [InlineData("link", "source/new")]
     [InlineData("source", "empty")]
-    public void An_output_that_a_symbolic_link_places_in_the_original_is_rejected(string source, string output)
+    public void An_output_directory_that_resolves_into_the_source_through_a_symbolic_link_is_rejected(
+        string source,
+        string output
+    )
     {
         Directory.CreateDirectory(Path.Combine(Source, "member", "empty"));
-        Directory.CreateSymbolicLink(folder["link"], "source");
-        Directory.CreateSymbolicLink(folder["empty"], "link/member/empty");
+        Directory.CreateSymbolicLink(directory["link"], "source");
+        Directory.CreateSymbolicLink(directory["empty"], "link/member/empty");
 
-        var error = Assert.Throws<StorageException>(() => DirectorySalvage.Read(folder[source], null, folder[output]));
+        var error = Assert.Throws<StorageException>(() =>
+            DirectorySalvage.Read(directory[source], null, directory[output])
+        );
 
-        Assert.Contains("must be outside the original", error.Message, StringComparison.Ordinal);
+        Assert.Contains("--output-dir must be outside", error.Message, StringComparison.Ordinal);
     }
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose() => directory.Dispose();
 
-    RandomMember Written(bool cutsLog)
+    RandomMember WriteMember(bool compactsLog)
     {
         var member = new RandomMember(new(3));
-        member.Write(Source, cutsLog, savesIndex: true);
+        member.Write(Source, compactsLog, savesIndex: true);
         return member;
     }
 
     SalvageLosses Salvage(RandomMember member)
     {
-        var (before, output) = (Hashes(), folder[$"output-{Guid.NewGuid():N}"]);
+        var (before, output) = (Hashes(), directory[$"output-{Guid.NewGuid():N}"]);
         SalvageLosses losses;
         using (var salvage = DirectorySalvage.Read(Source, null, output))
         {
             losses = salvage.State.Losses;
-            salvage.WriteMember(RandomMember.Identity, RandomMember.First(), new(0, MarkCompacted: !losses.IsEmpty));
+            salvage.WriteMember(
+                RandomMember.Identity,
+                RandomMember.BootstrapRequest(),
+                new(0, MarkCompacted: !losses.IsEmpty)
+            );
             TestContext.Current.TestOutputHelper!.WriteLine(
                 string.Join('\n', [.. salvage.Damage, .. losses.Entries, .. losses.Revisions, (object)losses.Metadata])
             );
@@ -182,7 +193,10 @@ public sealed class SalvageTests : IDisposable
         );
     }
 
-    /// <summary>Lost revisions excuse only a missing key. A stale one must be listed by name.</summary>
+    /// <summary>
+    /// Returns whether the reported losses explain why a key differs from the model. A report of lost revisions can
+    /// explain only a missing key. A key with a stale value must be reported by name.
+    /// </summary>
     static bool IsReported(RandomMember member, SalvageLosses losses, string key, bool isPresent)
     {
         var (index, revision, isRevoke) = member.LastChanges.GetValueOrDefault(key);
@@ -214,7 +228,7 @@ public sealed class SalvageTests : IDisposable
             case 1:
                 Truncate(file, offset);
                 break;
-            // A log whose last record is entirely zero cannot be told from one that ends before it.
+            // A WAL whose last record is entirely zero is indistinguishable from one that ends before that record.
             case 2
                 when offset + 5000 < used && !file.EndsWith(".wal", StringComparison.Ordinal)
                     || (offset + 9000 < used && file != Files("*.wal").LastOrDefault()):

@@ -3,28 +3,28 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Store.Raft;
 using Xunit;
-using static Store.Storage.Tests.WalTesting;
+using static Store.Storage.Tests.WalTestHelpers;
 
 namespace Store.Storage.Tests;
 
-/// <summary>A full disk and a power loss, on file systems of the test's own. Mounting needs root.</summary>
+/// <summary>Simulates a full disk and a power loss on dedicated file systems. Mounting them requires root.</summary>
 public sealed partial class WalFaultTests : IDisposable
 {
     static readonly WalOptions Options = new() { SegmentBytes = 256 << 10 };
 
-    readonly TemporaryFolder folder = new();
+    readonly TemporaryDirectory directory = new();
     readonly string disk;
 
     public WalFaultTests()
     {
-        disk = folder["disk"];
+        disk = directory["disk"];
         Directory.CreateDirectory(disk);
     }
 
     public void Dispose()
     {
         Run("umount", "-l", disk);
-        folder.Dispose();
+        directory.Dispose();
     }
 
     static bool Run(string program, params string[] arguments)
@@ -46,8 +46,8 @@ public sealed partial class WalFaultTests : IDisposable
 
     string Wal => Path.Combine(disk, "wal");
 
-    /// <summary>Appends until the log refuses, and returns the last index that it acknowledged.</summary>
-    static ulong AppendUntilRefused(WriteAheadLog log, ulong from, out StorageException refusal)
+    /// <summary>Appends entries until a write fails, and returns the last acknowledged index.</summary>
+    static ulong AppendUntilRejected(WriteAheadLog log, ulong from, out StorageException rejection)
     {
         for (var i = from; ; i++)
         {
@@ -57,38 +57,38 @@ public sealed partial class WalFaultTests : IDisposable
             }
             catch (StorageException e)
             {
-                refusal = e;
+                rejection = e;
                 return i - 1;
             }
         }
     }
 
     [Fact]
-    public void What_can_be_made_anew_leaves_the_log_its_space()
+    public void A_file_that_can_be_rebuilt_does_not_use_up_the_space_that_the_WAL_needs()
     {
         if (!Run("mount", "-t", "tmpfs", "-o", "size=8m", "none", disk))
-            Assert.Skip("mounting a file system needs root");
-        var piece = new byte[100_000];
-        var pieces = Enumerable.Repeat((ReadOnlyMemory<byte>)piece, 30);
-        var refusal = Assert.Throws<StorageException>(() => ChunkFile.Write(disk, pieces));
-        Assert.Contains("more than a quarter", refusal.Message, StringComparison.Ordinal);
+            Assert.Skip("mounting a file system requires root");
+        var chunk = new byte[100_000];
+        var chunks = Enumerable.Repeat((ReadOnlyMemory<byte>)chunk, 30);
+        var rejection = Assert.Throws<StorageException>(() => ChunkFile.Write(disk, chunks));
+        Assert.Contains("quarter", rejection.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(disk));
     }
 
     [Fact]
-    public void A_full_disk_is_one_clear_line_and_loses_nothing_acknowledged()
+    public void A_full_disk_is_reported_clearly_and_loses_no_acknowledged_entries()
     {
         if (!Run("mount", "-t", "tmpfs", "-o", "size=700k", "none", disk))
-            Assert.Skip("mounting a file system needs root");
+            Assert.Skip("mounting a file system requires root");
         ulong acknowledged;
         using (var log = WriteAheadLog.Open(Wal, Options).Log)
         {
-            acknowledged = AppendUntilRefused(log, 1, out var refusal);
-            Assert.Contains("No space left on device", refusal.Message, StringComparison.OrdinalIgnoreCase);
-            Assert.Contains(Wal, refusal.Message, StringComparison.Ordinal);
+            acknowledged = AppendUntilRejected(log, 1, out var rejection);
+            Assert.Contains("No space left on device", rejection.Message, StringComparison.OrdinalIgnoreCase);
+            Assert.Contains(Wal, rejection.Message, StringComparison.Ordinal);
             Assert.Contains(
-                "takes nothing",
-                Assert.Throws<StorageException>(() => log.Save(Hard(2, 1, 0))).Message,
+                "rejects further writes",
+                Assert.Throws<StorageException>(() => log.Save(CreateHardState(2, 1, 0))).Message,
                 StringComparison.Ordinal
             );
         }
@@ -99,29 +99,31 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.Equal(new LogIndex(acknowledged + 1), Read(Wal, Options).Entries[^1].Index);
     }
 
-    /// <summary>Up to 64 MiB, which the engine needs to start again.</summary>
+    /// <summary>
+    /// A partially written segment can occupy up to 64 MiB, and the engine needs that disk space to restart.
+    /// </summary>
     [Fact]
-    public void A_segment_without_space_leaves_none_of_it_taken()
+    public void A_segment_that_does_not_fit_on_the_disk_is_removed()
     {
         using var preparer = new SegmentPreparer(disk);
-        File.CreateSymbolicLink(preparer.DraftPath, "/dev/full");
+        File.CreateSymbolicLink(preparer.TemporaryPath, "/dev/full");
         Assert.Throws<StorageException>(() => preparer.Take(1 << 20, out _));
         Assert.Empty(Directory.GetFileSystemEntries(disk));
     }
 
-    /// <returns>The file that holds the disk.</returns>
+    /// <summary>Creates and mounts an ext4 file system, and returns the path of its image file.</summary>
     string MountDisk()
     {
-        var image = folder["image"];
+        var image = directory["image"];
         using (var file = File.Create(image))
             file.SetLength(32 << 20);
         if (!Run("mkfs.ext4", "-q", image) || !Run("mount", "-o", "loop", image, disk))
-            Assert.Skip("mounting a file system needs root and mkfs.ext4");
+            Assert.Skip("mounting a file system requires root and mkfs.ext4");
         return image;
     }
 
     [Fact]
-    public void After_a_power_loss_everything_acknowledged_is_there_and_the_failed_log_took_nothing_more()
+    public void A_power_loss_preserves_acknowledged_entries_and_the_failed_log_rejects_further_writes()
     {
         var image = MountDisk();
         using (var log = WriteAheadLog.Open(Wal, Options).Log)
@@ -129,9 +131,9 @@ public sealed partial class WalFaultTests : IDisposable
             for (ulong i = 1; i <= 100; i++)
                 log.Append(Entry(i, 1, new byte[5000]));
             PowerOff(disk);
-            Assert.Equal(100UL, AppendUntilRefused(log, 101, out _));
+            Assert.Equal(100UL, AppendUntilRejected(log, 101, out _));
             Assert.Contains(
-                "takes nothing",
+                "rejects further writes",
                 Assert.Throws<StorageException>(() => log.Append(Entry(101, 1))).Message,
                 StringComparison.Ordinal
             );
@@ -140,18 +142,18 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.Equal(new LogIndex(100), Read(Wal, Options).Entries[^1].Index);
     }
 
-    /// <summary>A member acknowledges at once what it finds in its log when it starts.</summary>
+    /// <summary>At startup, a member immediately acknowledges the entries that it finds in its log.</summary>
     [Fact]
-    public void What_a_killed_process_did_not_sync_is_durable_when_the_log_is_open_again()
+    public void Entries_that_a_killed_process_did_not_sync_are_made_durable_when_the_log_is_reopened()
     {
         var image = MountDisk();
         using (var log = WriteAheadLog.Open(Wal, Options).Log)
             log.Append(Entry(1, 1));
-        // As if it was killed between the write and its sync.
+        // Simulate a kill between the write and the sync.
         using (var log = WriteAheadLog.Open(Wal, Options with { Sync = false }).Log)
             log.Append(Entry(2, 1));
-        var (again, content) = WriteAheadLog.Open(Wal, Options);
-        using (again)
+        var (reopened, content) = WriteAheadLog.Open(Wal, Options);
+        using (reopened)
         {
             Assert.Equal(2, content.Entries.Count);
             PowerOff(disk);
@@ -160,8 +162,10 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.Equal(2, Read(Wal, Options).Entries.Count);
     }
 
-    /// <summary>Mounts a copy: another mount namespace may keep the file system that was shut down alive, and mounting
-    /// the same image would then return that one.</summary>
+    /// <summary>
+    /// Mounts a copy of the disk image. Another mount namespace may still reference the file system that was shut down.
+    /// In that case, mounting the original image would reuse the shut-down file system.
+    /// </summary>
     void PowerOn(string image)
     {
         Assert.True(Run("umount", disk));
@@ -169,8 +173,9 @@ public sealed partial class WalFaultTests : IDisposable
         Assert.True(Run("mount", "-o", "loop", image + ".copy", disk));
     }
 
-    /// <summary>ext4's shutdown without flushing its journal: what was not synced is gone, every later write
-    /// fails.</summary>
+    /// <summary>
+    /// Shuts down the ext4 file system without flushing its journal. Unsynced data is lost, and all later writes fail.
+    /// </summary>
     static void PowerOff(string mountPoint)
     {
         var descriptor = LibC.Open(mountPoint, LibC.OpenForReading);

@@ -5,7 +5,7 @@ import { Failure, useTask } from './parts.js';
 const rolesOf = (names, signal) =>
   Promise.all([...new Set(names)].map(async name => (builtIn[name] ? { name } : { name, ...(await call('auth/role/get', { role: name }, signal)) })));
 
-/** Root sees everybody; the others see what they may do themselves. */
+/** Reads users and roles. Root sees all of them, and other users see only their own. */
 async function read(user, signal) {
   if (!user) return null;
   try {
@@ -20,34 +20,34 @@ async function read(user, signal) {
   }
 }
 
-export function whereOf({ key = '', range_end: end }) {
+export function describeRange({ key = '', range_end: end }) {
   const from = atob(key);
   if (!end) return shown(from);
   const to = atob(end);
-  if (to === '\0') return from === '\0' || !from ? 'all keys' : `everything from ${shown(from)} on`;
-  return to === endOf(from) ? `all that begin with ${shown(from)}` : `${shown(from)} up to ${shown(to)}`;
+  if (to === '\0') return from === '\0' || !from ? 'all keys' : `all keys from ${shown(from)}`;
+  return to === endOf(from) ? `keys with prefix ${shown(from)}` : `${shown(from)} up to ${shown(to)}`;
 }
 
-const builtIn = { root: 'do everything', 'store:backup': 'take backups', 'store:history': 'read compacted history from backups', 'store:readwrite': 'read, write and compact all keys' };
-const may = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
+const builtIn = { root: 'full access', 'store:backup': 'take backups', 'store:history': 'read compacted history from backups', 'store:readwrite': 'read, write and compact all keys' };
+const permissionNames = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
 
 export function Access({ user }) {
   const { value, error } = useTask(signal => read(user, signal), [user]);
   return html`
     <h1>Access</h1>
     <${Failure} error=${error} />
-    ${!user && html`<p>Nobody is logged in. If this store asks for no passwords, everybody who reaches it may do everything: see <code>etcdctl auth enable</code>.</p>`}
+    ${!user && html`<p>You are not logged in. If authentication is disabled, any client that can reach this store has full access. To enable authentication, run <code>etcdctl auth enable</code>.</p>`}
     ${value && html`
       <table>
         <thead><tr><th>User</th><th>Roles</th></tr></thead>
         <tbody>${value.users.map(({ name, roles = [] }) => html`<tr key=${name}><td>${name}</td><td>${roles.join(', ') || 'none'}</td></tr>`)}</tbody>
       </table>
       <table>
-        <thead><tr><th>Role</th><th>May</th><th>Keys</th></tr></thead>
+        <thead><tr><th>Role</th><th>Permission</th><th>Keys</th></tr></thead>
         <tbody>
           ${value.roles.flatMap(({ name, perm = [] }) =>
             builtIn[name] ? html`<tr><td>${name}</td><td>${builtIn[name]}</td><td>all keys</td></tr>`
-            : perm.map(one => html`<tr><td>${name}</td><td>${may[one.permType ?? 'READ']}</td><td><code>${whereOf(one)}</code></td></tr>`))}
+            : perm.map(one => html`<tr><td>${name}</td><td>${permissionNames[one.permType ?? 'READ']}</td><td><code>${describeRange(one)}</code></td></tr>`))}
         </tbody>
       </table>`}`;
 }

@@ -1,5 +1,5 @@
-// The store's JSON gateway. This page is an ordinary client: whoever logs in sees and changes what they may, no more.
-// The login outlives a reload, and ends with the tab. No other site and no later visitor finds it.
+// The client for the store's JSON gateway. The console has only the permissions of the logged-in user. The token is
+// kept in session storage, so it survives a reload but is discarded with the tab and is not visible to other sites.
 let token = sessionStorage.getItem('token') ?? '';
 
 export const userName = () => sessionStorage.getItem('user') ?? '';
@@ -13,14 +13,14 @@ function remember(user, login) {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** What the store has answered instead. */
-export class Refusal extends Error {
+/** An error response from the store. */
+export class StoreError extends Error {
   constructor(code, message) {
     super(message);
     this.code = code;
   }
 
-  /** Nobody is logged in, or not any more. */
+  /** Whether the request was unauthenticated or its token has expired. */
   get needsLogin() {
     return this.code === 16 || /user name is empty|invalid auth token/.test(this.message);
   }
@@ -29,15 +29,15 @@ export class Refusal extends Error {
 export const ABORTED = 10;
 export const DENIED = 7;
 
-// Keys are strings with one character for each byte, as atob makes them: they compare as the store compares them.
+// Keys are binary strings with one character per byte, as atob returns them, so they sort in the store's key order.
 export function bytesOfText(text) {
   let bytes = '';
-  // One by one: a function takes some 100,000 arguments at most, and a value may be longer.
+  // Convert one byte at a time, because a function accepts only about 100,000 arguments and a value may be longer.
   for (const byte of encoder.encode(text)) bytes += String.fromCharCode(byte);
   return bytes;
 }
 
-/** Null for bytes that are no text. */
+/** Decodes UTF-8, or returns null if the bytes are not valid text. */
 export function textOfBytes(bytes) {
   try {
     return decoder.decode(Uint8Array.from(bytes, character => character.charCodeAt(0)));
@@ -46,28 +46,31 @@ export function textOfBytes(bytes) {
   }
 }
 
-/** Each byte as its number. */
-const numbered = bytes => bytes.replace(/[^]/g, byte => '\\x' + byte.charCodeAt(0).toString(16).padStart(2, '0'));
+/** Escapes every byte as \xNN. */
+const hexEscaped = bytes => bytes.replace(/[^]/g, byte => '\\x' + byte.charCodeAt(0).toString(16).padStart(2, '0'));
 
-/** Byte by byte, where they are no characters that everybody can read. */
-export const escaped = bytes => bytes.replace(/[^\x20-\x7e]/g, byte => numbered(byte));
+/** Escapes every byte that is not printable ASCII. */
+export const escaped = bytes => bytes.replace(/[^\x20-\x7e]/g, byte => hexEscaped(byte));
 
-/** Characters without a shape, blanks in a row or at either end of a part, and text that looks like such a number. */
-const UNSEEN = /[\p{Cc}\p{Cf}]|(?! )\p{Z}|(?<![^ /]) | (?![^ /])|\\(?=x[0-9a-fA-F]{2})/gu;
+/**
+ * Matches invisible characters, repeated spaces, spaces at either end of a path segment, and text that looks like an
+ * escape.
+ */
+const AMBIGUOUS = /[\p{Cc}\p{Cf}]|(?! )\p{Z}|(?<![^ /]) | (?![^ /])|\\(?=x[0-9a-fA-F]{2})/gu;
 
-/** A key for people, who would take "a " or "a\0" for "a". */
+/** Formats a key for display, with escapes that distinguish "a " and "a\0" from "a". */
 export function shown(bytes) {
   const text = textOfBytes(bytes);
   return text === null
-    ? escaped(bytes.replace(UNSEEN, character => numbered(character)))
-    : text.replace(UNSEEN, character => numbered(bytesOfText(character)));
+    ? escaped(bytes.replace(AMBIGUOUS, character => hexEscaped(character)))
+    : text.replace(AMBIGUOUS, character => hexEscaped(bytesOfText(character)));
 }
 
-/** The key that somebody types the way it is shown. */
+/** Parses a key that the user typed in the display format. */
 export const keyOfText = text =>
   bytesOfText(text).replace(/\\x([0-9a-fA-F]{2})/g, (_, number) => String.fromCharCode(parseInt(number, 16)));
 
-/** The first key behind all that begin so; "\0" for everything. */
+/** Returns the range end for a prefix, or "\0" if the range is unbounded. */
 export function endOf(prefix) {
   for (let at = prefix.length - 1; at >= 0; at--)
     if (prefix.charCodeAt(at) < 255)
@@ -75,25 +78,25 @@ export function endOf(prefix) {
   return '\0';
 }
 
-/** Whether the fields of a request name a key. */
-export function holds({ key: first, range_end: end }, key) {
+/** Returns whether the key range of a request contains a key. */
+export function rangeContains({ key: first, range_end: end }, key) {
   if (!end) return key === atob(first);
   return key >= atob(first) && (atob(end) === '\0' || key < atob(end));
 }
 
-/** The fields of a request for all keys that begin so, or for the one key. */
+/** Returns the request fields that select a prefix or a single key. */
 export const range = (key, single = false) => ({
   key: btoa(key || '\0'),
   ...(single ? {} : { range_end: btoa(endOf(key)) }),
 });
 
-/** Asks for a new login, so that a call can be repeated; null where nobody was logged in. */
+/** Prompts the user to log in again so that a call can be retried. It is null if no user was logged in. */
 let logInAgain = null;
-let asking = null;
-/** The login after whose end somebody has closed the dialog. */
+let pendingLogin = null;
+/** The expired token for which the user dismissed the login dialog. */
 let declined = '';
 
-export const whenLoginEnds = ask => void (logInAgain = ask);
+export const onSessionExpired = prompt => void (logInAgain = prompt);
 
 async function send(path, body, signal) {
   const sent = token;
@@ -104,23 +107,23 @@ async function send(path, body, signal) {
     signal,
   });
   if (response.ok) return response;
-  const answer = await response.json().catch(() => ({}));
-  // Streams wrap their error once more.
-  const { code, grpc_code, message } = typeof answer.error === 'object' ? answer.error : answer;
-  const refusal = new Refusal(grpc_code ?? code, message ?? response.statusText);
-  if (!refusal.needsLogin || !sent || !logInAgain) throw refusal;
-  // Somebody may have logged in meanwhile: many calls end at once.
+  const result = await response.json().catch(() => ({}));
+  // Streaming endpoints nest the error in an additional object.
+  const { code, grpc_code, message } = typeof result.error === 'object' ? result.error : result;
+  const error = new StoreError(grpc_code ?? code, message ?? response.statusText);
+  if (!error.needsLogin || !sent || !logInAgain) throw error;
+  // Many calls fail at once, so the user may already have logged in again.
   if (token !== sent) return send(path, body, signal);
-  // A page that looks every few seconds does not open it again. A click does.
-  if (!asking && declined === sent && !navigator.userActivation?.isActive) throw refusal;
+  // Background polling must not reopen a dismissed dialog, but a user action does.
+  if (!pendingLogin && declined === sent && !navigator.userActivation?.isActive) throw error;
   declined = sent;
-  await (asking ??= logInAgain(refusal).finally(() => (asking = null)));
+  await (pendingLogin ??= logInAgain(error).finally(() => (pendingLogin = null)));
   return send(path, body, signal);
 }
 
 export const call = async (path, body = {}, signal) => (await send('/v3/' + path, body, signal)).json();
 
-/** The messages of a stream, as they come. */
+/** Yields the messages of a stream as they arrive. */
 export async function* stream(path, body, signal) {
   const reader = (await send('/v3/' + path, body, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -131,7 +134,7 @@ export async function* stream(path, body, signal) {
       rest = done ? '' : lines.pop();
       for (const line of lines.filter(line => line)) {
         const { result, error } = JSON.parse(line);
-        if (error) throw new Refusal(error.grpc_code ?? error.code, error.message);
+        if (error) throw new StoreError(error.grpc_code ?? error.code, error.message);
         yield result;
       }
       if (done) return;
@@ -154,15 +157,18 @@ export async function logIn(name, password) {
 
 export const logOut = () => remember('', '');
 
-/** What a user may read or write, as keys and folders: where those begin who may not see everything. */
-export async function* ownOf(user, signal) {
+/**
+ * Yields the keys and prefixes that a user may access, which are the starting points for users with limited
+ * permissions.
+ */
+export async function* permittedRanges(user, signal) {
   const { roles = [] } = await call('auth/user/get', { name: user }, signal);
   for (const role of roles)
     for (const permission of (await call('auth/role/get', { role }, signal)).perm ?? [])
-      yield { key: atob(permission.key ?? ''), isFolder: !!permission.range_end, permission };
+      yield { key: atob(permission.key ?? ''), isDirectory: !!permission.range_end, permission };
 }
 
-/** The member's metrics by name, summed over their labels. */
+/** Returns the member's metrics by name, summed over their labels. */
 export async function metrics(signal) {
   const sums = {};
   for (const line of (await (await fetch('/metrics', { signal })).text()).split('\n')) {

@@ -1,5 +1,5 @@
 import { html, render, useEffect, useState } from './preact.js';
-import { call, logIn, logOut, userName, whenLoginEnds } from './api.js';
+import { call, logIn, logOut, userName, onSessionExpired } from './api.js';
 import { Dialog, Failure } from './parts.js';
 import { Access } from './access.js';
 import { Backups } from './backups.js';
@@ -13,14 +13,16 @@ const pages = {
   overview: ['Overview', Overview],
   keys: ['Keys', Keys],
   changes: ['Changes', Changes],
-  compare: ['Go back in time', Compare],
+  compare: ['Point-in-time recovery', Compare],
   backups: ['Backups', Backups],
   leases: ['Leases', Leases],
   access: ['Access', Access],
 };
 
-/** "#keys//registry/" is the page and the folder on it: a link that can be sent to others. */
-function place() {
+/**
+ * Parses a fragment such as "#keys//registry/" into the page and the key prefix, which makes views shareable as links.
+ */
+function currentRoute() {
   const [, page, path] = /^#?(\w*)\/?(.*)$/s.exec(location.hash);
   return { page: pages[page] ? page : 'overview', path: unescape(path) };
 }
@@ -40,8 +42,8 @@ function Login({ onDone }) {
   return html`
     <form class="login" onSubmit=${submit}>
       <h1>StoreCluster</h1>
-      <p>Log in as a user of this store.</p>
-      <label>Name <input name="name" autocomplete="username" required autofocus /></label>
+      <p>Log in with your store credentials.</p>
+      <label>Username <input name="name" autocomplete="username" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <${Failure} error=${error} />
       <button class="main">Log in</button>
@@ -55,31 +57,31 @@ function Theme() {
     localStorage.setItem('theme', theme);
   }, [theme]);
   return html`
-    <select aria-label="Colours" value=${theme} onChange=${event => setTheme(event.target.value)}>
-      <option value="">Colours: system</option>
-      <option value="light">Colours: light</option>
-      <option value="dark">Colours: dark</option>
+    <select aria-label="Theme" value=${theme} onChange=${event => setTheme(event.target.value)}>
+      <option value="">Theme: system</option>
+      <option value="light">Theme: light</option>
+      <option value="dark">Theme: dark</option>
     </select>`;
 }
 
 function App() {
   const [user, setUser] = useState(undefined);
-  const [{ page, path }, setPlace] = useState(place);
-  const [ended, setEnded] = useState(null);
+  const [{ page, path }, setRoute] = useState(currentRoute);
+  const [expired, setExpired] = useState(null);
   const go = (to, key = '') => (location.hash = `${to}/${escape(key)}`);
   useEffect(() => {
-    const follow = () => setPlace(place());
+    const follow = () => setRoute(currentRoute());
     addEventListener('hashchange', follow);
-    // Whether one has to log in is found out by asking for something.
+    // A test request reveals whether authentication is required.
     call('history/bounds').then(() => setUser(userName()), error => setUser(error.needsLogin ? null : userName()));
     return () => removeEventListener('hashchange', follow);
   }, []);
-  // What somebody was writing stays on the page meanwhile.
+  // Log in again through a dialog, so that unsaved edits stay on the page.
   useEffect(
-    () => whenLoginEnds(user ? refusal => new Promise((resolve, reject) => setEnded({ resolve, reject: () => reject(refusal) })) : null),
+    () => onSessionExpired(user ? error => new Promise((resolve, reject) => setExpired({ resolve, reject: () => reject(error) })) : null),
     [user],
   );
-  const goOn = name => (setUser(name), setEnded(null), ended.resolve());
+  const resume = name => (setUser(name), setExpired(null), expired.resolve());
   if (user === undefined) return null;
   if (user === null) return html`<${Login} onDone=${setUser} />`;
   const Page = pages[page][1];
@@ -92,9 +94,9 @@ function App() {
       ${user && html`<button type="button" onClick=${() => (logOut(), setUser(null))}>Log out ${user}</button>`}
     </nav>
     <main><${Page} key=${page + path} path=${path} go=${go} user=${user} /></main>
-    ${ended && html`
-      <${Dialog} title="Your login has ended" onClose=${() => (setEnded(null), ended.reject())}>
-        <${Login} onDone=${goOn} />
+    ${expired && html`
+      <${Dialog} title="Your session has expired" onClose=${() => (setExpired(null), expired.reject())}>
+        <${Login} onDone=${resume} />
       </${Dialog}>`}`;
 }
 

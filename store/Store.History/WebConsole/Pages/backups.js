@@ -1,14 +1,14 @@
 import { html, useState } from './preact.js';
 import { call } from './api.js';
-import { Failure, ago, count, several, size, time, useEvery } from './parts.js';
+import { Failure, ago, count, plural, size, time, usePolling } from './parts.js';
 
-/** Beyond that a backup that lags is a fault, as the operator's alerts have it. */
-const LAG_MAX = 300000;
+/** The maximum age of the latest recovery point in milliseconds. It matches the threshold of the operator's alerts. */
+const MAX_LAG_MS = 300000;
 
-/** What the agent beside this member says, asked for again and again. */
+/** Polls the backup status from this member's agent. */
 export function useBackups() {
   const [state, setState] = useState({});
-  useEvery(10, async signal => {
+  usePolling(10, async signal => {
     try {
       setState({ value: await call('history/backups', {}, signal) });
     } catch (error) {
@@ -18,54 +18,54 @@ export function useBackups() {
   return state;
 }
 
-const Moment = ({ at }) => html`${time(at)} <small>${ago(at)}</small>`;
+const Timestamp = ({ at }) => html`${time(at)} <small>${ago(at)}</small>`;
 
-/** From when to when everything can be restored. */
+/** Shows the recovery window. */
 export function Window({ backups }) {
   const { recoverable_from_ms: from, recoverable_to_ms: to } = backups;
-  if (!Number(to)) return html`<span class="bad">Nothing can be restored yet</span>`;
-  return html`Recoverable from ${time(from)} to <span class=${Date.now() - to > LAG_MAX ? 'bad' : ''}><${Moment} at=${to} /></span>`;
+  if (!Number(to)) return html`<span class="bad">No recovery point exists yet</span>`;
+  return html`Recoverable from ${time(from)} to <span class=${Date.now() - to > MAX_LAG_MS ? 'bad' : ''}><${Timestamp} at=${to} /></span>`;
 }
 
-function Taken({ title, backup }) {
+function BackupRow({ title, backup }) {
   return html`
     <tr>
       <th scope="row">${title}</th>
-      <td class="word">${backup ? html`<${Moment} at=${backup.time_ms} />` : 'none'}</td>
+      <td class="word">${backup ? html`<${Timestamp} at=${backup.time_ms} />` : 'none'}</td>
       <td>${backup && html`Revision ${count(backup.revision)}, ${size(backup.bytes)}, ${size(backup.stored_bytes)} stored`}</td>
     </tr>`;
 }
 
-const told = ({ failed, problem, duration_ms: took, revision }) =>
-  failed ? html`<span class="bad">It failed. ${problem}</span>` : `Revision ${count(revision)} was restored for practice in ${(took / 1000).toFixed(1)} s`;
+const describeVerification = ({ failed, problem, duration_ms: durationMs, revision }) =>
+  failed ? html`<span class="bad">Verification failed. ${problem}</span>` : `Revision ${count(revision)} was restored and verified in ${(durationMs / 1000).toFixed(1)} s`;
 
-function Known({ backups }) {
-  const { last_verification: drill, last_failure: failure, unusable = [] } = backups;
-  const isOver = Number(failure?.time_ms) < Number(backups.recoverable_to_ms);
+function BackupStatus({ backups }) {
+  const { last_verification: verification, last_failure: failure, unusable = [] } = backups;
+  const isResolved = Number(failure?.time_ms) < Number(backups.recoverable_to_ms);
   return html`
     <div class="sheet">
       <p class="large"><${Window} backups=${backups} /></p>
-      <p>Every revision of the last hours is there, and of the days and weeks before single moments. <a href="#compare/">Go back in time</a></p>
+      <p>Every revision in the recovery window can be restored. Before that window, only daily and weekly full backups are retained. <a href="#compare/">Point-in-time recovery</a></p>
     </div>
-    ${backups.needs_private_key && html`<p>The backups are encrypted for a private key that is not here. So this console goes back two hours at most. Older ones are restored where the key is.</p>`}
+    ${backups.needs_private_key && html`<p>The backups use public-key encryption and the agent does not have the private key, so this console can read at most the last two hours of backups. Restore older backups on a host that has the private key.</p>`}
     <table>
       <tbody>
-        <${Taken} title="Last full backup" backup=${backups.last_full} />
-        <${Taken} title="Last delta" backup=${backups.last_incremental} />
+        <${BackupRow} title="Last full backup" backup=${backups.last_full} />
+        <${BackupRow} title="Last incremental backup" backup=${backups.last_incremental} />
         <tr>
-          <th scope="row">Last drill</th>
-          <td class="word">${drill ? html`<${Moment} at=${drill.time_ms} />` : 'none yet'}</td>
-          <td>${drill && told(drill)}</td>
+          <th scope="row">Last restore verification</th>
+          <td class="word">${verification ? html`<${Timestamp} at=${verification.time_ms} />` : 'none yet'}</td>
+          <td>${verification && describeVerification(verification)}</td>
         </tr>
         <tr>
           <th scope="row">Last failure</th>
-          <td class="word">${failure ? html`<${Moment} at=${failure.time_ms} />` : 'none'}</td>
-          <td>${failure && `${failure.problem} ${isOver ? '(It has worked since.)' : ''}`}</td>
+          <td class="word">${failure ? html`<${Timestamp} at=${failure.time_ms} />` : 'none'}</td>
+          <td>${failure && `${failure.problem} ${isResolved ? '(Backups have succeeded since then.)' : ''}`}</td>
         </tr>
         <tr>
-          <th scope="row">Kept</th>
-          <td>${several(backups.full_backups, 'full backup')}</td>
-          <td>${several(backups.incremental_backups, 'delta')}${backups.location && html`, at <code>${backups.location}</code>`}</td>
+          <th scope="row">Retained</th>
+          <td>${plural(backups.full_backups, 'full backup')}</td>
+          <td>${plural(backups.incremental_backups, 'incremental backup')}${backups.location && html`, at <code>${backups.location}</code>`}</td>
         </tr>
       </tbody>
     </table>
@@ -78,8 +78,8 @@ export function Backups() {
     <h1>Backups</h1>
     <${Failure} error=${error} />
     ${value?.unavailable_reason && html`
-      <p class="failure" role="alert">Nothing is known of backups here: ${value.unavailable_reason}.</p>
-      <p>If an agent runs beside another member, open the console there. To start one here, see <code>store agent --help</code>.</p>
-      <p>Without backups you can go back only as far as <a href="#overview/">this member's own history</a>, and nothing brings back a cluster whose disks are lost.</p>`}
-    ${value && !value.unavailable_reason && html`<${Known} backups=${value} />`}`;
+      <p class="failure" role="alert">Backup status is unavailable: ${value.unavailable_reason}.</p>
+      <p>If a backup agent runs on another member, open that member's console. To start an agent for this member, see <code>store agent --help</code>.</p>
+      <p>Without backups, you can restore keys only from <a href="#overview/">this member's revision history</a>, and the cluster cannot be recovered if its disks are lost.</p>`}
+    ${value && !value.unavailable_reason && html`<${BackupStatus} backups=${value} />`}`;
 }

@@ -1,19 +1,19 @@
 import { html, useEffect, useRef, useState } from './preact.js';
-import { whereOf } from './access.js';
-import { DENIED, Refusal, call, keyOfText, ownOf, range, shown, stream } from './api.js';
-import { Change, Failure, count, several, time, useEvery, useTask } from './parts.js';
+import { describeRange } from './access.js';
+import { DENIED, StoreError, call, keyOfText, permittedRanges, range, shown, stream } from './api.js';
+import { Change, Failure, count, plural, time, usePolling, useTask } from './parts.js';
 import { useRestore } from './restoring.js';
 
 const PAGE = 100;
-/** Of one revision: the deletion of a folder is told in a few lines. */
+/** The number of changes shown per revision, which keeps the deletion of a large prefix to a few lines. */
 const SHOWN = 5;
 
-/** Tells when one of these keys is written. */
+/** Calls onWrite whenever a key in the range is written. */
 function useWrites(fields, onWrite) {
   useEffect(() => {
     const stop = new AbortController();
     (async () => {
-      for await (const answer of stream('watch', { create_request: fields }, stop.signal)) if (answer.events) onWrite();
+      for await (const result of stream('watch', { create_request: fields }, stop.signal)) if (result.events) onWrite();
     })().catch(() => {});
     return () => stop.abort();
   }, [fields]);
@@ -33,51 +33,51 @@ async function read(fields, deletionsOnly, pages, older, signal) {
   return found;
 }
 
-/** What a user may read, in the order of keys. Several roles may allow the same. */
+/** Returns the ranges that a user may read, in key order and without duplicates from multiple roles. */
 async function readableBy(user) {
   const places = new Map();
-  for await (const { key: name, permission } of ownOf(user)) {
+  for await (const { key: name, permission } of permittedRanges(user)) {
     const { permType, ...fields } = permission;
-    const title = whereOf(permission);
+    const title = describeRange(permission);
     if (permType !== 'WRITE') places.set(title, { title, name, fields: { key: btoa('\0'), ...fields } });
   }
   return [...places.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /**
- * The keys that a page is about: all that begin with its path. Who may not read all of them sees the first range there
- * that they may read, and can choose another one.
+ * Tracks the key range of a page, which defaults to all keys with the page's path as their prefix. A user who cannot
+ * read that whole range sees the first readable range within it, and can select another.
  */
-export function useOwnPlace(user, path) {
+export function useReadableRange(user, path) {
   const below = name => ({ name, fields: range(name) });
   const [place, setPlace] = useState(() => below(path));
   const [own, setOwn] = useState([]);
-  const leave = async error => {
+  const fallBackIfDenied = async error => {
     if (error.code !== DENIED || own.includes(place) || !user) throw error;
     const readable = await readableBy(user);
     const first = readable.find(({ name }) => name.startsWith(place.name));
     setOwn(readable);
     if (first) return setPlace(first);
-    const way = readable.length ? 'all of these keys. Choose some that you may read.' : 'any keys of this store.';
-    throw new Refusal(DENIED, `You may not read ${way}`);
+    const detail = readable.length ? 'all of these keys. Select a range that you can read.' : 'any keys in this store.';
+    throw new StoreError(DENIED, `You do not have permission to read ${detail}`);
   };
   const choice = own.length > 0 && html`
-    <label>You may read <select value=${own.indexOf(place)} onChange=${event => setPlace(own[event.target.value])}>
-      <option value="-1" disabled>choose</option>
+    <label>Readable ranges <select value=${own.indexOf(place)} onChange=${event => setPlace(own[event.target.value])}>
+      <option value="-1" disabled>Select a range</option>
       ${own.map(({ title }, at) => html`<option value=${at}>${title}</option>`)}
     </select></label>`;
-  return { place, look: text => setPlace(below(keyOfText(text))), leave, choice };
+  return { place, setPrefix: text => setPlace(below(keyOfText(text))), fallBackIfDenied, choice };
 }
 
-/** What one transaction wrote stands together, since it is undone together. */
-function Revision({ changes, isCut, onUndo }) {
+/** Shows the changes of one revision as a group, because they are undone together. */
+function Revision({ changes, isTruncated, onUndo }) {
   const [isOpen, setIsOpen] = useState(false);
   const { position, time_ms: written } = changes[0];
   const hidden = isOpen ? 0 : Math.max(0, changes.length - SHOWN);
   return html`
     <section class="revision">
       <header>
-        <strong>Revision ${count(position.revision)}</strong> ${time(written)}${changes.length > SHOWN && `, ${several(changes.length, 'key')}${isCut ? ' and more' : ''}`}
+        <strong>Revision ${count(position.revision)}</strong> ${time(written)}${changes.length > SHOWN && `, ${plural(changes.length, 'key')}${isTruncated ? ' and more' : ''}`}
         <button type="button" onClick=${onUndo}>Undo</button>
       </header>
       ${changes.slice(0, changes.length - hidden).map(change => html`<${Change} change=${change} key=${change.key} />`)}
@@ -85,22 +85,22 @@ function Revision({ changes, isCut, onUndo }) {
     </section>`;
 }
 
-/** Newest first. */
+/** Lists changes, newest first. */
 export function Changes({ path, user }) {
-  const { place, look, leave, choice } = useOwnPlace(user, path);
+  const { place, setPrefix, fallBackIfDenied, choice } = useReadableRange(user, path);
   const [deletionsOnly, setDeletionsOnly] = useState(false);
   const [pages, setPages] = useState(1);
   const [older, setOlder] = useState(false);
   const [writes, setWrites] = useState(0);
-  // Backups take a while to read: not again with each write.
-  const { value, error, busy } = useTask(signal => read(place.fields, deletionsOnly, pages, older, signal).catch(leave), [place, deletionsOnly, pages, older || writes]);
-  // Where somebody writes all the time, one reading has to end before the next begins.
+  // Reading backups is slow, so writes do not trigger a reload while backups are included.
+  const { value, error, busy } = useTask(signal => read(place.fields, deletionsOnly, pages, older, signal).catch(fallBackIfDenied), [place, deletionsOnly, pages, older || writes]);
+  // Under continuous writes, each read must finish before the next one starts.
   const state = useRef({});
   state.current.busy = busy;
-  useWrites(place.fields, () => (state.current.isOld = true));
-  useEvery(1, async () => {
-    if (!state.current.isOld || state.current.busy) return;
-    state.current.isOld = false;
+  useWrites(place.fields, () => (state.current.isStale = true));
+  usePolling(1, async () => {
+    if (!state.current.isStale || state.current.busy) return;
+    state.current.isStale = false;
     setWrites(before => before + 1);
   });
   const undo = useRestore(() => setWrites(before => before + 1));
@@ -110,16 +110,16 @@ export function Changes({ path, user }) {
   return html`
     <h1>Changes</h1>
     <div class="bar">
-      <input aria-label="Below" placeholder="Below this prefix" value=${shown(place.name)} onChange=${event => look(event.target.value)} />
+      <input aria-label="Key prefix" placeholder="Key prefix" value=${shown(place.name)} onChange=${event => setPrefix(event.target.value)} />
       ${choice}
-      <label><input type="checkbox" checked=${deletionsOnly} onChange=${event => setDeletionsOnly(event.target.checked)} /> only deletions</label>
+      <label><input type="checkbox" checked=${deletionsOnly} onChange=${event => setDeletionsOnly(event.target.checked)} /> Deletions only</label>
     </div>
     ${undo.view}
     <${Failure} error=${error} />
     ${revisions.map((changes, at) => html`
-      <${Revision} key=${changes[0].position.revision} changes=${changes} isCut=${value.more && at === revisions.length - 1} onUndo=${() => undo.revert(changes[0].position.revision, place)} />`)}
-    ${value && revisions.length === 0 && html`<p>Nothing was written here since ${time(value.oldest?.time_ms) || 'the store was made'}${older && ', nor before as far as the backups go back'}.</p>`}
-    ${value?.more && html`<button type="button" onClick=${() => setPages(pages + 1)}>Show earlier ones</button>`}
-    ${value && !value.more && !older && html`<button type="button" onClick=${() => setOlder(true)}>Look in the backups for earlier ones</button>`}
-    ${older && busy && html`<p>Looking in the backups...</p>`}`;
+      <${Revision} key=${changes[0].position.revision} changes=${changes} isTruncated=${value.more && at === revisions.length - 1} onUndo=${() => undo.revert(changes[0].position.revision, place)} />`)}
+    ${value && revisions.length === 0 && html`<p>No changes since ${time(value.oldest?.time_ms) || 'the store was created'}${older && ', and none in the backups'}.</p>`}
+    ${value?.more && html`<button type="button" onClick=${() => setPages(pages + 1)}>Show earlier changes</button>`}
+    ${value && !value.more && !older && html`<button type="button" onClick=${() => setOlder(true)}>Search backups for earlier changes</button>`}
+    ${older && busy && html`<p>Searching backups...</p>`}`;
 }

@@ -1,30 +1,30 @@
 import { html, useEffect, useRef, useState } from './preact.js';
-import { DENIED, bytesOfText, call, endOf, keyOfText, ownOf, range, shown, stream } from './api.js';
+import { DENIED, bytesOfText, call, endOf, keyOfText, permittedRanges, range, shown, stream } from './api.js';
 import { Difference, Failure, count, readable, size, time, useTask } from './parts.js';
 import { useRestore } from './restoring.js';
 
 const ROW = 32;
 const PAGE = 100;
-/** Of deleted keys, the newest. */
+/** The maximum number of recent deletions to read. */
 const DELETED = 10000;
 
 /**
- * What lies directly below a prefix, folder by folder: behind the first key of a folder the search goes on after the
- * whole folder, however many keys it has.
+ * Yields the keys and directories directly under a prefix. After the first key of a directory, the scan skips to the
+ * end of that directory, regardless of how many keys it contains.
  */
 async function* childrenOf(prefix, user, withDeleted, signal) {
   try {
     yield* withDeleted ? merge(found(prefix, signal), await deletedBelow(prefix, signal)) : found(prefix, signal);
   } catch (error) {
     if (prefix || !user || error.code !== DENIED) throw error;
-    yield* ownOf(user, signal);
+    yield* permittedRanges(user, signal);
   }
 }
 
-/** The key, or the folder that it lies in. */
+/** Returns the key itself, or the directory under the prefix that contains it. */
 function childOf(prefix, key) {
   const slash = key.indexOf('/', prefix.length + 1);
-  return slash < 0 ? { key } : { key: key.slice(0, slash + 1), isFolder: true };
+  return slash < 0 ? { key } : { key: key.slice(0, slash + 1), isDirectory: true };
 }
 
 async function* found(prefix, signal) {
@@ -34,14 +34,14 @@ async function* found(prefix, signal) {
     for (const { key } of kvs) {
       child = childOf(prefix, atob(key));
       yield child;
-      next = child.isFolder ? endOf(child.key) : child.key + '\0';
-      if (child.isFolder) break;
+      next = child.isDirectory ? endOf(child.key) : child.key + '\0';
+      if (child.isDirectory) break;
     }
-    if ((!more && !child.isFolder) || next === '\0') return;
+    if ((!more && !child.isDirectory) || next === '\0') return;
   }
 }
 
-/** Keys and folders that were deleted, in order. Some of them may be there again. */
+/** Returns deleted keys and directories in key order. Some of them may have been recreated. */
 async function deletedBelow(prefix, signal) {
   const children = new Map();
   for await (const { changes } of stream('history/changes', { ...range(prefix), deletions_only: true, keys_only: true, limit: DELETED }, signal))
@@ -52,23 +52,23 @@ async function deletedBelow(prefix, signal) {
   return [...children.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** In the order of keys. What is there stands for what was deleted under the same name. */
-async function* merge(there, deleted) {
+/** Merges existing and deleted entries in key order. An existing entry hides a deleted entry with the same name. */
+async function* merge(existing, deleted) {
   let at = 0;
-  for await (const child of there) {
+  for await (const child of existing) {
     for (; deleted[at]?.key <= child.key; at++) if (deleted[at].key < child.key) yield deleted[at];
     yield child;
   }
   yield* deleted.slice(at);
 }
 
-const Count = ({ folder }) => {
-  const { value } = useTask(signal => call('kv/range', { ...range(folder), count_only: true }, signal), [folder]);
+const Count = ({ prefix }) => {
+  const { value } = useTask(signal => call('kv/range', { ...range(prefix), count_only: true }, signal), [prefix]);
   return html`<small>${value ? count(value.count) : ''}</small>`;
 };
 
-/** Rows of one height, of which only those in sight exist. More are read as the end comes near. */
-function Folder({ prefix, user, withDeleted, selected, onOpen }) {
+/** A virtualized list of fixed-height rows. More rows are loaded as the user scrolls toward the end. */
+function KeyList({ prefix, user, withDeleted, selected, onOpen }) {
   const [rows, setRows] = useState([]);
   const [top, setTop] = useState(0);
   const [error, setError] = useState(null);
@@ -107,17 +107,19 @@ function Folder({ prefix, user, withDeleted, selected, onOpen }) {
     <${Failure} error=${error} />
     <div class="rows" ref=${list} onScroll=${event => setTop(event.target.scrollTop)}>
       <div style=${{ height: `${rows.length * ROW}px` }}>
-        ${rows.slice(first, last).map(({ key, isFolder, isDeleted }, at) => html`
-          <button type="button" key=${key} style=${{ top: `${(first + at) * ROW}px` }} aria-current=${key === selected} onClick=${() => onOpen(key, isFolder)}>
-            <code>${shown(key.slice(prefix.length)) || '(the folder itself)'}</code>
-            ${isDeleted ? html`<small class="gone">deleted</small>` : isFolder && html`<${Count} folder=${key} />`}
+        ${rows.slice(first, last).map(({ key, isDirectory, isDeleted }, at) => html`
+          <button type="button" key=${key} style=${{ top: `${(first + at) * ROW}px` }} aria-current=${key === selected} onClick=${() => onOpen(key, isDirectory)}>
+            <code>${shown(key.slice(prefix.length)) || '(key equal to this prefix)'}</code>
+            ${isDeleted ? html`<small class="gone">deleted</small>` : isDirectory && html`<${Count} prefix=${key} />`}
           </button>`)}
       </div>
-      ${rows.length === 0 && reader.current.isDone && html`<p>No keys here, or none that you may read.</p>`}
+      ${rows.length === 0 && reader.current.isDone && html`<p>No keys found, or you do not have permission to read them.</p>`}
     </div>`;
 }
 
-/** The key with its last change, which tells when it was written or deleted. Objects of a Kubernetes come as YAML, too. */
+/**
+ * Reads a key and its last change, which provides the write or deletion time. Kubernetes objects are also read as YAML.
+ */
 async function readKey(name, signal) {
   const { kvs } = await call('kv/range', range(name, true), signal);
   const found = kvs?.[0];
@@ -128,31 +130,34 @@ async function readKey(name, signal) {
   return { found, last, yaml: yaml === found?.value ? undefined : yaml };
 }
 
-/** A key that is not there, and the way back where there is one. What somebody was writing stays in sight. */
+/** Shows a missing key and offers to restore it if possible. Unsaved text stays visible. */
 function Missing({ name, last, revision, undo, draft }) {
   const isDeleted = last?.kind === 'DELETED';
-  const restore = () => undo.restore(`Bring back ${shown(name)}`, { key: btoa(name), to: { revision: String(last.position.revision - 1) } });
+  const restore = () => undo.restore(`Restore ${shown(name)}`, { key: btoa(name), to: { revision: String(last.position.revision - 1) } });
   return html`
     <h2><code>${shown(name)}</code></h2>
-    <p>${isDeleted ? `Deleted ${time(last.time_ms)}, as revision ${last.position.revision}.` : 'There is no such key.'}</p>
+    <p>${isDeleted ? `Deleted ${time(last.time_ms)} in revision ${last.position.revision}.` : 'This key does not exist.'}</p>
     ${revision
       ? html`<p class="done" role="status">Written as revision ${revision}. <button type="button" onClick=${() => undo.revert(revision)}>Undo</button></p>`
-      : isDeleted && html`<button type="button" class="main" onClick=${restore}>Bring it back</button>`}
+      : isDeleted && html`<button type="button" class="main" onClick=${restore}>Restore key</button>`}
     ${undo.view}
-    ${draft !== null && html`<p>Your text was not saved:</p><pre class="value">${draft}</pre>`}`;
+    ${draft !== null && html`<p>Your edits were not saved:</p><pre class="value">${draft}</pre>`}`;
 }
 
-/** A text area knows only \n. */
+/** Restores CRLF line endings, which a text area normalizes to \n. */
 const withEndingsOf = (stored, text) => (/\r\n/.test(stored) && !/[^\r]\n/.test(stored) ? text.replace(/\n/g, '\r\n') : text);
 
-/** A key and its value. Saving compares the revision that was read: nobody's change is overwritten unseen. */
+/**
+ * Shows and edits a key. Saving compares the revision that was read, so concurrent changes are never silently
+ * overwritten.
+ */
 function Value({ name, onChanged }) {
-  const [again, setAgain] = useState(0);
+  const [reloads, setReloads] = useState(0);
   const [draft, setDraft] = useState(null);
   const [state, setState] = useState({});
   const [isStored, setIsStored] = useState(false);
-  const read = useTask(signal => readKey(name, signal), [name, again]);
-  const readAgain = () => (setAgain(again + 1), onChanged());
+  const read = useTask(signal => readKey(name, signal), [name, reloads]);
+  const readAgain = () => (setReloads(reloads + 1), onChanged());
   const changed = () => (setDraft(null), readAgain());
   const undo = useRestore(() => (setState({}), readAgain()));
   if (read.error) return html`<${Failure} error=${read.error} />`;
@@ -164,13 +169,13 @@ function Value({ name, onChanged }) {
   const write = async operation => {
     setState({});
     try {
-      const answer = await call('kv/txn', {
+      const result = await call('kv/txn', {
         compare: [{ key: found.key, target: 'MOD', result: 'EQUAL', mod_revision: found.mod_revision }],
         success: [operation],
       });
-      if (answer.succeeded) changed();
+      if (result.succeeded) changed();
       else setState({ conflict: true });
-      setState(answer.succeeded ? { revision: answer.header.revision } : { conflict: true });
+      setState(result.succeeded ? { revision: result.header.revision } : { conflict: true });
     } catch (error) {
       setState({ error });
     }
@@ -181,13 +186,13 @@ function Value({ name, onChanged }) {
 
   return html`
     <h2><code>${shown(name)}</code></h2>
-    <p>Written ${time(last?.time_ms)} as revision ${count(found.mod_revision)}, version ${count(found.version)}, ${size(atob(found.value ?? '').length)}${found.lease ? `, on lease ${BigInt(found.lease).toString(16)}` : ''}</p>
+    <p>Written ${time(last?.time_ms)} as revision ${count(found.mod_revision)}, version ${count(found.version)}, ${size(atob(found.value ?? '').length)}${found.lease ? `, lease ${BigInt(found.lease).toString(16)}` : ''}</p>
     <${Failure} error=${state.error} />
-    ${state.conflict && html`<p class="failure" role="alert">Somebody has changed this key since you read it. Nothing was written. <button type="button" onClick=${() => (setState({}), setAgain(again + 1))}>Read it again</button> Your text stays.</p>`}
+    ${state.conflict && html`<p class="failure" role="alert">Another client changed this key after you loaded it. Nothing was written. <button type="button" onClick=${() => (setState({}), setReloads(reloads + 1))}>Reload</button> Your edits are kept.</p>`}
     ${state.revision && html`<p class="done" role="status">Written as revision ${state.revision}. <button type="button" onClick=${() => undo.revert(state.revision)}>Undo</button></p>`}
     ${undo.view}
     ${yaml && draft === null && html`
-      <p>A Kubernetes keeps this object here: change it with kubectl. <button type="button" onClick=${() => setIsStored(!isStored)}>${isStored ? 'Show as YAML' : 'Show as stored'}</button></p>`}
+      <p>This is a Kubernetes object. Use kubectl to change it. <button type="button" onClick=${() => setIsStored(!isStored)}>${isStored ? 'Show as YAML' : 'Show as stored'}</button></p>`}
     ${draft === null
       ? html`<pre class="value">${value.text}</pre>
           ${(!yaml || isStored) && html`
@@ -209,7 +214,7 @@ export function Keys({ path, go, user }) {
   const [typed, setTyped] = useState(null);
   const [changes, setChanges] = useState(0);
   const [withDeleted, setWithDeleted] = useState(false);
-  const open = (key, isFolder) => (isFolder ? (setPrefix(key), setSelected(null)) : setSelected(key));
+  const open = (key, isDirectory) => (isDirectory ? (setPrefix(key), setSelected(null)) : setSelected(key));
   const parts = prefix.match(/^\/?[^/]*\/?|[^/]+\/?/g)?.filter(part => part) ?? [];
   const find = event => {
     event.preventDefault();
@@ -220,20 +225,20 @@ export function Keys({ path, go, user }) {
   return html`
     <h1>Keys</h1>
     <form class="bar" onSubmit=${find}>
-      <input aria-label="Key or folder" placeholder="/folder/ or /a/key" value=${typed ?? shown(selected ?? prefix)} onInput=${event => setTyped(event.target.value)} />
+      <input aria-label="Key or prefix" placeholder="/prefix/ or /prefix/key" value=${typed ?? shown(selected ?? prefix)} onInput=${event => setTyped(event.target.value)} />
       <button>Go</button>
-      <button type="button" onClick=${() => go('changes', selected ?? prefix)}>What changed here</button>
-      <button type="button" onClick=${() => go('compare', prefix)}>Go back in time</button>
+      <button type="button" onClick=${() => go('changes', selected ?? prefix)}>Show changes</button>
+      <button type="button" onClick=${() => go('compare', prefix)}>Point-in-time recovery</button>
     </form>
-    <nav class="path" aria-label="Folder">
+    <nav class="path" aria-label="Current prefix">
       <button type="button" onClick=${() => open('', true)}>all keys</button>
       ${parts.map((part, at) => html`<button type="button" onClick=${() => open(parts.slice(0, at + 1).join(''), true)}>${shown(part)}</button>`)}
     </nav>
     <div class="two">
       <section>
         <label><input type="checkbox" checked=${withDeleted} onChange=${event => setWithDeleted(event.target.checked)} /> Show deleted</label>
-        <${Folder} key=${`${changes} ${withDeleted}`} withDeleted=${withDeleted} prefix=${prefix} user=${user} selected=${selected} onOpen=${(key, isFolder) => (setTyped(null), open(key, isFolder))} />
+        <${KeyList} key=${`${changes} ${withDeleted}`} withDeleted=${withDeleted} prefix=${prefix} user=${user} selected=${selected} onOpen=${(key, isDirectory) => (setTyped(null), open(key, isDirectory))} />
       </section>
-      <section>${selected === null ? html`<p>Choose a key to see its value.</p>` : html`<${Value} key=${selected} name=${selected} onChanged=${() => setChanges(changes + 1)} />`}</section>
+      <section>${selected === null ? html`<p>Select a key to see its value.</p>` : html`<${Value} key=${selected} name=${selected} onChanged=${() => setChanges(changes + 1)} />`}</section>
     </div>`;
 }

@@ -1,6 +1,6 @@
 import { html, useState } from './preact.js';
 import { call, shown } from './api.js';
-import { Failure, several, useEvery } from './parts.js';
+import { Failure, plural, usePolling } from './parts.js';
 
 const SHOWN = 200;
 
@@ -10,10 +10,12 @@ async function read(signal) {
   return { total: leases.length, leases: (await Promise.all(first)).filter(lease => Number(lease.TTL ?? 0) >= 0) };
 }
 
-/** Locks and elections are keys on leases: whoever holds one is gone when its lease ends. */
+/**
+ * Lists leases and their keys. Locks and elections are keys with a lease, so they are released when the lease expires.
+ */
 export function Leases() {
   const [state, setState] = useState({});
-  useEvery(2, async signal => {
+  usePolling(2, async signal => {
     try {
       setState({ value: await read(signal) });
     } catch (error) {
@@ -23,11 +25,11 @@ export function Leases() {
   return html`
     <h1>Leases and locks</h1>
     <${Failure} error=${state.error} />
-    ${state.value?.total === 0 && html`<p>There are no leases. Locks, elections and other keys that end by themselves hang on them.</p>`}
+    ${state.value?.total === 0 && html`<p>No leases exist. Leases are used for locks, elections and other keys that expire automatically.</p>`}
     ${state.value?.total > 0 && html`
-      <p>${several(state.value.total, 'lease')}${state.value.total > SHOWN ? `, the first ${SHOWN} of them here` : ''}</p>
+      <p>${plural(state.value.total, 'lease')}${state.value.total > SHOWN ? `, showing the first ${SHOWN}` : ''}</p>
       <table>
-        <thead><tr><th>Lease</th><th>Left</th><th>Keys that go with it</th></tr></thead>
+        <thead><tr><th>Lease</th><th>Remaining TTL</th><th>Attached keys</th></tr></thead>
         <tbody>
           ${state.value.leases.map(lease => html`
             <tr key=${lease.ID}>

@@ -2,7 +2,7 @@ import { html, useState } from './preact.js';
 import { call, metrics } from './api.js';
 import { Window, useBackups } from './backups.js';
 import { Deletions } from './deletions.js';
-import { Chart, Failure, count, size, time, useEvery } from './parts.js';
+import { Chart, Failure, count, size, time, usePolling } from './parts.js';
 
 const SECONDS = 2;
 const POINTS = 60;
@@ -17,10 +17,10 @@ const readAll = async signal => {
   return { members: members.members, status, alarms: alarms.alarms ?? [], bounds };
 };
 
-/** How fast sums grow, and how large others are, over the last two minutes. */
+/** Samples the metrics and provides counter rates and gauge values for the last two minutes. */
 function useRates() {
   const [samples, setSamples] = useState([]);
-  useEvery(SECONDS, async signal => {
+  usePolling(SECONDS, async signal => {
     const sums = await metrics(signal);
     setSamples(before => [...before.slice(-POINTS), { at: performance.now(), sums }]);
   });
@@ -35,7 +35,7 @@ function useRates() {
 
 export function Overview({ user }) {
   const [{ value, error, since }, setState] = useState({});
-  useEvery(2 * SECONDS, async signal => {
+  usePolling(2 * SECONDS, async signal => {
     try {
       setState({ value: await readAll(signal) });
     } catch (failure) {
@@ -46,11 +46,11 @@ export function Overview({ user }) {
   const { value: backups } = useBackups();
   if (!value) return html`<${Failure} error=${error} />`;
   const { members, status, alarms, bounds } = value;
-  const perSecond = number => `${Math.round(number).toLocaleString()} a second`;
+  const perSecond = number => `${Math.round(number).toLocaleString()} per second`;
   return html`
     <h1>Overview</h1>
-    ${error && html`<p class="failure" role="alert">This member has not answered since ${time(since)}. What stands here is from before.</p>`}
-    ${alarms.map(alarm => html`<p class="failure" role="alert">Alarm ${alarm.alarm}: ${alarm.alarm === 'NOSPACE' ? 'the quota is used up, and writes are refused. Compact, delete keys or raise the quota; then: etcdctl alarm disarm' : 'members hold different data. Replace the one that the alarm names.'}</p>`)}
+    ${error && html`<p class="failure" role="alert">This member has not responded since ${time(since)}. The data on this page may be stale.</p>`}
+    ${alarms.map(alarm => html`<p class="failure" role="alert">Alarm ${alarm.alarm}: ${alarm.alarm === 'NOSPACE' ? 'the storage quota is exhausted and writes are rejected. Compact the history, delete keys or raise the quota, and then run "etcdctl alarm disarm".' : 'the members have inconsistent data. Replace the member that the alarm identifies.'}</p>`)}
     <div class="charts">
       <${Chart} title="Writes" values=${rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total')} format=${perSecond} />
       <${Chart} title="Reads" values=${rate('etcd_mvcc_range_total')} format=${perSecond} />
@@ -60,11 +60,11 @@ export function Overview({ user }) {
     <${Deletions} user=${user} />
     <h2>Members</h2>
     <table>
-      <thead><tr><th>Name</th><th>Role</th><th>For clients</th></tr></thead>
+      <thead><tr><th>Name</th><th>Role</th><th>Client URLs</th></tr></thead>
       <tbody>
         ${members.map(member => html`
           <tr key=${member.ID}>
-            <td>${member.name || 'has not started yet'}${member.ID === status.header.member_id && ' (answers here)'}</td>
+            <td>${member.name || 'not started'}${member.ID === status.header.member_id && ' (this member)'}</td>
             <td class="word">${member.ID === status.leader ? 'leader' : member.isLearner ? 'learner' : 'follower'}</td>
             <td>${(member.clientURLs ?? []).join(', ')}</td>
           </tr>`)}
@@ -72,7 +72,7 @@ export function Overview({ user }) {
     </table>
     <dl>
       <dt>Data</dt><dd>${size(status.dbSizeInUse)} in use, ${size(status.dbSize)} on disk${status.dbSizeQuota > 0 ? `, quota ${size(status.dbSizeQuota)}` : ''}</dd>
-      <dt>History</dt><dd>back to ${time(bounds.oldest.time_ms)} (revision ${count(bounds.oldest.revision)})</dd>
+      <dt>History</dt><dd>since ${time(bounds.oldest.time_ms)} (revision ${count(bounds.oldest.revision)})</dd>
       <dt><a href="#backups/">Backups</a></dt><dd>${backups && (backups.unavailable_reason || html`<${Window} backups=${backups} />`)}</dd>
       <dt>Version</dt><dd>etcd ${status.version}</dd>
     </dl>`;

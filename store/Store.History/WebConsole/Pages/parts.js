@@ -1,7 +1,7 @@
 import { html, useEffect, useRef, useState } from './preact.js';
-import { Refusal, escaped, shown, textOfBytes } from './api.js';
+import { StoreError, escaped, shown, textOfBytes } from './api.js';
 
-/** Runs a task when the inputs change, and tells what came of it. A later run ends the one before. */
+/** Runs a task whenever the inputs change, and returns its state. Starting a new run aborts the previous one. */
 export function useTask(task, inputs) {
   const [state, setState] = useState({});
   useEffect(() => {
@@ -16,8 +16,8 @@ export function useTask(task, inputs) {
   return state;
 }
 
-/** Runs a task every few seconds for as long as the page is looked at. It is not begun again before it has ended. */
-export function useEvery(seconds, task) {
+/** Runs a task at a fixed interval while the page is visible. Runs never overlap. */
+export function usePolling(seconds, task) {
   useEffect(() => {
     const stop = new AbortController();
     let isRunning = false;
@@ -34,7 +34,7 @@ export function useEvery(seconds, task) {
 }
 
 export const Failure = ({ error }) =>
-  error && html`<p class="failure" role="alert">${error instanceof Refusal ? error.message : `The store does not answer: ${error.message}`}</p>`;
+  error && html`<p class="failure" role="alert">${error instanceof StoreError ? error.message : `The store is not responding: ${error.message}`}</p>`;
 
 export const count = number => Number(number ?? 0).toLocaleString();
 
@@ -45,16 +45,16 @@ export function size(bytes) {
   return `${bytes.toLocaleString(undefined, { maximumFractionDigits: 1 })}\u00a0${units[unit]}`;
 }
 
-export const several = (number, one, many = one + 's') => `${count(number)} ${Number(number) === 1 ? one : many}`;
+export const plural = (number, one, many = one + 's') => `${count(number)} ${Number(number) === 1 ? one : many}`;
 
-/** As the commands write it, so that it can be given to them: the day only where it is another. */
+/** Formats a time so that the CLI accepts it. The date is omitted if it is today. */
 export function time(milliseconds) {
   if (!Number(milliseconds)) return '';
   const [day, clock] = new Date(Number(milliseconds)).toLocaleString('sv').split(' ');
   return day === new Date().toLocaleDateString('sv') ? clock : `${day} ${clock}`;
 }
 
-/** How long that is back. */
+/** Formats the time that has elapsed since a timestamp. */
 export function ago(milliseconds) {
   const seconds = Math.max(0, Math.round((Date.now() - milliseconds) / 1000));
   const [, length, unit] = [[120, 1, 's'], [7200, 60, 'min'], [172800, 3600, 'h'], [Infinity, 86400, 'days']].find(([most]) => seconds < most);
@@ -63,27 +63,27 @@ export function ago(milliseconds) {
 
 const BINARY_SHOWN = 4000;
 
-/** JavaScript would round it. */
+/** Detects numbers that JSON.parse would round. */
 const hasLongNumber = json => /(^|[[{,:\s])-?\d[\d.]{15,}/.test(json);
 
-/** A value as people read it: JSON with indents, text as it is, and of anything else how much there is. */
+/** Formats a value for display. JSON is indented, text is unchanged, and binary data is escaped and truncated. */
 export function readable(base64) {
   const bytes = atob(base64 ?? '');
   const text = textOfBytes(bytes);
-  if (bytes.startsWith('k8s:enc:')) return { text: `Encrypted by Kubernetes' API server, ${size(bytes.length)}`, editable: false };
+  if (bytes.startsWith('k8s:enc:')) return { text: `Encrypted by the Kubernetes API server, ${size(bytes.length)}`, editable: false };
   if (text === null || text.includes('\0')) {
     const rest = bytes.length - BINARY_SHOWN;
-    return { text: escaped(bytes.slice(0, BINARY_SHOWN)) + (rest > 0 ? `\n... and ${several(rest, 'byte')} more` : ''), editable: false };
+    return { text: escaped(bytes.slice(0, BINARY_SHOWN)) + (rest > 0 ? `\n... and ${plural(rest, 'more byte')}` : ''), editable: false };
   }
   try {
     if (/^\s*[{[]/.test(text) && !hasLongNumber(text)) return { text: JSON.stringify(JSON.parse(text), null, 2), raw: text, editable: true };
   } catch {
-    // Not JSON after all.
+    // The value is not valid JSON, so it is shown as text.
   }
   return { text, raw: text, editable: true };
 }
 
-/** Lines that two texts have in common, in order: the longest such list. Null for texts that are too long for it. */
+/** Computes the longest common subsequence table for two lists of lines. Returns null if the lists are too long. */
 function common(old, now) {
   if (old.length * now.length > 1e6) return null;
   const longest = Array.from({ length: old.length + 1 }, () => new Uint32Array(now.length + 1));
@@ -106,7 +106,7 @@ function compareLines(old, now) {
 
 const NEAR = 2;
 
-/** Two texts, line by line. Of what they have in common, only the lines near a change are shown. */
+/** Shows a line diff of two texts, with unchanged lines only as context around changes. */
 export function Difference({ before, after }) {
   const [old, now] = [before, after].map(text => (text === undefined ? [] : text.split('\n')));
   const lines = compareLines(old, now);
@@ -115,8 +115,8 @@ export function Difference({ before, after }) {
   return html`<pre class="difference">${shownLines.map(([sign, line]) => html`<div class=${{ '-': 'gone', '+': 'new' }[sign] ?? ''}>${sign} ${line}</div>`)}</pre>`;
 }
 
-/** The folder that holds all these keys; of a single one its name. */
-export function placeOf({ changes }) {
+/** Returns the directory that contains all changed keys, or the key itself if only one changed. */
+export function commonDirectory({ changes }) {
   const [first, ...others] = changes.map(change => atob(change.key));
   let common = first;
   for (const key of others) while (!key.startsWith(common)) common = common.slice(0, -1);
@@ -127,24 +127,26 @@ export const signs = { CREATED: '+', CHANGED: '~', DELETED: '\u2212' };
 
 const PREVIEW = 200;
 
-/** The beginning of a text, on one line. */
+/** Returns the start of a text as a single line. */
 function preview(text) {
   const line = text.trim().replace(/\s+/g, ' ');
   return line.length > PREVIEW ? line.slice(0, PREVIEW) + '...' : line;
 }
 
-/** What tells two texts apart at a glance: the first line that differs. Kubernetes counts changes in "generation". */
+/**
+ * Returns the first line that differs. The "generation" field is ignored, because Kubernetes increments it on changes.
+ */
 function firstDifference(before, after) {
   const [old, now] = [before, after].map(text => text.split('\n').filter(line => !/^ *generation:/.test(line)));
   const at = old.findIndex((line, index) => line !== now[index]);
   return at < 0 ? [before, after] : [old[at], now[at] ?? ''];
 }
 
-/** Of an object of a Kubernetes what its key does not say. */
+/** Removes apiVersion, kind and metadata from a Kubernetes object, because its key already identifies it. */
 const content = text =>
   text.startsWith('apiVersion:') ? text.split(/\n(?=\S)/).filter(part => !/^(apiVersion|kind|metadata):/.test(part)).join(' ') : text;
 
-/** One change with the beginning of its values. All of them is shown when it is opened. */
+/** Shows one change with a preview of its values. Expanding it shows the diff. */
 export function Change({ change, children }) {
   const value = side => change[side] && readable(change[side].value).text;
   const texts = ['before', 'after'].map(value).filter(text => text !== undefined);
@@ -156,7 +158,7 @@ export function Change({ change, children }) {
     </details>`;
 }
 
-/** A line through the last values, with the newest as a number beside it. */
+/** Shows a line chart of recent values and the latest value as a number. */
 export function Chart({ title, values, format = count }) {
   const highest = Math.max(...values, 1e-9);
   const drawn = values.length === 1 ? [...values, ...values] : values;
@@ -164,14 +166,14 @@ export function Chart({ title, values, format = count }) {
   return html`
     <figure>
       <figcaption>${title}<strong>${values.length ? format(values.at(-1)) : '...'}</strong></figcaption>
-      <svg viewBox="0 0 200 40" preserveAspectRatio="none" role="img" aria-label="${title}, since this page is open, two minutes at most">
+      <svg viewBox="0 0 200 40" preserveAspectRatio="none" role="img" aria-label="${title}, for up to the last two minutes">
         <polygon points=${`0,40 ${points.join(' ')} 200,40`} />
         <polyline points=${points.join(' ')} />
       </svg>
     </figure>`;
 }
 
-/** A dialog that closes with Escape, and gives the focus back. */
+/** A modal dialog that closes on Escape and restores the focus. */
 export function Dialog({ title, onClose, children }) {
   const dialog = useRef();
   useEffect(() => dialog.current.showModal(), []);

@@ -12,14 +12,13 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Agent;
 
-/// <summary>`store agent`: runs the backup agent beside a member.</summary>
+/// <summary>Implements <c>store agent</c>, which runs the backup agent alongside a member.</summary>
 static class AgentCommand
 {
     const string Description = """
         Back up the cluster continuously.
-
-        Run one agent beside each member; the agents elect the one that takes backups.
-        If authentication is enabled, its user needs the role store:backup.
+        Run one agent alongside each member. Only one agent is active and takes backups at any given time.
+        If authentication is enabled, the agent's user needs the store:backup role.
         """;
 
     static readonly (BackupSchedule Schedule, RetentionPolicy Retention) Default = (
@@ -30,82 +29,102 @@ static class AgentCommand
     static readonly Option<string> Location = Value(
             "--location",
             "LOCATION",
-            "Required: a directory on a separate volume, s3://BUCKET/PREFIX or azblob://CONTAINER/PREFIX."
+            "Backup target (required): a directory on a separate volume, s3://BUCKET/PREFIX or"
+                + " azblob://CONTAINER/PREFIX."
         ),
         EncryptionKey = Value(
             "--encryption-key-file",
             "FILE",
-            "Encrypt with AES-256-GCM: 32 bytes, raw, hexadecimal or base64. If the file also contains an RSA public"
-                + " key (PEM), a restore needs the private key."
+            "File with the 32-byte key (raw, hexadecimal or base64) used to encrypt backups with AES-256-GCM. If the"
+                + " file also contains an RSA public key (PEM), restoring requires the private key."
         ),
         ScratchDir = Value(
             "--scratch-dir",
             "DIR",
-            "For unfinished backups and restore verification: up to four times the size of the store.",
+            "Directory for in-progress backups and restore verification. Requires free space of up to four times the"
+                + " database size.",
             "agent-scratch"
         ),
         ScratchLimit = Value(
             "--scratch-limit",
             "BYTES",
-            "Fail a backup or verification that needs more scratch space."
+            "Maximum scratch space to use. A backup or verification that needs more fails."
         ),
         Endpoint = Value("--endpoint", "URL", "Client URL of the member.", "http://127.0.0.1:2379"),
-        DeltaInterval = Value(
-            "--delta-interval",
+        IncrementalInterval = Value(
+            "--incremental-interval",
             "DURATION",
-            "Time between incremental backups.",
-            Default.Schedule.DeltaInterval
+            "Interval between incremental backups.",
+            Default.Schedule.IncrementalInterval
         ),
         FullInterval = Value(
             "--full-interval",
             "DURATION",
-            "Time between full backups.",
+            "Interval between full backups.",
             Default.Schedule.FullInterval
         ),
         FullRateLimit = Value(
             "--full-rate-limit",
             "BYTES",
-            "Bytes per second that a full backup reads, stores and verifies; 0 is unlimited.",
+            "Maximum bytes per second that a full backup reads, uploads and verifies. 0 means unlimited.",
             64 << 20
         ),
-        DrillInterval = Value(
-            "--drill-interval",
+        VerificationInterval = Value(
+            "--verification-interval",
             "DURATION",
-            "Time between restore verifications of the newest backup; 0s disables them.",
+            "Interval between restore verifications of the latest backup. 0s disables verification.",
             "168h"
         ),
-        KeepDays = Value(
-            "--keep-every-moment-days",
+        PitrRetentionDays = Value(
+            "--pitr-retention-days",
             "N",
-            "Days of point-in-time recovery before the newest backup. The default is 0 with --keep-hourly.",
-            Default.Retention.EveryMomentDays
+            "Length of the point-in-time recovery window in days, counted back from the latest backup. Defaults to 0 if"
+                + " --keep-hourly is set.",
+            Default.Retention.PitrDays
         ),
         KeepHourly = Value(
             "--keep-hourly",
             "N",
-            "Keep the newest full backup of the last N hours that have one, and every point in time since.",
+            "Keep the latest full backup for each of the last N hours that have a backup. All recovery points since the"
+                + " oldest of those backups are also kept.",
             Default.Retention.Hourly
         ),
-        KeepDaily = Value("--keep-daily", "N", "Keep the newest full backup of N days.", Default.Retention.Daily),
-        KeepWeekly = Value("--keep-weekly", "N", "Keep the newest full backup of N weeks.", Default.Retention.Weekly),
-        KeepMin = Value("--keep-min", "N", "Keep N full backups, however old.", Default.Retention.FullMin),
+        KeepDaily = Value(
+            "--keep-daily",
+            "N",
+            "Keep the latest full backup for each of the last N days that have a backup.",
+            Default.Retention.Daily
+        ),
+        KeepWeekly = Value(
+            "--keep-weekly",
+            "N",
+            "Keep the latest full backup for each of the last N weeks that have a backup.",
+            Default.Retention.Weekly
+        ),
+        KeepMin = Value(
+            "--keep-min",
+            "N",
+            "Minimum number of full backups to keep, regardless of age.",
+            Default.Retention.MinFullBackups
+        ),
         GarbageGrace = Value(
-            "--garbage-grace",
+            "--orphan-grace-period",
             "DURATION",
-            "Time after which an object that belongs to no backup is deleted.",
+            "Grace period before deleting an object that does not belong to any backup.",
             "6h"
         ),
         MetricsUrl = Value(
             "--listen-metrics-urls",
             "URL",
-            "Serves /metrics, /status and /health. Without --cert, it also serves POST /full?after=ID, which requests"
-                + " a full backup newer than ID. If STORE_REQUEST_TOKEN is set, that request must prove the token.",
+            "URL that serves /metrics, /status and /health. If --cert is not set, this URL also serves POST"
+                + " /full?after=ID, which requests a full backup newer than ID. If STORE_REQUEST_TOKEN is set, that"
+                + " request must be authenticated with the token.",
             "http://127.0.0.1:2385"
         ),
         ControlUrl = Value(
             "--listen-control-urls",
             "URL",
-            "Serves POST /full?after=ID over mTLS, with --cert, --key and --cacert."
+            "URL that serves POST /full?after=ID over mTLS, using --cert, --key and --cacert."
         );
 
     static readonly MemberFlagOptions Logging = MemberFlagOptions.Only("log-level", "log-format");
@@ -115,8 +134,8 @@ static class AgentCommand
         var command = new Command("agent", Description)
             .WithOptions([Location, .. ObjectStoreOptions.All, EncryptionKey, ScratchDir, ScratchLimit])
             .WithOptions([Endpoint, .. CredentialOptions.All])
-            .WithOptions([DeltaInterval, FullInterval, FullRateLimit, DrillInterval])
-            .WithOptions([KeepDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
+            .WithOptions([IncrementalInterval, FullInterval, FullRateLimit, VerificationInterval])
+            .WithOptions([PitrRetentionDays, KeepHourly, KeepDaily, KeepWeekly, KeepMin, GarbageGrace])
             .WithOptions([MetricsUrl, ControlUrl, .. Logging.All]);
         command.SetAction(RunAsync);
         return command;
@@ -128,35 +147,36 @@ static class AgentCommand
         ProcessExit.FlushOnCrash(lines.Flush);
         using var logging = LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddProvider(lines));
         using var signals = new StopSignals();
-        await AgentProcess.RunAsync(OptionsOf(parsed), ServerVersion.Own, logging, signals.Stopping);
+        await AgentProcess.RunAsync(ReadOptions(parsed), ServerVersion.Product, logging, signals.Stopping);
     }
 
-    static AgentOptions OptionsOf(ParseResult parsed)
+    static AgentOptions ReadOptions(ParseResult parsed)
     {
         var location = parsed.GetValue(Location)
-            ?? throw new ConfigurationException("--location is required; see store agent --help");
+            ?? throw new ConfigurationException("--location is required; see 'store agent --help'");
         return new()
         {
             Location = ObjectStoreOptions.Read(parsed, Location.Name, location),
             EncryptionKeyFile = parsed.GetValue(EncryptionKey),
-            // A subdirectory, because the agent empties it and the directory may contain other files.
-            ScratchFolder = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
-            ScratchBytesMax = parsed.GetNumber(ScratchLimit),
+            // Use a subdirectory, because the agent empties it and the configured directory may contain other files.
+            ScratchDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(ScratchDir), "unfinished")),
+            MaxScratchBytes = parsed.GetNumber(ScratchLimit),
             Member = CredentialOptions.Read(parsed, parsed.GetUrl(Endpoint)!),
-            Schedule = new(Positive(FullInterval), Positive(DeltaInterval)),
+            Schedule = new(Positive(FullInterval), Positive(IncrementalInterval)),
             Retention = new(
-                // A user who asks for hours of retention should not pay for days.
-                parsed.IsGiven(KeepHourly) && !parsed.IsGiven(KeepDays)
+                // If the user specifies hourly retention but no PITR retention, disable PITR retention instead of
+                // applying the default, which would incur unexpected storage costs.
+                parsed.IsSpecified(KeepHourly) && !parsed.IsSpecified(PitrRetentionDays)
                     ? 0
-                    : Count(KeepDays),
+                    : Count(PitrRetentionDays),
                 Count(KeepHourly),
                 Count(KeepDaily),
                 Count(KeepWeekly),
                 Count(KeepMin)
             ),
             FullRateLimit = parsed.GetNumber(FullRateLimit)!.Value,
-            DrillInterval = parsed.GetDuration(DrillInterval)!.Value,
-            GarbageGrace = Positive(GarbageGrace),
+            VerificationInterval = parsed.GetDuration(VerificationInterval)!.Value,
+            GarbageGracePeriod = Positive(GarbageGrace),
             ListenUrl = parsed.GetUrl(MetricsUrl)!,
             ControlUrl = parsed.GetUrl(ControlUrl),
             RequestToken = Environment.GetEnvironmentVariable("STORE_REQUEST_TOKEN"),

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Store.Commands.Completion;
 
-/// <summary>`store completion`: shell completion from the command tree.</summary>
+/// <summary>Implements <c>store completion</c>, which provides shell completion based on the command tree.</summary>
 static class CompletionCommand
 {
     const string Bash = """
@@ -18,14 +18,16 @@ static class CompletionCommand
     const string Fish = "complete -c store -a '(store __complete -- (commandline -cp))'";
 
     public static Command Create() =>
-        new("completion", "Print a script for shell completion.")
+        new("completion", "Print a shell completion script.")
         {
             Script("bash", "source <(store completion bash)", Bash),
             Script("zsh", "source <(store completion zsh)", Zsh),
             Script("fish", "store completion fish | source", Fish),
         };
 
-    /// <summary>The hidden command that the scripts call with the line up to the cursor.</summary>
+    /// <summary>
+    /// Creates the hidden command that the completion scripts call with the command line up to the cursor.
+    /// </summary>
     public static Command CreateHandler()
     {
         var line = new Argument<string>("LINE");
@@ -35,7 +37,7 @@ static class CompletionCommand
             var typed = parsed.GetRequiredValue(line).TrimStart().Split(' ', 2).ElementAtOrDefault(1) ?? "";
             var prefix = typed.Split(' ')[^1];
             var candidates = parsed.RootCommandResult.Command.Parse(typed, parsed.Configuration).GetCompletions();
-            // Without a dash, flags would crowd out the shell's completion of file names.
+            // Suggest flags only after a dash, so that they do not displace the shell's file name completion.
             foreach (var word in candidates.Select(candidate => candidate.Label))
                 if (word.StartsWith(prefix, StringComparison.Ordinal) && word.StartsWith('-') == prefix.StartsWith('-'))
                     Console.WriteLine(word);
@@ -45,7 +47,7 @@ static class CompletionCommand
 
     static Command Script(string shell, string usage, string script)
     {
-        var command = new Command(shell, $"Load it with `{usage}`.");
+        var command = new Command(shell, $"Print the {shell} completion script. Load it with `{usage}`.");
         command.SetAction(_ => Console.WriteLine(script));
         return command;
     }

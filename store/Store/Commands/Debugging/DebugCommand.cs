@@ -6,24 +6,28 @@ using Store.Telemetry.Logging;
 
 namespace Store.Commands.Debugging;
 
-/// <summary>`store debug`: queries a running member over the Unix socket in its data directory.</summary>
+/// <summary>
+/// Implements <c>store debug</c>, which queries a running member over the Unix socket in its data directory.
+/// </summary>
 static class DebugCommand
 {
     const string Description = """
-        Show what a running member is doing.
-
-        Run it on the member's machine, as the member's user or as root.
+        Show diagnostics for a running member.
+        Run this command on the member's host, as the member's user or as root.
         """;
 
-    /// <summary>Generous, because an overloaded member is both the slowest and the most interesting.</summary>
+    /// <summary>
+    /// The request timeout. It is long because this command is most useful on an overloaded member, which responds
+    /// slowly.
+    /// </summary>
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public static Command Create() =>
         new("debug", Description)
         {
             DataDirectoryOptions.DataDir,
-            Page("requests", "List the requests in flight, and what each waits for.", "/debug/requests"),
-            Page("threads", "List the threads, and what each waits for.", "/debug/pprof/threads"),
+            Page("requests", "List in-flight requests and what each is waiting for.", "/debug/requests"),
+            Page("threads", "List threads and what each is waiting for.", "/debug/pprof/threads"),
             Page("vars", "Print memory and Raft statistics as JSON.", "/debug/vars"),
         };
 
@@ -44,16 +48,17 @@ static class DebugCommand
         using var deadline = new CancellationTokenSource(Timeout);
         try
         {
-            if (DebugSocket.StoppedMember(dataDirectory) is { } process)
+            if (DebugSocket.FindSuspendedProcess(dataDirectory) is { } process)
                 throw new ConfigurationException(
-                    $"the member does not answer: it is stopped (ps shows state T); kill -CONT {process} lets it go on"
+                    $"the member is not responding because its process is suspended (ps shows state T); run kill -CONT"
+                        + $" {process} to resume it"
                 );
-            return await DebugSocket.AskAsync(dataDirectory, path, deadline.Token);
+            return await DebugSocket.GetAsync(dataDirectory, path, deadline.Token);
         }
         catch (OperationCanceledException)
         {
             throw new ConfigurationException(
-                $"the member has not answered for {GoDuration.Format(Timeout)}: it hangs, or has no processor time"
+                $"the member did not respond within {GoDuration.Format(Timeout)}; it may be hung or starved of CPU"
             );
         }
         catch (HttpRequestException exception)
@@ -62,10 +67,10 @@ static class DebugCommand
                 exception.InnerException switch
                 {
                     SocketException { SocketErrorCode: SocketError.AccessDenied } =>
-                        $"{dataDirectory} belongs to another user; run this as the member's user, or as root",
+                        $"{dataDirectory} belongs to another user; run this command as the member's user or as root",
                     SocketException cause =>
-                        $"no member runs on {dataDirectory} ({cause.Message}); give the --data-dir of one"
-                            + " that runs, or look with `store inspect` at one that does not start",
+                        $"no member is running on {dataDirectory} ({cause.Message}); set --data-dir to the data"
+                            + $" directory of a running member, or use `store inspect` if the member does not start",
                     _ => exception.Message,
                 }
             );

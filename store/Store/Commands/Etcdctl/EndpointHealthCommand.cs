@@ -13,19 +13,22 @@ using Store.Telemetry.Logging;
 
 namespace Store.Commands.Etcdctl;
 
-/// <summary>`etcdctl endpoint health`, with the output of etcdctl 3.5. It reads a key from each endpoint, which needs
-/// a quorum, and then lists the alarms.</summary>
+/// <summary>
+/// Implements <c>etcdctl endpoint health</c> with the output format of etcdctl 3.5. The check reads a key from each
+/// endpoint, which requires a quorum, and then lists the active alarms.
+/// </summary>
 static class EndpointHealthCommand
 {
     public static readonly Option<string> CommandTimeout = CommandOptions.Value(
         "--command-timeout",
         "DURATION",
-        "Timeout of the check; 5s by default."
+        "Timeout for the health check. Defaults to 5s."
     );
 
     static readonly Option<bool> AllMembers = CommandOptions.Switch("--cluster", "Check all members of the cluster.");
 
-    /// <param name="Error">Null if the endpoint is healthy.</param>
+    /// <summary>The result of checking one endpoint.</summary>
+    /// <param name="Error">The reason for the failure, or <c>null</c> if the endpoint is healthy.</param>
     readonly record struct Health(string Endpoint, TimeSpan Took, string? Error);
 
     public static Command Create()
@@ -47,11 +50,11 @@ static class EndpointHealthCommand
         if (ConnectionOptions.Value(parsed, CommandOptions.WriteOut) == "json")
             await output.WriteLineAsync(new JsonArray([.. all.Select(ToJson)]).ToJsonString());
         else
-            foreach (var (endpoint, took, why) in all)
-                await (why is null ? output : error).WriteLineAsync(
-                    why is null
+            foreach (var (endpoint, took, failure) in all)
+                await (failure is null ? output : error).WriteLineAsync(
+                    failure is null
                         ? $"{endpoint} is healthy: successfully committed proposal: took = {GoDuration.Format(took)}"
-                        : $"{endpoint} is unhealthy: failed to commit proposal: {why}"
+                        : $"{endpoint} is unhealthy: failed to commit proposal: {failure}"
                 );
         if (all.All(health => health.Error is null))
             return 0;
@@ -85,21 +88,24 @@ static class EndpointHealthCommand
     static async Task<Health> CheckAsync(ParseResult parsed, string endpoint, CancellationToken deadline)
     {
         var started = Stopwatch.GetTimestamp();
-        string? why;
+        string? failure;
         try
         {
             using var member = new MemberClient(ConnectionOptions.Read(parsed, endpoint));
-            why = await ReadAsync(member, deadline) ?? await AlarmsAsync(member, deadline);
+            failure = await ReadAsync(member, deadline) ?? await AlarmsAsync(member, deadline);
         }
         catch (BackupException exception)
         {
             // The CA file cannot be read.
-            why = exception.Message;
+            failure = exception.Message;
         }
-        return new(endpoint, Stopwatch.GetElapsedTime(started), why);
+        return new(endpoint, Stopwatch.GetElapsedTime(started), failure);
     }
 
-    /// <summary>Returns null on success. A denied read also succeeds, since it took a quorum.</summary>
+    /// <summary>
+    /// Reads a key and returns the error, or <c>null</c> on success. A permission error counts as success, because the
+    /// request still required a quorum.
+    /// </summary>
     static async Task<string?> ReadAsync(MemberClient member, CancellationToken deadline)
     {
         try
@@ -145,12 +151,12 @@ static class EndpointHealthCommand
         Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> call,
         CancellationToken deadline
     ) =>
-        member.AskAsync(
+        member.InvokeAsync(
             (channel, headers) => call(channel, new(headers, cancellationToken: deadline)).ResponseAsync,
             deadline
         );
 
-    /// <summary>What the member has said, or why it could not be asked.</summary>
+    /// <summary>Returns the error that the member sent, or the reason that the member could not be reached.</summary>
     static string Describe(Exception exception) =>
         exception.InnerException switch
         {

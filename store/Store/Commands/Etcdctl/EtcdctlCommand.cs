@@ -6,19 +6,20 @@ using static Store.Commands.CommandOptions;
 namespace Store.Commands.Etcdctl;
 
 /// <summary>
-/// The subset of etcdctl that runs inside a member's container, whose image has no other program: `endpoint health` and
-/// `version` for health checks. It also has `snapshot restore` and `status`, as etcdctl did until 3.5, because etcd's
-/// own would create a data directory that the store rejects.
+/// Implements the subset of etcdctl that is needed inside a member's container, because the image contains no other
+/// executable. <c>endpoint health</c> and <c>version</c> support health checks. As in etcdctl 3.5 and earlier,
+/// <c>snapshot restore</c> and <c>snapshot status</c> are also available. They are needed because the upstream tool
+/// would create a data directory that StoreCluster rejects.
 /// </summary>
 static class EtcdctlCommand
 {
     const string Unsupported =
-        "this image has only `etcdctl endpoint health`, `etcdctl snapshot restore` and `etcdctl version`. For the"
-        + " rest etcd's own etcdctl works with this store: "
-        + "it is in Debian's package etcd-client, in the image registry.k8s.io/etcd, and at "
-        + "https://github.com/etcd-io/etcd/releases";
+        "this image supports only `etcdctl endpoint health`, `etcdctl snapshot restore` and `etcdctl version`. For"
+        + " other commands, use the upstream etcdctl, which works with StoreCluster. It is available in the Debian"
+        + " package etcd-client, in the image registry.k8s.io/etcd, and at"
+        + " https://github.com/etcd-io/etcd/releases";
 
-    const string Ignored = "Accepted for compatibility, and ignored.";
+    const string Ignored = "Accepted for compatibility and ignored.";
 
     public static Task<int> RunAsync(string[] arguments)
     {
@@ -38,7 +39,7 @@ static class EtcdctlCommand
             Switch("--debug", Ignored),
             Switch("--hex", Ignored),
         ]);
-        // Scripts pass these before or after any command, even one that only reads a file.
+        // Scripts pass these options before or after any command, including commands that only read a file.
         foreach (var option in root.Options)
             option.Recursive = true;
         var parsed = CommandInvoker.Parse(root, arguments);

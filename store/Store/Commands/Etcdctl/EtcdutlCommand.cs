@@ -3,12 +3,14 @@ using Store.Commands.Snapshots;
 
 namespace Store.Commands.Etcdctl;
 
-/// <summary>`etcdutl snapshot` and `etcdutl version`. Since etcd 3.6, only etcdutl restores snapshots.</summary>
+/// <summary>
+/// Implements <c>etcdutl snapshot</c> and <c>etcdutl version</c>. Since etcd 3.6, only etcdutl restores snapshots.
+/// </summary>
 static class EtcdutlCommand
 {
     const string Unsupported =
-        "there is only `etcdutl snapshot` and `etcdutl version` here: the other commands are for etcd's own files, and "
-        + "`store inspect` tells what a data directory of this store holds";
+        "only `etcdutl snapshot` and `etcdutl version` are supported, because the other commands operate on etcd's"
+        + " storage format; use `store inspect` to examine a StoreCluster data directory";
 
     public static Task<int> RunAsync(string[] arguments)
     {

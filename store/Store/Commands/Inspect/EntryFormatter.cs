@@ -6,19 +6,19 @@ using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.Commands.Inspect;
 
-/// <summary>Describes a log entry by its operation and key. It never prints a value or a password.</summary>
+/// <summary>Formats a Raft log entry as its operation and key. Values and passwords are never printed.</summary>
 static class EntryFormatter
 {
-    const int KeyBytesMax = 80;
+    const int MaxKeyBytes = 80;
 
-    /// <summary>"put", "transaction", "member added", ...</summary>
+    /// <summary>Returns the kind of an entry, such as "put", "transaction" or "member added".</summary>
     public static string KindOf(Entry entry) =>
         entry.Kind == EntryKind.ConfigChange ? ChangeOf(entry)
-        : entry.Data.IsEmpty ? "first entry of a leader"
+        : entry.Data.IsEmpty ? "leader no-op"
         : LoggedCommand.TryRead(entry.Data) is { } command ? Name(command.OperationCase)
-        : "no command (members pass over it)";
+        : "invalid command (skipped by members)";
 
-    public static string Of(Entry entry)
+    public static string Format(Entry entry)
     {
         if (entry.Kind == EntryKind.ConfigChange)
             return $"{ChangeOf(entry)}: {ConfigChange.Decode(entry.Data).Node}";
@@ -30,13 +30,13 @@ static class EntryFormatter
             Operation.Put => $"{name} {Key(command.Put.Key)} ({command.Put.Value.Length} bytes)",
             Operation.DeleteRange => $"{name} {Range(command.DeleteRange.Key, command.DeleteRange.RangeEnd)}",
             Operation.Txn => $"{name}: {command.Txn.Compare.Count} comparisons"
-                + (command.Txn.Compare is [var first, ..] ? $", the first of {Key(first.Key)}" : "")
-                + $"; {command.Txn.Success.Count} operations or else {command.Txn.Failure.Count}",
+                + (command.Txn.Compare is [var first, ..] ? $", the first on {Key(first.Key)}" : "")
+                + $"; {command.Txn.Success.Count} operations on success, {command.Txn.Failure.Count} on failure",
             Operation.Compaction => $"{name} up to revision {command.Compaction.Revision}",
             Operation.Restore => $"{name} {Range(command.Restore.Key, command.Restore.RangeEnd)} "
                 + $"to revision {command.Restore.ToRevision}",
-            Operation.Incarnation => "the cluster's incarnation",
-            Operation.RevisionTime => "time of the newest revision",
+            Operation.Incarnation => "cluster incarnation",
+            Operation.RevisionTime => "revision timestamp",
             Operation.LeaseGrant => $"{name} {command.LeaseGrant.ID:x} for {command.LeaseGrant.TTL} s",
             Operation.LeaseRevoke => $"{name} {command.LeaseRevoke.ID:x}",
             Operation.MemberAttributes => $"{name} {command.MemberAttributes.Name}",
@@ -59,8 +59,8 @@ static class EntryFormatter
         operation switch
         {
             Operation.Txn => "transaction",
-            Operation.None => "command without an operation, or of a newer version",
-            // "LeaseGrant" is "lease grant".
+            Operation.None => "empty command, or command from a newer version",
+            // For example, "LeaseGrant" becomes "lease grant".
             _ => string.Concat(
                     operation.ToString().Select(c => char.IsUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")
                 )
@@ -69,14 +69,14 @@ static class EntryFormatter
 
     static string Range(ByteString key, ByteString end) =>
         end.IsEmpty ? Key(key)
-        : end.Length == 1 && end[0] == 0 ? $"{Key(key)} and all behind it"
+        : end.Length == 1 && end[0] == 0 ? $"{Key(key)} and all following keys"
         : $"{Key(key)} to {Key(end)}";
 
     internal static string Key(ByteString key)
     {
         var text = new StringBuilder("\"");
-        foreach (var b in key.Span[..Math.Min(key.Length, KeyBytesMax)])
+        foreach (var b in key.Span[..Math.Min(key.Length, MaxKeyBytes)])
             _ = b is >= (byte)' ' and <= (byte)'~' ? text.Append((char)b) : text.Append($"\\x{b:x2}");
-        return text.Append(key.Length > KeyBytesMax ? "...\"" : "\"").ToString();
+        return text.Append(key.Length > MaxKeyBytes ? "...\"" : "\"").ToString();
     }
 }

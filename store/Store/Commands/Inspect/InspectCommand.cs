@@ -6,13 +6,14 @@ using Store.Storage;
 
 namespace Store.Commands.Inspect;
 
-/// <summary>`store inspect`: reports the contents of a data directory, without changing it.</summary>
+/// <summary>
+/// Implements <c>store inspect</c>, which reports the contents of a data directory without modifying it.
+/// </summary>
 static class InspectCommand
 {
     const string Description = """
-        Show what a data directory contains, and what its member would do at startup.
-
-        Nothing is written. A member may be running on the directory.
+        Show the contents of a data directory and whether its member can start.
+        This command is read-only and is safe to use while the member is running.
         """;
 
     static readonly Option<string> Entries = CommandOptions.Value("--entries", "N", "Show the last N log entries.", 10);
@@ -39,29 +40,31 @@ static class InspectCommand
         var report = new InspectionReport(Console.Out);
         report.Section("DIRECTORY", directory.Path);
         if (directory.InUse)
-            report.Line("A member runs on it. What it has done in the last seconds may be missing here.");
-        report.Section("IDENTITY", directory.Identity?.ToString() ?? "none: no member has begun here");
-        report.Disks(Volume.Of(directory.Path), Volume.Of(directory.WalDirectory));
+            report.Line(
+                "A member is running on this directory, so this report may not include the last few seconds of changes."
+            );
+        report.Section("IDENTITY", directory.Identity?.ToString() ?? "none (the directory has not been initialized)");
+        report.Disks(Volume.ForPath(directory.Path), Volume.ForPath(directory.WalDirectory));
         if (directory.Log is { } log)
             report.Log(log, directory.LastWrite, entries);
         else
-            report.Section("LOG", Absent(directory, directory.LogError));
+            report.Section("LOG", DescribeAbsence(directory, directory.LogError));
         if (directory.QuarantinedLog is { } oldLog)
-            report.Line($"An unfinished rebuild has quarantined the previous log in {oldLog}.");
+            report.Line($"An incomplete rebuild quarantined the previous WAL in {oldLog}.");
         var (state, error) = Open(directory);
         var problem = error?.Message;
         if (state is not null)
             report.State(state);
         else
-            report.Section("STATE", Absent(directory, directory.StateError ?? error));
+            report.Section("STATE", DescribeAbsence(directory, directory.StateError ?? error));
         if (directory.QuarantinedState is { } oldState)
-            report.Line($"An unfinished rebuild has quarantined the previous state in {oldState}.");
-        report.Section("START", StartupPrediction.Of(directory, state, problem));
+            report.Line($"An incomplete rebuild quarantined the previous database in {oldState}.");
+        report.Section("START", StartupPrediction.Describe(directory, state, problem));
         if (StartupPrediction.IsDamaged(directory, state, problem))
             report.Section("REPAIR", $"The data directory is damaged; {directory.SalvageAdvice()}");
     }
 
-    static string Absent(InspectedDirectory directory, Exception? error) =>
+    static string DescribeAbsence(InspectedDirectory directory, Exception? error) =>
         error switch
         {
             null => directory.Identity is null ? "none" : "missing",

@@ -4,28 +4,30 @@ using Store.Storage;
 
 namespace Store.Commands.Inspect;
 
-/// <summary>The text of `store inspect`: a word on the left for each part, lines on the right.</summary>
+/// <summary>
+/// Writes the output of <c>store inspect</c> in two columns, with section names on the left and details on the right.
+/// </summary>
 sealed class InspectionReport(TextWriter output)
 {
-    const int Left = 11;
-    const int PrefixesMax = 10;
+    const int LabelWidth = 11;
+    const int MaxPrefixes = 10;
 
-    public void Section(string name, string text) => output.WriteLine(name.PadRight(Left) + text);
+    public void Section(string name, string text) => output.WriteLine(name.PadRight(LabelWidth) + text);
 
-    /// <summary>Prints nothing if there are no lines.</summary>
+    /// <summary>Writes a section with several lines. An empty section is omitted.</summary>
     public void Section(string name, IEnumerable<string> lines)
     {
         foreach (var (index, line) in lines.Index())
             Section(index == 0 ? name : "", line);
     }
 
-    public void Line(string text) => output.WriteLine(new string(' ', Left) + text);
+    public void Line(string text) => output.WriteLine(new string(' ', LabelWidth) + text);
 
     public void Disks(Volume data, Volume log)
     {
         Section("DISK", Space(data));
         if (!log.IsSameAs(data))
-            Line($"{Space(log)}, for the log in {log.Directory}");
+            Line($"{Space(log)} for the WAL in {log.Directory}");
     }
 
     static string Space(Volume volume) =>
@@ -38,16 +40,16 @@ sealed class InspectionReport(TextWriter output)
         Section(
             "LOG",
             entries.Count == 0
-                ? $"empty, behind entry {log.Start.Index} of term {log.Start.Term}"
-                : $"entries {entries[0].Index} to {entries[^1].Index} of terms {entries[0].Term} to"
-                    + $" {entries[^1].Term}; committed up to {log.HardState.Commit} at least"
+                ? $"empty, starts after entry {log.Start.Index} of term {log.Start.Term}"
+                : $"entries {entries[0].Index} to {entries[^1].Index}, terms {entries[0].Term} to {entries[^1].Term};"
+                    + $" committed up to at least {log.HardState.Commit}"
         );
         Line(
-            $"Term {log.HardState.Term}, vote for"
-                + $" {(log.HardState.VotedFor.IsNone ? "nobody" : log.HardState.VotedFor.ToString())}"
+            $"Term {log.HardState.Term}, voted for"
+                + $" {(log.HardState.VotedFor.IsNone ? "none" : log.HardState.VotedFor.ToString())}"
         );
         if (lastWrite is { } time)
-            Line($"Last write {Moment(time)}");
+            Line($"Last write {FormatTime(time)}");
         if (log.Notice is { } notice)
             Line(notice);
         if (entries.Count == 0)
@@ -55,7 +57,7 @@ sealed class InspectionReport(TextWriter output)
         var kinds = entries.GroupBy(EntryFormatter.KindOf).OrderByDescending(kind => kind.Count());
         Line(string.Join(", ", kinds.Select(kind => $"{Number(kind.Count())} {kind.Key}")));
         foreach (var entry in entries.TakeLast(last))
-            Line($"{entry.Index, 8}  term {entry.Term}  {EntryFormatter.Of(entry)}");
+            Line($"{entry.Index, 8}  term {entry.Term}  {EntryFormatter.Format(entry)}");
     }
 
     public void State(StateMachine state)
@@ -63,11 +65,12 @@ sealed class InspectionReport(TextWriter output)
         var view = state.View;
         Section(
             "STATE",
-            $"entries up to {state.Applied} are applied; revision {view.Revision}, "
+            $"applied up to entry {state.Applied}; revision {view.Revision}, "
                 + (view.Compacted.Value < 0 ? "never compacted" : $"compacted up to {view.Compacted}")
         );
         Line(
-            $"{Number(view.KeyCount)} keys; {Number(view.LiveBytes)} bytes count for the quota, old revisions with them"
+            $"{Number(view.KeyCount)} keys; {Number(view.LiveBytes)} bytes count toward the quota, including old"
+                + $" revisions"
         );
         foreach (var member in view.Cluster.Members.Values)
             Line(
@@ -78,20 +81,24 @@ sealed class InspectionReport(TextWriter output)
         Line(
             view.Cluster.Alarms.Any()
                 ? "alarms: "
-                    + string.Join(", ", view.Cluster.Alarms.Select(alarm => $"{alarm.Alarm} of {alarm.MemberID:x}"))
+                    + string.Join(
+                        ", ",
+                        view.Cluster.Alarms.Select(alarm => $"{alarm.Alarm} on member {alarm.MemberID:x}")
+                    )
                 : "no alarms"
         );
-        var uses = PrefixUsage.Of(view);
+        var uses = PrefixUsage.Measure(view);
         if (uses.Count > 0)
             Line($"{"BYTES", 14} {"KEYS", 10}  PREFIX");
-        foreach (var use in uses.Take(PrefixesMax))
+        foreach (var use in uses.Take(MaxPrefixes))
             Line($"{Number(use.Bytes), 14} {Number(use.Keys), 10}  {use.Prefix}");
-        if (uses.Count > PrefixesMax)
-            Line($"and {uses.Count - PrefixesMax} more prefixes");
+        if (uses.Count > MaxPrefixes)
+            Line($"and {uses.Count - MaxPrefixes} more prefixes");
     }
 
-    /// <summary>To the second, in UTC.</summary>
-    public static string Moment(DateTime time) => time.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+    /// <summary>Formats a UTC time with a precision of one second.</summary>
+    public static string FormatTime(DateTime time) =>
+        time.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
     static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 }

@@ -6,17 +6,20 @@ using Store.State;
 
 namespace Store.Commands.Inspect;
 
-/// <param name="Prefix">With its last slash; of Kubernetes "/registry/pods/".</param>
-/// <param name="Bytes">Of keys and their newest values.</param>
+/// <summary>Describes the number and size of the keys under one prefix.</summary>
+/// <param name="Prefix">The prefix including its trailing slash, such as "/registry/pods/" for Kubernetes.</param>
+/// <param name="Bytes">The total size of the keys and their latest values.</param>
 sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
 {
-    const int RowsAtOnce = 1_000;
+    const int PageSize = 1_000;
 
-    /// <summary>Segments of a prefix: a key that begins with a slash has an empty first one.</summary>
+    /// <summary>
+    /// The number of path segments in a prefix, not counting the empty segment before a leading slash.
+    /// </summary>
     const int Depth = 2;
 
-    /// <summary>The largest first.</summary>
-    public static IReadOnlyList<PrefixUsage> Of(StateView view)
+    /// <summary>Returns the usage of every prefix, largest first.</summary>
+    public static IReadOnlyList<PrefixUsage> Measure(StateView view)
     {
         var uses = new Dictionary<string, (long Keys, long Bytes)>(StringComparer.Ordinal);
         var from = ByteString.CopyFrom(0);
@@ -27,7 +30,7 @@ sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
                 {
                     Key = from,
                     RangeEnd = ByteString.CopyFrom(0),
-                    Limit = RowsAtOnce,
+                    Limit = PageSize,
                 }
             );
             foreach (var row in page.KeyValues)
@@ -36,7 +39,7 @@ sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
                 var prefix = PrefixOf(pair.Key.ToStringUtf8());
                 var (keys, bytes) = uses.GetValueOrDefault(prefix);
                 uses[prefix] = (keys + 1, bytes + pair.Key.Length + pair.Value.Length);
-                // The next key that there can be.
+                // Appending a zero byte yields the smallest key after this one.
                 from = ByteString.CopyFrom([.. pair.Key.Span, 0]);
             }
             if (!page.More)

@@ -10,10 +10,12 @@ using static Store.Protocol.Etcdserverpb.Maintenance;
 
 namespace Store.Commands.Migrate;
 
-/// <summary>The client of the etcd that is migrated. After its first response, transient failures are retried without
-/// limit, on one member after the other.</summary>
-/// <param name="members">Members of one cluster.</param>
-/// <param name="report">Receives a line when etcd becomes unreachable, and when it recovers.</param>
+/// <summary>
+/// Provides access to the source etcd cluster of a migration. After the first successful response, transient failures
+/// are retried indefinitely, rotating through the members.
+/// </summary>
+/// <param name="members">Clients for the members of a single cluster.</param>
+/// <param name="report">Receives a message when etcd becomes unreachable and when it recovers.</param>
 sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> report) : IDisposable
 {
     static readonly Version MinimumVersion = new(3, 4);
@@ -26,7 +28,8 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
     int failed;
     int current;
 
-    /// <exception cref="MigrationException">It lacks what a move needs.</exception>
+    /// <summary>Verifies that the etcd version supports migration.</summary>
+    /// <exception cref="MigrationException">The etcd version is too old.</exception>
     public async Task RequireVersionAsync(CancellationToken cancellationToken)
     {
         var status = await CallAsync(
@@ -35,39 +38,41 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         );
         if (Version.TryParse(status.Version.Split('-')[0], out var version) && version < MinimumVersion)
             throw new MigrationException(
-                $"etcd is of version {status.Version}; update it to {MinimumVersion} or later first",
+                $"etcd version {status.Version} is not supported; upgrade to {MinimumVersion} or later first",
                 MigrationFailure.TooOld
             );
     }
 
-    /// <summary>What the first member that answers knows, which may not be the newest. Asks once.</summary>
+    /// <summary>
+    /// Returns the revision of the first member that responds, which may be stale. Each member is tried at most once.
+    /// </summary>
     public async Task<long> RevisionAsync(CancellationToken cancellationToken)
     {
-        for (var last = members.Count - 1; ; last--)
+        for (var remaining = members.Count - 1; ; remaining--)
         {
             try
             {
-                return (await members[current].ReachAsync(cancellationToken)).Revision;
+                return (await members[current].ProbeAsync(cancellationToken)).Revision;
             }
             catch (Exception e) when (e is BackupException or IOException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                if (last == 0)
-                    throw MigrationException.Of(e.InnerException ?? e);
+                if (remaining == 0)
+                    throw MigrationException.From(e.InnerException ?? e);
                 current = (current + 1) % members.Count;
             }
         }
     }
 
-    /// <summary>Returns null if the key does not exist.</summary>
+    /// <summary>Returns the value of a key, or <c>null</c> if the key does not exist.</summary>
     public async Task<ByteString?> ValueAsync(string key, CancellationToken cancellationToken)
     {
         var range = await RangeAsync(new() { Key = ByteString.CopyFromUtf8(key) }, cancellationToken);
         return range.Kvs is [var pair, ..] ? pair.Value : null;
     }
 
-    /// <summary>Returns the revision of a linearizable read.</summary>
-    public async Task<(ulong Cluster, long Revision)> NewestAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the cluster ID and the current revision, using a linearizable read.</summary>
+    public async Task<(ulong Cluster, long Revision)> GetCurrentRevisionAsync(CancellationToken cancellationToken)
     {
         var count = new RangeRequest
         {
@@ -79,8 +84,11 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         return (range.Header.ClusterId, range.Header.Revision);
     }
 
-    /// <summary>Rises with every change of users and roles; null where etcd does not tell, as before 3.5.</summary>
-    public async Task<ulong?> UsersRevisionAsync(CancellationToken cancellationToken) =>
+    /// <summary>
+    /// Returns the auth revision, which increases with every change to users or roles. Returns <c>null</c> if etcd does
+    /// not report it, as in versions before 3.5.
+    /// </summary>
+    public async Task<ulong?> GetAuthRevisionAsync(CancellationToken cancellationToken) =>
         await RetryAsync<ulong?>(
             async (channel, options) =>
             {
@@ -119,7 +127,9 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
             cancellationToken
         );
 
-    /// <summary>Every change from the revision on; ends when the connection does.</summary>
+    /// <summary>
+    /// Streams all changes starting at the given revision. The sequence ends when the connection is closed.
+    /// </summary>
     public IAsyncEnumerable<WatchResponse> WatchAsync(long from, CancellationToken cancellationToken) =>
         WatchAsync(Everything, Everything, from, cancellationToken);
 
@@ -130,8 +140,8 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        // A login that has run out is made anew by a question, not by a watch.
-        await NewestAsync(cancellationToken);
+        // Send a unary request first to renew an expired auth token, because a watch does not renew it.
+        await GetCurrentRevisionAsync(cancellationToken);
         using var watch = await RetryAsync(
             async (channel, options) =>
             {
@@ -148,7 +158,7 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
                 }
                 catch (Exception e) when (e is RpcException or IOException or InvalidOperationException)
                 {
-                    // The connection is gone, and reading says so.
+                    // The connection was lost. The next read reports the error.
                 }
                 return call;
             },
@@ -158,16 +168,19 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
             yield return watch.ResponseStream.Current;
     }
 
-    /// <summary>Up to where etcd has compacted; zero when it never has. No other answer tells without reading
-    /// everything.</summary>
-    public async Task<long> CompactedAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns etcd's compaction revision, or zero if etcd has never compacted. A watch is the only way to obtain it
+    /// without reading the entire keyspace.
+    /// </summary>
+    public async Task<long> GetCompactRevisionAsync(CancellationToken cancellationToken)
     {
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        enough.CancelAfter(CompactedTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(CompactedTimeout);
         try
         {
-            // A key that nobody has, from the very beginning: the only news is that this cannot be told any more.
-            await foreach (var response in WatchAsync(Everything, ByteString.Empty, from: 1, enough.Token))
+            // Watch an unused key from revision 1. The only expected event is a cancellation with the compaction
+            // revision.
+            await foreach (var response in WatchAsync(Everything, ByteString.Empty, from: 1, timeout.Token))
             {
                 if (response.Canceled)
                     return response.CompactRevision;
@@ -175,13 +188,13 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Nothing was given up yet.
+            // The watch was not canceled, so no revision has been compacted yet.
         }
         return 0;
     }
 
-    /// <summary>Zero when it is gone.</summary>
-    public async Task<long> LeaseSecondsAsync(long lease, CancellationToken cancellationToken)
+    /// <summary>Returns the granted TTL of a lease in seconds, or zero if the lease no longer exists.</summary>
+    public async Task<long> GetLeaseTtlAsync(long lease, CancellationToken cancellationToken)
     {
         var response = await CallAsync(
             (channel, call) => new Lease.LeaseClient(channel).LeaseTimeToLiveAsync(new() { ID = lease }, call),
@@ -199,15 +212,19 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         return [.. response.Leases.Select(lease => lease.ID)];
     }
 
-    /// <summary>Of everything. The revision is not named: where etcd was compacted just there, it would tell what the
-    /// hash was before, and older versions would refuse.</summary>
-    /// <param name="revision">The newest.</param>
+    /// <summary>
+    /// Returns the hash of the entire keyspace. The HashKV request deliberately omits the revision. If etcd had been
+    /// compacted at exactly the requested revision, it would return the hash from before the compaction, and older etcd
+    /// versions would reject the request.
+    /// </summary>
+    /// <param name="revision">The latest revision, which the response must include.</param>
     public async Task<HashKVResponse> HashAsync(long revision, CancellationToken cancellationToken)
     {
         while (true)
         {
-            // After this the member that is asked has the revision. Another one may be asked next.
-            await NewestAsync(cancellationToken);
+            // The linearizable read brings the current member up to date, but a failover may send the next request to
+            // another member.
+            await GetCurrentRevisionAsync(cancellationToken);
             var response = await CallAsync(
                 (channel, call) => new MaintenanceClient(channel).HashKVAsync(new(), call),
                 cancellationToken
@@ -218,8 +235,9 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
     }
 
     /// <summary>
-    /// Under this alarm every member of etcd refuses every change ("etcdserver: corrupt cluster"), also the end of a
-    /// lease, and goes on to answer reads, watches and HashKV. `etcdctl alarm disarm` ends it.
+    /// Activates or deactivates etcd's CORRUPT alarm. While the alarm is active, every etcd member rejects all changes,
+    /// including lease expiry, with the error "etcdserver: corrupt cluster". Reads, watches and HashKV continue to
+    /// work. <c>etcdctl alarm disarm</c> clears the alarm.
     /// </summary>
     public Task FreezeAsync(bool frozen, CancellationToken cancellationToken)
     {
@@ -247,7 +265,7 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (!MigrationException.IsTransient(e))
-                throw MigrationException.Of(e);
+                throw MigrationException.From(e);
             FailOver(e);
             return false;
         }
@@ -260,12 +278,12 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
             try
             {
                 var response = await members[current]
-                    .AskAsync(
+                    .InvokeAsync(
                         (channel, headers) => call(channel, new(headers, cancellationToken: cancellationToken)),
                         cancellationToken
                     );
                 if (isUnreachable)
-                    report("etcd answers again");
+                    report("etcd is reachable again");
                 (hasResponded, isUnreachable) = (true, false);
                 return response;
             }
@@ -274,19 +292,19 @@ sealed class EtcdSource(IReadOnlyList<MemberClient> members, Action<string> repo
                 cancellationToken.ThrowIfCancellationRequested();
                 var failure = e is BackupException ? e.InnerException! : e;
                 if (!MigrationException.IsTransient(failure) || (!hasResponded && ++failed >= members.Count))
-                    throw MigrationException.Of(failure);
+                    throw MigrationException.From(failure);
                 FailOver(failure);
             }
             await Task.Delay(RetryDelay, cancellationToken);
         }
     }
 
-    /// <summary>The next member is asked from now on.</summary>
+    /// <summary>Directs subsequent requests to the next member.</summary>
     void FailOver(Exception failure)
     {
         current = (current + 1) % members.Count;
         if (!isUnreachable && hasResponded)
-            report($"etcd does not answer, and is asked again: {MigrationException.Describe(failure)}");
+            report($"etcd is unreachable, retrying: {MigrationException.Describe(failure)}");
         isUnreachable = hasResponded;
     }
 

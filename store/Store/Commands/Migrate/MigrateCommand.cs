@@ -7,43 +7,53 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Migrate;
 
-/// <summary>`store migrate`: the options and signals of a <see cref="Migration"/>.</summary>
+/// <summary>
+/// Implements <c>store migrate</c>, which configures a <see cref="Migration"/> from options and controls it through
+/// signals.
+/// </summary>
 static class MigrateCommand
 {
     const PosixSignal UserSignal = (PosixSignal)10;
 
     const string Description = """
-        Copy a running etcd, follow it, and switch over.
-
-        It creates the data directory of the first member of a new cluster, with all keys, revisions, leases and users.
-        The directory must be empty or not exist. Meanwhile etcd keeps serving its clients.
-        Enter, or the signal USR1, switches over: etcd rejects writes, and the rest is copied and compared.
-        Then stop etcd, and start the store in its place. To resume etcd instead, run `etcdctl alarm disarm`.
+        Migrate a running etcd cluster to StoreCluster.
+        Copies all keys, revisions, leases and users into the data directory for the first member of a new
+        cluster, then replicates new changes while etcd keeps serving clients. The directory must be empty or
+        must not exist.
+        To switch over, press Enter or send SIGUSR1. This makes etcd read-only, copies the remaining changes and
+        verifies the migrated data. Then stop etcd and start StoreCluster in its place.
+        To roll back and make etcd writable again, run `etcdctl alarm disarm`.
         """;
 
     static readonly Option<string> From = Value(
             "--from",
             "URL[,URL...]",
-            "Required: client URLs of etcd 3.4 or later. If one does not respond, the next is used."
+            "Client URLs of the source cluster, which must run etcd 3.4 or later (required). If one URL does not"
+                + " respond, the next is used."
         ),
         CredentialsDir = Value(
             "--credentials-dir",
             "DIR",
-            "Instead of the options above: contains any of ca.crt, tls.crt, tls.key and etcd-root-password."
+            "Directory that contains any of ca.crt, tls.crt, tls.key and etcd-root-password. Replaces the individual"
+                + " credential options."
         ),
         SwitchFile = Value(
             "--switch-file",
             "FILE",
-            "Run unattended, as in a pod: retry after every failure, and switch over when FILE contains true."
+            "Run unattended, for example in a pod: retry after every failure, and switch over when FILE contains"
+                + " 'true'."
         ),
         StatusUrl = Value(
             "--listen-status-urls",
             "URL",
-            "With --switch-file: serves the progress as JSON at /status.",
+            "URL that serves the migration progress as JSON at /status. Requires --switch-file.",
             "http://127.0.0.1:2385"
         );
 
-    static readonly Option<bool> SwitchAtOnce = Switch("--switch", "Switch over as soon as the copy has caught up.");
+    static readonly Option<bool> SwitchImmediately = Switch(
+        "--switch",
+        "Switch over as soon as replication has caught up with etcd."
+    );
 
     static readonly MemberFlagOptions Member = MemberFlagOptions.Only(
         "data-dir",
@@ -57,7 +67,7 @@ static class MigrateCommand
     {
         var command = new Command("migrate", Description)
             .WithOptions([From, .. CredentialOptions.All, CredentialsDir])
-            .WithOptions([SwitchAtOnce, SwitchFile, StatusUrl, .. Member.All]);
+            .WithOptions([SwitchImmediately, SwitchFile, StatusUrl, .. Member.All]);
         command.SetAction(RunAsync);
         return command;
     }
@@ -71,7 +81,7 @@ static class MigrateCommand
         }
         catch (Exception e) when (e is OperationCanceledException || MigrationException.IsExpected(e))
         {
-            return CommandInvoker.Fail(parsed, e is OperationCanceledException ? "given up" : e.Message);
+            return CommandInvoker.Fail(parsed, e is OperationCanceledException ? "migration canceled" : e.Message);
         }
     }
 
@@ -89,27 +99,27 @@ static class MigrateCommand
         });
         if (parsed.GetValue(SwitchFile) is { } file)
         {
-            await new UnattendedMigration(Open, member, file, OwnPod(), Report).RunAsync(
+            await new UnattendedMigration(Open, member, file, GetPodIdentity(), Report).RunAsync(
                 parsed.GetUrl(StatusUrl)!,
                 signals.Stopping
             );
             return;
         }
-        if (parsed.GetValue(SwitchAtOnce))
+        if (parsed.GetValue(SwitchImmediately))
             requested.SetResult();
         else
             _ = Task.Run(() =>
             {
-                // Its end is not an answer: the command may run without a terminal.
+                // End of input does not trigger the switchover, because the command may run without a terminal.
                 if (Console.In.ReadLine() is not null)
                     requested.TrySetResult();
             });
         using var etcd = Open(Report);
-        var switchOver = new SwitchOver(_ => requested.Task, "Enter switches over, Ctrl-C gives up");
+        var switchOver = new SwitchOver(_ => requested.Task, "press Enter to switch over or Ctrl-C to cancel");
         await new Migration(etcd, member, switchOver, Report).RunAsync(signals.Stopping);
         var log = member.WalDirectory is { } directory ? $"--wal-dir {directory} " : "";
         Console.WriteLine(
-            $"Stop etcd, and start the store in its place: store --data-dir {member.DataDirectory} {log}--name"
+            $"Stop etcd and start StoreCluster in its place: store --data-dir {member.DataDirectory} {log}--name"
                 + $" {member.Name} ..."
         );
 
@@ -121,36 +131,38 @@ static class MigrateCommand
 
     static void Validate(ParseResult parsed)
     {
-        if (!parsed.IsGiven(From))
-            throw new ConfigurationException("--from must be a client URL of etcd, such as https://127.0.0.1:2379");
+        if (!parsed.IsSpecified(From))
+            throw new ConfigurationException("--from must be an etcd client URL, such as https://127.0.0.1:2379");
         if (parsed.GetValue<string>("--data-dir") is null)
-            throw new ConfigurationException("--data-dir is required: the new data directory to create");
-        if (parsed.IsGiven(StatusUrl) && !parsed.IsGiven(SwitchFile))
-            throw new ConfigurationException("--listen-status-urls goes with --switch-file");
+            throw new ConfigurationException("--data-dir is required; it specifies the data directory to create");
+        if (parsed.IsSpecified(StatusUrl) && !parsed.IsSpecified(SwitchFile))
+            throw new ConfigurationException("--listen-status-urls requires --switch-file");
         if (parsed.GetUrl(StatusUrl) is not { Scheme: "http" })
-            throw new ConfigurationException("--listen-status-urls must be an address such as http://127.0.0.1:2385");
+            throw new ConfigurationException("--listen-status-urls must be an HTTP URL such as http://127.0.0.1:2385");
     }
 
     static MemberOptions SourceOf(ParseResult parsed, Uri url)
     {
         if (parsed.GetValue(CredentialsDir) is not { } directory)
             return CredentialOptions.Read(parsed, url);
-        string? Existing(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
-        var (cert, key, password) = (Existing("tls.crt"), Existing("tls.key"), Existing("etcd-root-password"));
+        string? FindFile(string name) => Path.Combine(directory, name) is var file && File.Exists(file) ? file : null;
+        var (cert, key, password) = (FindFile("tls.crt"), FindFile("tls.key"), FindFile("etcd-root-password"));
         if (cert is null != key is null)
             throw new MigrationException(
-                $"{directory} has only one of tls.crt and tls.key; they go together",
+                $"{directory} contains only one of tls.crt and tls.key; provide both or neither",
                 MigrationFailure.CredentialsInvalid
             );
-        return new(url, Existing("ca.crt"), cert, key, password is null ? null : "root", password);
+        return new(url, FindFile("ca.crt"), cert, key, password is null ? null : "root", password);
     }
 
-    /// <summary>Returns null outside a pod.</summary>
-    static PodIdentity? OwnPod()
+    /// <summary>Returns the identity of the current pod, or <c>null</c> when not running in a pod.</summary>
+    static PodIdentity? GetPodIdentity()
     {
-        static string? Of(string name) => Environment.GetEnvironmentVariable(name);
-        return (Of("POD_NAMESPACE"), Of("POD_NAME"), Of("POD_UID")) is ({ } space, { } name, { Length: > 0 } uid)
-            ? new(space, name, uid)
+        static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name);
+        return
+            (GetVariable("POD_NAMESPACE"), GetVariable("POD_NAME"), GetVariable("POD_UID"))
+                is ({ } podNamespace, { } name, { Length: > 0 } uid)
+            ? new(podNamespace, name, uid)
             : null;
     }
 }

@@ -7,40 +7,44 @@ using Store.Storage;
 namespace Store.Commands.Migrate;
 
 /// <summary>
-/// Migrates a running etcd to the first member of a new cluster:
-/// 1. Copy etcd's snapshot, with every revision, lease and user.
-/// 2. Follow etcd's watch from the snapshot's revision.
-/// 3. On request, block writes in etcd, copy the rest, and compare the hashes.
-/// 4. Finish the data directory; a member rejects it until then.
-/// The migration restarts at step 1 if a compaction overtakes the watch, or if users may have changed. A failure before
-/// step 4 leaves etcd unchanged. If the process is killed between steps 3 and 4, `etcdctl alarm disarm` unblocks etcd.
+/// Migrates a running etcd cluster to the first member of a new cluster:
+/// 1. Copy an etcd snapshot, which includes every revision, lease and user.
+/// 2. Replicate changes by watching etcd from the snapshot's revision.
+/// 3. When the switchover is requested, block writes in etcd, copy the remaining changes and compare hashes.
+/// 4. Finalize the data directory. A member cannot start on the directory before this step.
+/// The migration restarts at step 1 if etcd compacts revisions that have not been replicated yet, or if etcd's users
+/// may have changed. A failure before step 4 leaves etcd unchanged. If the process is killed between steps 3 and 4, run
+/// <c>etcdctl alarm disarm</c> to unblock writes in etcd.
 /// </summary>
-/// <param name="switchOver">When it is time for 3.</param>
+/// <param name="switchOver">The trigger for step 3.</param>
 sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchOver, Action<string> log)
 {
-    /// <summary>It may follow for days: what etcd gives up is given up here, too.</summary>
+    /// <summary>
+    /// The number of revisions between checks of etcd's compaction revision. Replication may run for days, so the copy
+    /// is compacted along with etcd.
+    /// </summary>
     const long RevisionsBetweenCompactions = 5_000;
 
-    static readonly TimeSpan ThawTimeout = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan UnfreezeTimeout = TimeSpan.FromSeconds(5);
 
     volatile WatchReplayer? copy;
 
-    /// <summary>When etcd was told to take no more writes.</summary>
-    long? frozen;
+    /// <summary>The timestamp at which writes to etcd were blocked, or <c>null</c> before the switchover.</summary>
+    long? frozenAt;
 
-    /// <summary>What it is at, for whoever asks meanwhile.</summary>
+    /// <summary>The current stage, for progress reporting while the migration runs.</summary>
     public MigrationStage Stage =>
-        frozen is not null ? MigrationStage.SwitchingOver
+        frozenAt is not null ? MigrationStage.SwitchingOver
         : copy is null ? MigrationStage.Copying
         : MigrationStage.Following;
 
-    /// <summary>Up to where the copy is; null while it is being made.</summary>
+    /// <summary>The latest replicated revision, or <c>null</c> while the snapshot is being copied.</summary>
     public long? Revision => copy?.Revision;
 
-    /// <summary>Of the etcd; zero until it has answered.</summary>
+    /// <summary>The ID of the source etcd cluster, or zero before its first response.</summary>
     public ulong Cluster { get; private set; }
 
-    /// <summary>Why it copies once more; null the first time.</summary>
+    /// <summary>The reason that the copy was restarted, or <c>null</c> during the first attempt.</summary>
     public string? RestartReason { get; private set; }
 
     public async Task RunAsync(CancellationToken stopping)
@@ -49,76 +53,83 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         {
             while (!await TryAsync(stopping)) { }
         }
-        catch when (frozen is not null)
+        catch when (frozenAt is not null)
         {
-            await ThawAsync();
+            await UnfreezeAsync();
             throw;
         }
     }
 
-    async Task ThawAsync()
+    async Task UnfreezeAsync()
     {
-        using var cancellation = new CancellationTokenSource(ThawTimeout);
+        using var cancellation = new CancellationTokenSource(UnfreezeTimeout);
         try
         {
             await etcd.FreezeAsync(false, cancellation.Token);
-            log("etcd takes writes again");
+            log("etcd accepts writes again");
         }
         catch (Exception e) when (e is OperationCanceledException or MigrationException)
         {
-            log("etcd does not answer, and still takes no writes: `etcdctl alarm disarm` lets it go on");
+            log("etcd is not responding and is still read-only; run `etcdctl alarm disarm` to re-enable writes");
         }
     }
 
-    /// <summary>False when the copy has to be made anew.</summary>
+    /// <summary>Runs one migration attempt. Returns <c>false</c> if the copy must be restarted.</summary>
     async Task<bool> TryAsync(CancellationToken stopping)
     {
         copy = null;
         await etcd.RequireVersionAsync(stopping);
-        var users = await etcd.UsersRevisionAsync(stopping);
-        // Where etcd does not tell of changes, the last copy is made while nobody writes.
-        var mayMissUsers = users is null && frozen is null;
-        using var draft = await CopyAsync(stopping);
-        var history = new WatchReplayer(draft.State, lease => etcd.LeaseSecondsAsync(lease, stopping));
+        var users = await etcd.GetAuthRevisionAsync(stopping);
+        // Without an auth revision, changes to etcd's users cannot be detected. The copy is then known to be complete
+        // only if it is taken while writes are blocked.
+        var mayMissUsers = users is null && frozenAt is null;
+        using var staged = await CopyAsync(stopping);
+        var history = new WatchReplayer(staged.State, lease => etcd.GetLeaseTtlAsync(lease, stopping));
         copy = history;
-        if (frozen is null)
+        if (frozenAt is null)
         {
             if (!await WaitAsync(history, stopping))
                 return false;
-            frozen = Stopwatch.GetTimestamp();
+            frozenAt = Stopwatch.GetTimestamp();
             await etcd.FreezeAsync(true, stopping);
-            log("etcd takes no more writes");
+            log("etcd is now read-only");
         }
-        if (!await FollowAsync(history, (await etcd.NewestAsync(stopping)).Revision, stopping))
+        if (!await FollowAsync(history, (await etcd.GetCurrentRevisionAsync(stopping)).Revision, stopping))
             return false;
-        if (await etcd.UsersRevisionAsync(stopping) != users)
+        if (await etcd.GetAuthRevisionAsync(stopping) != users)
         {
-            log(RestartReason = "users or roles were changed since the copy: copying anew");
+            log(RestartReason = "users or roles changed after the snapshot was taken; restarting from a new snapshot");
             return false;
         }
-        if (mayMissUsers && (!draft.State.View.Auth.Users.IsEmpty || await etcd.HasUsersAsync(stopping)))
+        if (mayMissUsers && (!staged.State.View.Auth.Users.IsEmpty || await etcd.HasUsersAsync(stopping)))
         {
-            log(RestartReason = "this etcd does not tell whether users were changed since the copy: copying anew");
+            log(
+                RestartReason =
+                    "this etcd version does not report whether users changed after the snapshot was taken; restarting"
+                    + " from a new snapshot"
+            );
             return false;
         }
-        await history.TakeLeasesAsync(await etcd.LeasesAsync(stopping));
-        var hash = await CompareAsync(draft.State, history, stopping);
-        draft.Finish();
+        await history.SyncLeasesAsync(await etcd.LeasesAsync(stopping));
+        var hash = await CompareAsync(staged.State, history, stopping);
+        staged.Finish();
         log(
-            $"both hold the same after {Stopwatch.GetElapsedTime(frozen.Value).TotalSeconds:0.0} s:"
-                + $" revision {history.Revision}, hash {hash}"
+            $"verified that the migrated data matches etcd after"
+                + $" {Stopwatch.GetElapsedTime(frozenAt.Value).TotalSeconds:0.0} s: revision {history.Revision}, hash"
+                + $" {hash}"
         );
         return true;
     }
 
     async Task<StagedDataDirectory> CopyAsync(CancellationToken stopping)
     {
-        (Cluster, _) = await etcd.NewestAsync(stopping);
-        var (clusterId, self, members) = InitialMembership.Of(member);
-        // What an interrupted one has left.
-        if (SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
+        (Cluster, _) = await etcd.GetCurrentRevisionAsync(stopping);
+        var (clusterId, self, members) = InitialMembership.FromOptions(member);
+        // This check also removes any data left by an interrupted attempt.
+        if (SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
             throw new MigrationException(
-                $"{member.DataDirectory} holds this member already: start it, or give another --data-dir"
+                $"{member.DataDirectory} already contains this member's data; start the member, or specify a different"
+                    + $" --data-dir"
             );
         SnapshotRestore.RequireEmpty(member.DataDirectory, "data-dir");
         if (member.WalDirectory is not null)
@@ -129,12 +140,13 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
             await etcd.SaveAsync(file, stopping);
             using var snapshot = SnapshotArchive.Open(file, HashCheck.Required);
             var first = InitialMembership.Entries(members);
-            var draft = StagedDataDirectory.Make(
+            var staged = StagedDataDirectory.Create(
                 snapshot.Read,
                 member.DataDirectory,
                 member.WalDirectory,
                 new(clusterId, self),
-                // It begins alone and others join it, whomever the flags of its first start name: it has voted already.
+                // Record a vote so that the member treats its cluster as already bootstrapped. It then starts as a
+                // single-member cluster that other members join, regardless of the member list in its startup flags.
                 first with
                 {
                     HardState = first.HardState!.Value with { VotedFor = self },
@@ -142,10 +154,10 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
                 new(BumpRevision: 0, MarkCompacted: false)
             );
             log(
-                $"copied etcd's cluster {Cluster:x} at revision {draft.Restored.Revision}:"
-                    + $" {draft.State.View.KeyCount} keys, {draft.Restored.Leases} leases"
+                $"copied etcd cluster {Cluster:x} at revision {staged.Restored.Revision}: {staged.State.View.KeyCount}"
+                    + $" keys, {staged.Restored.Leases} leases"
             );
-            return draft;
+            return staged;
         }
         finally
         {
@@ -153,14 +165,16 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         }
     }
 
-    /// <summary>False when the copy has to be made anew.</summary>
+    /// <summary>
+    /// Replicates changes until the switchover is requested. Returns <c>false</c> if the copy must be restarted.
+    /// </summary>
     async Task<bool> WaitAsync(WatchReplayer history, CancellationToken stopping)
     {
-        if (!await FollowAsync(history, (await etcd.NewestAsync(stopping)).Revision, stopping))
+        if (!await FollowAsync(history, (await etcd.GetCurrentRevisionAsync(stopping)).Revision, stopping))
             return false;
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var requested = switchOver.Requested(cancellation.Token);
-        var next = requested.IsCompleted ? "" : $", and following; {switchOver.Instructions}";
+        var next = requested.IsCompleted ? "" : $" and replicating new changes; {switchOver.Instructions}";
         log($"caught up at revision {history.Revision}{next}");
         var following = FollowAsync(history, long.MaxValue, cancellation.Token);
         var isRequested = await Task.WhenAny(following, requested) == requested;
@@ -172,42 +186,47 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
         }
         catch (OperationCanceledException) when (isRequested && !stopping.IsCancellationRequested)
         {
-            // It ends because it is time to switch over.
+            // The watch was canceled because the switchover was requested.
         }
-        // Unless the waiting itself has failed: then nobody has said so.
+        // Propagate a failure of the trigger task, which must not be mistaken for a switchover request.
         if (isRequested)
             await requested;
         return isCurrent;
     }
 
-    /// <summary>False when a compaction has overtaken it.</summary>
+    /// <summary>
+    /// Replicates changes up to the given revision. Returns <c>false</c> if etcd has compacted revisions that were not
+    /// replicated yet.
+    /// </summary>
     async Task<bool> FollowAsync(WatchReplayer history, long until, CancellationToken cancellation)
     {
-        var askedAt = history.Revision;
+        var lastCompactionCheck = history.Revision;
         while (history.Revision < until)
         {
             await foreach (var response in etcd.WatchAsync(history.Revision + 1, cancellation))
             {
                 if (response.Header.ClusterId != Cluster)
                     throw new MigrationException(
-                        $"another cluster answers now, {response.Header.ClusterId:x} and not {Cluster:x}; begin anew"
+                        $"the response came from a different cluster ({response.Header.ClusterId:x} instead of"
+                            + $" {Cluster:x}); restart the migration"
                     );
                 if (response.Canceled && response.CompactRevision > history.Revision)
                 {
                     log(
                         RestartReason =
-                            $"etcd has compacted up to revision {response.CompactRevision} meanwhile: copying"
-                            + " anew. Should it go on so, have etcd compact less often until it is moved"
+                            $"etcd compacted up to revision {response.CompactRevision} before those changes were"
+                            + $" replicated; restarting from a new snapshot. If this recurs, compact etcd less"
+                            + $" often until the migration is complete"
                     );
                     return false;
                 }
                 if (response.Canceled)
-                    throw new MigrationException($"etcd ends the watch: {response.CancelReason}");
-                await history.TakeAsync(response.Events);
-                if (history.Revision >= askedAt + RevisionsBetweenCompactions)
+                    throw new MigrationException($"etcd canceled the watch: {response.CancelReason}");
+                await history.ApplyAsync(response.Events);
+                if (history.Revision >= lastCompactionCheck + RevisionsBetweenCompactions)
                 {
-                    askedAt = history.Revision;
-                    history.Compact(await etcd.CompactedAsync(cancellation));
+                    lastCompactionCheck = history.Revision;
+                    history.Compact(await etcd.GetCompactRevisionAsync(cancellation));
                 }
                 if (history.Revision >= until)
                     break;
@@ -218,14 +237,15 @@ sealed class Migration(EtcdSource etcd, ServerOptions member, SwitchOver switchO
 
     async Task<uint> CompareAsync(StateMachine state, WatchReplayer history, CancellationToken stopping)
     {
-        var theirs = await etcd.HashAsync(history.Revision, stopping);
-        history.Compact(theirs.CompactRevision);
-        var ours = state.View.HashKv(new(history.Revision));
-        return ours.Hash == theirs.Hash && ours.Compacted.Value == theirs.CompactRevision
-            ? ours.Hash
+        var etcdHash = await etcd.HashAsync(history.Revision, stopping);
+        history.Compact(etcdHash.CompactRevision);
+        var copyHash = state.View.HashKv(new(history.Revision));
+        return copyHash.Hash == etcdHash.Hash && copyHash.Compacted.Value == etcdHash.CompactRevision
+            ? copyHash.Hash
             : throw new MigrationException(
-                $"the copy differs from etcd at revision {history.Revision}: hash {ours.Hash} and not"
-                    + $" {theirs.Hash}, compacted up to {ours.Compacted} and {theirs.CompactRevision}; begin anew"
+                $"the migrated data differs from etcd at revision {history.Revision}: hash {copyHash.Hash} (etcd:"
+                    + $" {etcdHash.Hash}), compaction revision {copyHash.Compacted} (etcd: {etcdHash.CompactRevision});"
+                    + $" restart the migration"
             );
     }
 }
@@ -237,6 +257,7 @@ enum MigrationStage
     SwitchingOver,
 }
 
-/// <param name="Requested">Completes when the user requests the switchover.</param>
-/// <param name="Instructions">Tells the user how to request it.</param>
+/// <summary>Describes how the switchover is triggered.</summary>
+/// <param name="Requested">Returns a task that completes when the user requests the switchover.</param>
+/// <param name="Instructions">The text that explains to the user how to request the switchover.</param>
 sealed record SwitchOver(Func<CancellationToken, Task> Requested, string Instructions);

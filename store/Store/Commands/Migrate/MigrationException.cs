@@ -7,59 +7,66 @@ using Store.Storage;
 
 namespace Store.Commands.Migrate;
 
-/// <summary>Why a migration cannot proceed. `/status` reports the name as its reason.</summary>
+/// <summary>Specifies why a migration cannot proceed. <c>/status</c> reports the name as the reason.</summary>
 enum MigrationFailure
 {
     Failed,
     Unreachable,
     ConnectionClosed,
-    CertificateRefused,
-    LoginRefused,
+    CertificateRejected,
+    LoginRejected,
     CredentialsInvalid,
     TooOld,
-    OwnKubernetes,
+    CircularDependency,
 }
 
-/// <summary>The message is one line that says what is wrong and what to do.</summary>
+/// <summary>
+/// Represents a migration failure. The message is a single line that states the problem and the remedy.
+/// </summary>
 sealed class MigrationException(string message, MigrationFailure reason = MigrationFailure.Failed) : Exception(message)
 {
     public MigrationFailure Reason { get; } = reason;
 
-    /// <summary>Of what etcd, or the way to it, has answered.</summary>
-    public static MigrationException Of(Exception failure)
+    /// <summary>Creates an exception that explains an error returned by etcd or by the connection to it.</summary>
+    public static MigrationException From(Exception failure)
     {
         var (detail, cause) = (Describe(failure), Cause(failure));
         if (cause is AuthenticationException)
             return new(
-                "etcd's certificate is refused: it is of another authority than was given, or not for this"
+                $"etcd's server certificate was rejected: it is not signed by the specified CA or is not valid for this"
                     + $" host ({detail})",
-                MigrationFailure.CertificateRefused
+                MigrationFailure.CertificateRejected
             );
-        // Under TLS 1.3 a server refuses a certificate after the handshake, and the connection ends with an alert.
+        // In TLS 1.3, the server rejects a client certificate after the handshake by closing the connection with an
+        // alert.
         if (cause?.ToString().Contains("alert", StringComparison.OrdinalIgnoreCase) == true)
             return new(
-                $"etcd refuses the connection: it wants a client certificate of its own authority ({detail})",
-                MigrationFailure.CertificateRefused
+                $"etcd rejected the connection: it requires a client certificate signed by a CA that it trusts"
+                    + $" ({detail})",
+                MigrationFailure.CertificateRejected
             );
         if (
             failure is RpcException { StatusCode: StatusCode.Unauthenticated or StatusCode.PermissionDenied }
             || detail.Contains("user name is empty", StringComparison.Ordinal)
             || detail.Contains("invalid user ID or password", StringComparison.Ordinal)
         )
-            return new($"etcd does not let this in: {detail}; give root's password", MigrationFailure.LoginRefused);
-        // The one that is written to when the alert comes says less.
+            return new(
+                $"etcd denied access: {detail}; provide the root user's password",
+                MigrationFailure.LoginRejected
+            );
+        // If the TLS alert arrives during a write, the exception does not identify the cause.
         if (cause is ObjectDisposedException or HttpIOException)
             return new(
-                "etcd takes the connection and ends it at once: it wants https instead of http, or a client"
-                    + " certificate of its own authority",
+                "etcd closed the connection immediately: it may require https instead of http, or a client certificate"
+                    + " signed by a CA that it trusts",
                 MigrationFailure.ConnectionClosed
             );
         return IsTransient(failure)
-            ? new($"etcd does not answer: {detail}", MigrationFailure.Unreachable)
-            : new($"etcd refuses it: {detail}");
+            ? new($"etcd is unreachable: {detail}", MigrationFailure.Unreachable)
+            : new($"etcd rejected the request: {detail}");
     }
 
-    /// <summary>Returns whether the exception is a failure of the migration, as opposed to a bug.</summary>
+    /// <summary>Returns whether the exception is an expected migration failure rather than a bug.</summary>
     public static bool IsExpected(Exception e) =>
         e
             is MigrationException

@@ -13,12 +13,13 @@ using Store.Storage;
 namespace Store.Commands.Migrate;
 
 /// <summary>
-/// A <see cref="Migration"/> without a terminal, as in the operator's pods. It reports progress and failures at
-/// `/status`, retries after every failure, and returns only when the store can replace etcd.
+/// Runs a <see cref="Migration"/> without a terminal, for example in a pod managed by the operator. Reports progress
+/// and failures at <c>/status</c>, retries after every failure, and returns only when StoreCluster is ready to replace
+/// etcd.
 /// </summary>
-/// <param name="open">The way to etcd, with what its files hold now.</param>
-/// <param name="switchFile">Says "true" when it is time to switch over.</param>
-/// <param name="pod">Its own, where it runs in one.</param>
+/// <param name="open">Connects to etcd with the current contents of the credential files.</param>
+/// <param name="switchFile">The file that triggers the switchover when it contains "true".</param>
+/// <param name="pod">The identity of the current pod, or <c>null</c> when not running in a pod.</param>
 sealed class UnattendedMigration(
     Func<Action<string>, EtcdSource> open,
     ServerOptions member,
@@ -31,16 +32,16 @@ sealed class UnattendedMigration(
     static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
     static readonly TimeSpan SwitchFileInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Why the switch file could not be read, as it was told last.</summary>
-    string? unreadable;
+    /// <summary>The last logged error from reading the switch file, used to suppress duplicate messages.</summary>
+    string? lastReadError;
     volatile MigrationStatus report = new() { Stage = nameof(MigrationStage.Copying) };
 
     public async Task RunAsync(Uri listen, CancellationToken stopping)
     {
-        var (clusterId, self, _) = InitialMembership.Of(member);
-        if (SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
+        var (clusterId, self, _) = InitialMembership.FromOptions(member);
+        if (SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self)))
         {
-            log($"{member.DataDirectory} holds this member already");
+            log($"{member.DataDirectory} already contains this member's data");
             return;
         }
         await using var server = await SidecarServer.ListenPlaintextAsync("listen-status-urls", listen, application =>
@@ -50,22 +51,22 @@ sealed class UnattendedMigration(
             await Task.Delay(RetryDelay, stopping);
     }
 
-    /// <summary>False when something is wrong.</summary>
+    /// <summary>Runs the migration once. Returns <c>false</c> if it failed and should be retried.</summary>
     async Task<bool> TryAsync(CancellationToken stopping)
     {
         try
         {
             using var etcd = open(log);
             if (pod is not null)
-                await RequireAnotherKubernetesAsync(etcd, pod, stopping);
+                await RejectCircularDependencyAsync(etcd, pod, stopping);
             var migration = new Migration(
                 etcd,
                 member,
-                new(UntilRequestedAsync, $"{switchFile} says when to switch over"),
+                new(UntilRequestedAsync, $"waiting for {switchFile} to request the switchover"),
                 log
             );
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-            var watching = WatchAsync(etcd, migration, ending.Token);
+            var watching = UpdateStatusAsync(etcd, migration, ending.Token);
             try
             {
                 await migration.RunAsync(stopping);
@@ -92,17 +93,20 @@ sealed class UnattendedMigration(
         }
     }
 
-    /// <summary>It would have to go on while its own Kubernetes writes nothing.</summary>
-    static async Task RequireAnotherKubernetesAsync(EtcdSource etcd, PodIdentity pod, CancellationToken stopping)
+    /// <summary>
+    /// Rejects the migration if the source etcd stores the data of the Kubernetes cluster in which this pod runs. That
+    /// Kubernetes cluster would be read-only during the switchover and could not complete the migration.
+    /// </summary>
+    static async Task RejectCircularDependencyAsync(EtcdSource etcd, PodIdentity pod, CancellationToken stopping)
     {
         if (
-            await etcd.ValueAsync($"/registry/pods/{pod.Namespace}/{pod.Name}", stopping) is { } held
-            && held.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(pod.Uid)) >= 0
+            await etcd.ValueAsync($"/registry/pods/{pod.Namespace}/{pod.Name}", stopping) is { } storedPod
+            && storedPod.Span.IndexOf(System.Text.Encoding.UTF8.GetBytes(pod.Uid)) >= 0
         )
             throw new MigrationException(
-                "this etcd is that of the Kubernetes that this pod runs in, which would stand still in the"
-                    + " middle of the switch; run `store migrate` on its node instead",
-                MigrationFailure.OwnKubernetes
+                "the source etcd backs the Kubernetes cluster that runs this pod, so the switchover would make that"
+                    + " cluster read-only; run `store migrate` directly on the etcd node instead",
+                MigrationFailure.CircularDependency
             );
     }
 
@@ -120,26 +124,26 @@ sealed class UnattendedMigration(
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // It comes when there is something to say.
+            // The file may not exist until the switchover is requested.
             return false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (unreadable != e.Message)
+            if (lastReadError != e.Message)
                 log($"--switch-file cannot be read: {e.Message}");
-            unreadable = e.Message;
+            lastReadError = e.Message;
             return false;
         }
     }
 
-    /// <summary>Holds the copy against what etcd has, again and again.</summary>
-    async Task WatchAsync(EtcdSource etcd, Migration migration, CancellationToken ending)
+    /// <summary>Periodically compares the copy's revision with etcd's and updates the reported status.</summary>
+    async Task UpdateStatusAsync(EtcdSource etcd, Migration migration, CancellationToken ending)
     {
-        // Everything that etcd had then is in the copy.
-        long? current = null;
+        // The most recent timestamp at which the copy was known to be up to date with etcd.
+        long? caughtUpAt = null;
         while (true)
         {
-            var asked = Stopwatch.GetTimestamp();
+            var requestedAt = Stopwatch.GetTimestamp();
             MigrationException? failure = null;
             long? newest = null;
             try
@@ -153,9 +157,9 @@ sealed class UnattendedMigration(
             await Task.Delay(StatusInterval, ending);
             var (stage, copied) = (migration.Stage, migration.Revision);
             if (newest is not null && copied >= newest)
-                current = asked;
-            // What was wrong is over when the copy is there.
-            var over = stage != MigrationStage.Copying;
+                caughtUpAt = requestedAt;
+            // Previous errors are cleared once the snapshot has been copied.
+            var isCopied = stage != MigrationStage.Copying;
             report = new()
             {
                 Stage = stage.ToString(),
@@ -163,9 +167,11 @@ sealed class UnattendedMigration(
                     migration.Cluster == 0 ? null : migration.Cluster.ToString("x16", CultureInfo.InvariantCulture),
                 Revision = newest ?? report.Revision,
                 CopiedRevision = copied,
-                LagSeconds = current is { } then ? (long)Stopwatch.GetElapsedTime(then).TotalSeconds : null,
-                Reason = failure?.Reason.ToString() ?? (over ? null : report.Reason),
-                Message = failure?.Message ?? (over ? null : migration.RestartReason ?? report.Message),
+                LagSeconds = caughtUpAt is { } timestamp
+                    ? (long)Stopwatch.GetElapsedTime(timestamp).TotalSeconds
+                    : null,
+                Reason = failure?.Reason.ToString() ?? (isCopied ? null : report.Reason),
+                Message = failure?.Message ?? (isCopied ? null : migration.RestartReason ?? report.Message),
             };
         }
     }
@@ -182,23 +188,23 @@ sealed class UnattendedMigration(
     }
 }
 
-/// <summary>As Kubernetes names it.</summary>
+/// <summary>Identifies a Kubernetes pod.</summary>
 sealed record PodIdentity(string Namespace, string Name, string Uid);
 
-/// <summary>What `/status` answers.</summary>
+/// <summary>The response body of <c>/status</c>.</summary>
 sealed record MigrationStatus
 {
     public required string Stage { get; init; }
     public string? ClusterId { get; init; }
 
-    /// <summary>Of etcd.</summary>
+    /// <summary>The current revision of the source etcd cluster.</summary>
     public long? Revision { get; init; }
     public long? CopiedRevision { get; init; }
 
-    /// <summary>How long ago etcd had nothing that the copy has not.</summary>
+    /// <summary>The replication lag: the number of seconds since the copy was last known to be up to date.</summary>
     public long? LagSeconds { get; init; }
 
-    /// <summary>A <see cref="MigrationFailure"/>; null while all is well.</summary>
+    /// <summary>The name of a <see cref="MigrationFailure"/>, or <c>null</c> if there is no error.</summary>
     public string? Reason { get; init; }
     public string? Message { get; init; }
 }

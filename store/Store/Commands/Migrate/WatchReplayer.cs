@@ -8,18 +8,22 @@ using Store.State;
 namespace Store.Commands.Migrate;
 
 /// <summary>
-/// Applies etcd's watch events to a copy, one transaction per revision. Revisions and versions therefore match, and
-/// watchers can resume on the copy. The copy is not served meanwhile, so its leases do not expire.
+/// Applies etcd watch events to the copy, using one transaction per revision. The copy therefore has the same revisions
+/// and key versions as etcd, and clients can resume their watches on it. The copy does not serve clients during
+/// replication, so its leases do not expire.
 /// </summary>
-/// <param name="secondsOf">What a lease was granted for; zero when it is gone.</param>
-sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
+/// <param name="getLeaseTtl">
+/// Returns the granted TTL of a lease in seconds, or zero if the lease no longer exists.
+/// </param>
+sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> getLeaseTtl)
 {
-    const int RowsAtOnce = 10_000;
+    const int CompactionBatchSize = 10_000;
 
     public long Revision => state.View.Revision.Value;
 
-    /// <param name="changes">In order, each revision whole.</param>
-    public async Task TakeAsync(IEnumerable<Event> changes)
+    /// <summary>Applies a batch of watch events, skipping revisions that the copy already has.</summary>
+    /// <param name="changes">The events in revision order. A revision must not be split across batches.</param>
+    public async Task ApplyAsync(IEnumerable<Event> changes)
     {
         var fresh = changes.Where(change => change.Kv.ModRevision > Revision).ToList();
         foreach (var lease in fresh.Select(change => change.Kv.Lease).Where(lease => lease != 0).Distinct())
@@ -34,17 +38,23 @@ sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
             }
             else if (change.Kv.ModRevision != last || commands.Count == 0)
                 throw new MigrationException(
-                    $"revision {last + 1} is missing in what etcd tells; with authentication on, --user must be root"
+                    $"revision {last + 1} is missing from the etcd watch stream; if authentication is enabled, --user"
+                        + $" must be root"
                 );
-            commands[^1].Txn.Success.Add(Repeated(change));
+            commands[^1].Txn.Success.Add(ToRequestOp(change));
         }
         Run(commands);
         if (Revision != last)
-            throw new MigrationException($"the copy is at revision {Revision} where etcd is at {last}; begin anew");
+            throw new MigrationException(
+                $"the migrated data is at revision {Revision}, but etcd is at revision {last}; restart the migration"
+            );
     }
 
-    /// <summary>Leases that no key told of, or that are gone with their last key.</summary>
-    public async Task TakeLeasesAsync(IReadOnlyList<long> leases)
+    /// <summary>
+    /// Synchronizes the set of leases with etcd. This step is needed because watch events report neither lease
+    /// revocations nor leases that have no keys.
+    /// </summary>
+    public async Task SyncLeasesAsync(IReadOnlyList<long> leases)
     {
         foreach (var lease in leases)
             await GrantAsync(lease);
@@ -56,19 +66,22 @@ sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
         ]);
     }
 
-    /// <summary>Gives up what etcd's compaction has given up.</summary>
+    /// <summary>
+    /// Compacts the copy up to etcd's compaction revision, or up to the copy's current revision if that is lower. The
+    /// copy can lag behind, because etcd may compact revisions whose events have been sent but not yet applied.
+    /// </summary>
     public void Compact(long revision)
     {
         if (revision > state.View.Compacted.Value)
             Run([new() { Compaction = new() { Revision = revision } }]);
-        while (state.CompactSome(RowsAtOnce)) { }
+        while (state.CompactBatch(CompactionBatchSize)) { }
     }
 
     async Task GrantAsync(long lease)
     {
         if (state.FindLease(new(lease)) is not null)
             return;
-        var seconds = await secondsOf(lease);
+        var seconds = await getLeaseTtl(lease);
         Run([
             new()
             {
@@ -77,7 +90,7 @@ sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
         ]);
     }
 
-    static RequestOp Repeated(Event change) =>
+    static RequestOp ToRequestOp(Event change) =>
         change.Type == Event.Types.EventType.Delete
             ? new() { RequestDeleteRange = new() { Key = change.Kv.Key } }
             : new()
@@ -100,7 +113,9 @@ sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> secondsOf)
             var index = new LogIndex(state.Applied.Value + (ulong)entries.Count + 1);
             entries.Add(new(state.AppliedTerm, index, EntryKind.Normal, command.ToByteArray()));
         }
-        if (state.Apply(entries, static _ => false).FirstOrDefault(one => one.Error != StoreError.None) is { } refused)
-            throw new MigrationException($"the copy refuses what etcd has done: {refused.Error}; begin anew");
+        if (state.Apply(entries, static _ => false).FirstOrDefault(one => one.Error != StoreError.None) is { } rejected)
+            throw new MigrationException(
+                $"an etcd change could not be applied to the migrated data: {rejected.Error}; restart the migration"
+            );
     }
 }

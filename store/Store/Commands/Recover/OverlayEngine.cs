@@ -3,9 +3,13 @@ using Store.Storage;
 
 namespace Store.Commands.Recover;
 
-/// <summary>A member's state on disk, to which its log can be applied in memory: nothing on the disk changes.</summary>
-/// <remarks>What is scanned is the disk's: the state machine scans when it is opened, before anything is
-/// written.</remarks>
+/// <summary>
+/// Layers in-memory writes over a member's on-disk state, so that its log can be applied without modifying the disk.
+/// </summary>
+/// <remarks>
+/// Scans read only the on-disk state. This is sufficient because the state machine scans only when it is opened, before
+/// any write.
+/// </remarks>
 sealed class OverlayEngine(RocksEngine disk) : IKeyValueEngine
 {
     readonly Dictionary<(Table, string), byte[]?> written = [];
@@ -16,7 +20,8 @@ sealed class OverlayEngine(RocksEngine disk) : IKeyValueEngine
     {
         foreach (var (table, key, value, end) in batch.Operations)
         {
-            // Only compaction deletes ranges, of rows that nobody reads any more.
+            // Range deletions can be ignored. Only compaction issues them, and it deletes only rows that are no longer
+            // read.
             if (end is null)
                 written[(table, Convert.ToHexString(key))] = value?.ToArray();
         }
@@ -30,8 +35,8 @@ sealed class OverlayEngine(RocksEngine disk) : IKeyValueEngine
 
     public IEngineSnapshot Snapshot() => disk.Snapshot();
 
-    /// <summary>Never called: nothing changes on the disk.</summary>
-    public void Save(IEnumerable<ReadOnlyMemory<byte>> pieces) => throw new NotSupportedException();
+    /// <summary>Always throws, because the overlay never writes to disk.</summary>
+    public void Save(IEnumerable<ReadOnlyMemory<byte>> chunks) => throw new NotSupportedException();
 
-    public IEnumerable<byte[]> Saved() => disk.Saved();
+    public IEnumerable<byte[]> ReadSaved() => disk.ReadSaved();
 }

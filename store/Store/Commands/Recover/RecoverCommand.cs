@@ -8,22 +8,22 @@ using Store.Storage;
 namespace Store.Commands.Recover;
 
 /// <summary>
-/// `store recover`: recovers from permanent quorum loss with one member's data directory. After a confirmation it does
-/// what a start with --force-new-cluster does: one atomic log record removes the other members.
+/// Implements <c>store recover</c>, which recovers from permanent quorum loss using one member's data directory. After
+/// confirmation, it has the same effect as starting with --force-new-cluster: a single atomic log record removes the
+/// other members.
 /// </summary>
 static class RecoverCommand
 {
-    const string Agreement = "yes";
+    const string ConfirmationWord = "yes";
 
     const string Description = """
-        Recover from quorum loss with the data directory of one member.
-
-        It shows what the directory contains and what may be lost, and asks before it changes anything.
-        Then start the member as usual: it serves alone, and you can add other members.
-        With several --data-dir options, it only reports which directory is the most complete.
+        Recover from quorum loss using the data directory of one member.
+        Shows what the directory contains and which data may be lost, then prompts for confirmation. Afterward,
+        start the member as usual. It runs as a single-member cluster to which you can add members.
+        If --data-dir is repeated, the command only reports which directory is the most up to date.
         """;
 
-    static readonly Option<bool> Yes = CommandOptions.Switch("--yes", "Do not ask for confirmation.");
+    static readonly Option<bool> Yes = CommandOptions.Switch("--yes", "Skip the confirmation prompt.");
 
     public static Command Create()
     {
@@ -35,21 +35,21 @@ static class RecoverCommand
         };
         command.SetAction(parsed =>
         {
-            var succeeded = parsed.GetValue(DataDirectoryOptions.DataDir) is { Length: > 1 } several
-                ? Compare(several, parsed, Console.Out)
+            var succeeded = parsed.GetValue(DataDirectoryOptions.DataDir) is { Length: > 1 } dataDirectories
+                ? Compare(dataDirectories, parsed, Console.Out)
                 : Recover(parsed, Console.In, Console.Out);
             return succeeded ? 0 : 1;
         });
         return command;
     }
 
-    /// <summary>Returns whether any of the directories is usable.</summary>
+    /// <summary>Compares several data directories and returns whether any of them is usable.</summary>
     static bool Compare(IReadOnlyList<string> directories, ParseResult parsed, TextWriter output)
     {
-        if (parsed.IsGiven(DataDirectoryOptions.WalDir) || parsed.IsGiven(Yes))
+        if (parsed.IsSpecified(DataDirectoryOptions.WalDir) || parsed.IsSpecified(Yes))
             throw new ConfigurationException(
-                "several data directories are only compared: take --wal-dir and --yes away, or give the one"
-                    + " --data-dir to go on with"
+                "--wal-dir and --yes cannot be used when comparing several data directories; remove them, or specify"
+                    + " only the --data-dir to recover from"
             );
         var (usable, unusable) = (new List<RecoveryCandidate>(), new List<(string Directory, string Reason)>());
         foreach (var directory in directories)
@@ -66,8 +66,9 @@ static class RecoverCommand
         var candidates = RecoveryCandidate.BestFirst(usable);
         if (candidates.FirstOrDefault(one => one.Identity.ClusterId != candidates[0].Identity.ClusterId) is { } other)
             throw new StorageException(
-                $"{other.Directory} is of cluster {other.Identity.ClusterId:x}, {candidates[0].Directory} of"
-                    + $" {candidates[0].Identity.ClusterId:x}: compare members of one cluster"
+                $"{other.Directory} belongs to cluster {other.Identity.ClusterId:x}, but {candidates[0].Directory}"
+                    + $" belongs to cluster {candidates[0].Identity.ClusterId:x}; compare only members of the same"
+                    + $" cluster"
             );
         RecoveryReport.Compare(candidates, unusable, output);
         return candidates.Count > 0;
@@ -81,36 +82,45 @@ static class RecoverCommand
         RecoveryReport.Explain(candidate, output);
         if (!candidate.Others.Any())
         {
-            output.WriteLine("It is the only member already: start it. Nothing was changed.");
+            output.WriteLine(
+                "This member is already the only member of its cluster, so you can start it as is. No changes were"
+                    + " made."
+            );
             return true;
         }
         RequireNoQuorum(candidate);
-        if (!parsed.IsGiven(Yes))
+        if (!parsed.IsSpecified(Yes))
         {
-            output.Write($"Go on with this disk alone? Type '{Agreement}': ");
-            var answer = input.ReadLine()?.Trim();
-            if (answer != Agreement)
+            output.Write(
+                $"Remove all other members and recover from this data directory? Type '{ConfirmationWord}' to confirm: "
+            );
+            var response = input.ReadLine()?.Trim();
+            if (response != ConfirmationWord)
             {
                 output.WriteLine(
-                    answer is null
-                        ? "\nNobody answered, and nothing was changed; --yes agrees."
-                        : "Nothing was changed."
+                    response is null
+                        ? "\nNo confirmation was received, so no changes were made. Use --yes to skip the prompt."
+                        : "No changes were made."
                 );
                 return false;
             }
         }
         if (WriteAheadLog.LastWriteIn(walDirectory ?? Path.Combine(directory, "member", "wal")) != candidate.LastWrite)
-            throw new StorageException($"{directory}: a member has run on it since it was looked at; look again");
-        BootedStorage.Force(CommandLine.Read([$"--data-dir={directory}", $"--wal-dir={walDirectory}"]));
+            throw new StorageException(
+                $"{directory}: a member modified the data directory after it was inspected; run the command again"
+            );
+        BootedStorage.ForceNewCluster(CommandLine.Read([$"--data-dir={directory}", $"--wal-dir={walDirectory}"]));
         output.WriteLine(
-            $"{candidate.Name} is the only member now. Start it as always, without --force-new-cluster, and"
-                + " add others with `etcdctl member add`."
+            $"{candidate.Name} is now the only member. Start it as usual, without --force-new-cluster, and add other"
+                + $" members with `etcdctl member add`."
         );
         return true;
     }
 
-    /// <summary>A member that is alive would be told that it was removed, and end: two of three would take the cluster
-    /// with them.</summary>
+    /// <summary>
+    /// Rejects the recovery if another voting member is reachable. That member would learn that it was removed and shut
+    /// down, which could take down a cluster that still has a quorum.
+    /// </summary>
     static void RequireNoQuorum(RecoveryCandidate candidate)
     {
         var voters = candidate.Cluster.Members.Values.Count(member => !member.IsLearner);
@@ -122,10 +132,10 @@ static class RecoverCommand
         var names = string.Join(" and ", alive.Select(RecoveryCandidate.NameOf));
         throw new StorageException(
             alive.Count + 1 >= Quorum.Size(voters)
-                ? $"{names} can be reached: with {candidate.Name} that is a quorum of {voters}, and nothing has"
-                    + $" to be repaired; start {candidate.Name}"
-                : $"{names} can be reached, and would end when the cluster is formed anew; stop what runs there"
-                    + " first, and compare the disks"
+                ? $"the cluster has not lost quorum: {names} can be reached, so starting {candidate.Name} would restore"
+                    + $" a quorum of the {voters} voting members; start {candidate.Name} normally"
+                : $"{names} can still be reached and would shut down after the recovery; stop all other members first,"
+                    + $" then compare their data directories"
         );
     }
 }

@@ -5,9 +5,12 @@ using Store.Storage;
 
 namespace Store.Commands.Recover;
 
-/// <summary>A data directory that could become the only member, with its whole log applied.</summary>
-/// <param name="LastTerm">Of the newest entry in the log.</param>
-/// <param name="LastWrite">See <see cref="WriteAheadLog.LastWriteIn"/>.</param>
+/// <summary>
+/// Describes a data directory from which a single-member cluster could be recovered. The values reflect the state after
+/// the entire Raft log has been applied.
+/// </summary>
+/// <param name="LastTerm">The term of the last log entry.</param>
+/// <param name="LastWrite">The time of the last WAL write. See <see cref="WriteAheadLog.LastWriteIn"/>.</param>
 sealed record RecoveryCandidate(
     string Directory,
     DataOwner Identity,
@@ -28,26 +31,31 @@ sealed record RecoveryCandidate(
 
     public static string NameOf(ClusterMember member) => member.Name.Length > 0 ? member.Name : $"{member.Id}";
 
-    /// <summary>Raft's rule (§5.4.1): whoever is first holds every entry that any of them knows to be
-    /// committed.</summary>
+    /// <summary>
+    /// Sorts the candidates so that the most up-to-date log comes first (Raft paper §5.4.1). That log contains every
+    /// entry that is known to be committed in any of the candidates.
+    /// </summary>
     public static IReadOnlyList<RecoveryCandidate> BestFirst(IEnumerable<RecoveryCandidate> candidates) =>
         [.. candidates.OrderByDescending(one => one.LastTerm).ThenByDescending(one => one.LastIndex)];
 
-    /// <summary>Changes nothing.</summary>
-    /// <exception cref="StorageException">There is nothing to go on with; the message says why.</exception>
-    public static RecoveryCandidate Read(string path, string? walFolder)
+    /// <summary>Reads a data directory without modifying it.</summary>
+    /// <exception cref="StorageException">The directory cannot be used for recovery.</exception>
+    public static RecoveryCandidate Read(string path, string? walDirectory)
     {
-        using var directory = InspectedDirectory.Read(path, walFolder);
+        using var directory = InspectedDirectory.Read(path, walDirectory);
         if (directory.InUse)
-            throw new StorageException($"{directory.Path}: a member runs on this data directory; stop it first");
+            throw new StorageException($"{directory.Path}: a member is running on this data directory; stop it first");
         if (directory.Problems is [var problem, ..])
             throw new StorageException($"{problem}; {directory.SalvageAdvice()}");
         if (directory.Identity is not { } identity)
-            throw new StorageException($"{directory.Path}: no member has begun here; give the --data-dir of one");
+            throw new StorageException(
+                $"{directory.Path}: the data directory has not been initialized; set --data-dir to a member's data"
+                    + $" directory"
+            );
         if (directory.Log is not { } log || directory.State is null)
             throw new StorageException(
-                $"{directory.Path}: the log or the state is missing, although {identity} has begun; give its"
-                    + $" --wal-dir if it had one; {directory.SalvageAdvice()}"
+                $"{directory.Path}: the WAL or the database is missing, although {identity} has run before; specify"
+                    + $" --wal-dir if the member used a separate WAL directory; {directory.SalvageAdvice()}"
             );
         if (directory.IsRecovering)
             throw new StorageException(
@@ -68,7 +76,7 @@ sealed record RecoveryCandidate(
                 throw new StorageException(
                     $"{directory.Path}: {identity} "
                         + (cluster.Removed.Contains(identity.Member) ? "was removed from" : "has not caught up with")
-                        + " its cluster, and lacks later writes; use another member's directory"
+                        + " its cluster and is missing later writes; use another member's directory"
                 );
             return new(
                 directory.Path,
@@ -87,7 +95,7 @@ sealed record RecoveryCandidate(
         }
         catch (StateFormatException e)
         {
-            throw new StorageException($"{directory.Path}: the state cannot be read: {e.Message}", e);
+            throw new StorageException($"{directory.Path}: the database cannot be read: {e.Message}", e);
         }
     }
 }

@@ -2,7 +2,7 @@ using Store.Commands.Inspect;
 
 namespace Store.Commands.Recover;
 
-/// <summary>The output of `store recover`.</summary>
+/// <summary>Writes the output of <c>store recover</c>.</summary>
 static class RecoveryReport
 {
     public static void Explain(RecoveryCandidate candidate, TextWriter output)
@@ -11,11 +11,11 @@ static class RecoveryReport
         report.Section("DIRECTORY", candidate.Directory);
         report.Section("MEMBER", $"{candidate.Name}, {candidate.Identity}");
         report.Section(
-            "HAS",
+            "STATE",
             $"term {candidate.LastTerm}, index {candidate.LastIndex}, revision {candidate.Revision},"
                 + $" {candidate.Keys} keys"
         );
-        report.Line($"last write {InspectionReport.Moment(candidate.LastWrite)}");
+        report.Line($"last write {InspectionReport.FormatTime(candidate.LastWrite)}");
         if (!candidate.Others.Any())
             return;
         report.Section(
@@ -24,11 +24,19 @@ static class RecoveryReport
                 $"{RecoveryCandidate.NameOf(other)} ({string.Join(", ", other.PeerUrls)}): will be removed"
             )
         );
-        report.Section("LOST", "What only they had: all that was written later, and perhaps the newest writes before.");
-        report.Line("If another disk can still be read, compare them first: store recover --data-dir A --data-dir B");
+        report.Section(
+            "LOST",
+            "Writes stored only on the other members: all writes after this member failed, and possibly the last few"
+                + " before it failed."
+        );
+        report.Line(
+            "If another member's data directory is readable, compare the two first: store recover --data-dir A"
+                + " --data-dir B"
+        );
     }
 
-    /// <param name="candidates">The best first.</param>
+    /// <summary>Writes a comparison table and a recommendation.</summary>
+    /// <param name="candidates">The usable directories, most up to date first.</param>
     public static void Compare(
         IReadOnlyList<RecoveryCandidate> candidates,
         IReadOnlyList<(string Directory, string Reason)> unusable,
@@ -42,7 +50,7 @@ static class RecoveryReport
         {
             output.WriteLine(
                 $"{one.Name, -12} {one.LastTerm, 6} {one.LastIndex, 12} {one.Revision, 12} {one.Keys, 10}"
-                    + $"  {InspectionReport.Moment(one.LastWrite), -20}  {one.Directory}"
+                    + $"  {InspectionReport.FormatTime(one.LastWrite), -20}  {one.Directory}"
             );
         }
         foreach (var (directory, _) in unusable)
@@ -51,7 +59,8 @@ static class RecoveryReport
             output.WriteLine($"Unusable: {reason}");
         if (unusable.Count > 0 && candidates.Count > 0)
             output.WriteLine(
-                "An unusable directory may hold later writes. To check, salvage it and compare the index."
+                "An unusable directory may contain later writes. To check, run `store salvage` on it and compare the"
+                    + " recovered index with the INDEX column."
             );
         output.WriteLine(Recommendation(candidates));
     }
@@ -62,9 +71,9 @@ static class RecoveryReport
             return "No directory is usable. Restore a backup, or use `store salvage`.";
         var command = $"store recover --data-dir {best.Directory}";
         if (candidates.Count == 1)
-            return $"Only {best.Name} is usable. Go on with it: {command}";
+            return $"Only {best.Name} is usable. To recover from it, run: {command}";
         return candidates.All(one => (one.LastTerm, one.LastIndex) == (best.LastTerm, best.LastIndex))
-            ? $"The usable directories have the same. Go on with any: {command}"
-            : $"{best.Name} has the most. Go on with it: {command}";
+            ? $"The usable directories are equally up to date. To recover from one of them, run: {command}"
+            : $"{best.Name} is the most up to date. To recover from it, run: {command}";
     }
 }

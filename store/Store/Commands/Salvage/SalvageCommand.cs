@@ -10,47 +10,53 @@ using static Store.Commands.CommandOptions;
 namespace Store.Commands.Salvage;
 
 /// <summary>
-/// `store salvage`: recovers what is intact in a damaged data directory into a new single-member cluster.
+/// Implements <c>store salvage</c>, which recovers the intact data from a damaged data directory into a new
+/// single-member cluster.
 /// </summary>
 /// <remarks>
-/// The result is a new cluster, as after a snapshot restore, not the old member: that member may have lost its vote and
-/// acknowledged entries, so it must never rejoin its former peers.
+/// As with a snapshot restore, the result is a new cluster rather than a repaired member. The original member may have
+/// lost its vote and entries that it had acknowledged, so it must never rejoin its former peers.
 /// </remarks>
 static class SalvageCommand
 {
     const string Description = """
-        Recover what is intact in a damaged data directory.
-
-        Use it when no healthy member and no recent backup is left. The directory is never changed and may be read-only.
-        NEW becomes the data directory of a new single-member cluster, with the keys, leases, users and roles.
-        The report lists everything that was lost, and is also saved as NEW/salvage-report.json.
-        The exit code is 0 if NEW was written, even if data was lost.
+        Recover the intact data from a damaged data directory.
+        Use this command when no healthy member or recent backup remains. The source directory is never modified
+        and may be read-only. The recovered keys, leases, users and roles are written to --output-dir, which
+        becomes the data directory of a new single-member cluster.
+        The report lists all lost data and is also saved as salvage-report.json in the output directory.
+        The exit code is 0 if the output directory was written, even if data was lost.
         """;
 
     static readonly Option<string> OutputDir = Value(
                 "--output-dir",
                 "NEW",
-                "Required. Must be empty or not exist, and needs about twice the size of the data."
+                "Data directory to create (required). It must be empty or must not exist, and requires free space of"
+                    + " about twice the data size."
             )
             .NonEmpty(),
-        Name = Value("--name", "NAME", "Name of the new member; by default, that of the original."),
-        PeerUrls = Value("--initial-advertise-peer-urls", "URLS", "Its peer URLs; by default, those of the original."),
+        Name = Value("--name", "NAME", "Name of the new member. Defaults to the original member's name."),
+        PeerUrls = Value(
+            "--initial-advertise-peer-urls",
+            "URLS",
+            "Peer URLs of the new member. Defaults to the original member's URLs."
+        ),
         ClusterToken = Value(
             "--initial-cluster-token",
             "TOKEN",
-            "Determines the new cluster and member IDs, together with the peer URLs.",
+            "Token that, together with the peer URLs, determines the new cluster and member IDs.",
             "etcd-cluster"
         ),
         BumpRevision = Value(
             "--bump-revision",
             "N",
-            "Added to the revision, which is then marked as compacted. The default is 1000000000 if clients may have"
-                + " seen writes that are lost, and otherwise 0."
+            "Amount to add to the revision. The new revision is marked as compacted. Defaults to 1000000000 if clients"
+                + " may have observed lost writes, and to 0 otherwise."
         );
 
     static readonly Option<bool> Quarantine = Switch(
         "--quarantine",
-        "Read the files that an unfinished automatic rebuild has moved aside."
+        "Read the files quarantined by an incomplete automatic rebuild."
     );
 
     public static Command Create()
@@ -75,7 +81,7 @@ static class SalvageCommand
             )
         )
             report = WriteMember(salvage, parsed);
-        var json = SalvageJson.Of(report);
+        var json = SalvageJson.Serialize(report);
         File.WriteAllText(report.SavedAt, json + "\n");
         if (parsed.GetFormat() == "json")
             Console.WriteLine(json);
@@ -87,10 +93,11 @@ static class SalvageCommand
     {
         if (parsed.GetValue(DataDirectoryOptions.DataDir) is { Length: > 1 })
             throw new ConfigurationException(
-                "salvage each --data-dir into its own --output-dir, then compare the reports"
+                "only one --data-dir is allowed; salvage each directory into its own --output-dir, then compare the"
+                    + " reports"
             );
-        if (!parsed.IsGiven(OutputDir))
-            throw new ConfigurationException("--output-dir is required: the new data directory to create");
+        if (!parsed.IsSpecified(OutputDir))
+            throw new ConfigurationException("--output-dir is required; it specifies the data directory to create");
         if (parsed.GetFormat() is not ("simple" or "json"))
             throw new ConfigurationException($"--write-out must be simple or json, not '{parsed.GetFormat()}'");
         _ = parsed.GetNumber(BumpRevision);
@@ -100,11 +107,12 @@ static class SalvageCommand
     {
         var (view, losses) = (salvage.State.View, salvage.State.Losses);
         var member = MemberOf(salvage, parsed);
-        var (clusterId, self, members) = InitialMembership.Of(member);
-        // In term 2 the member counts as started, so it ignores the --initial-cluster of its former cluster.
+        var (clusterId, self, members) = InitialMembership.FromOptions(member);
+        // Start in term 2 so that the member treats its cluster as already bootstrapped and ignores an
+        // --initial-cluster flag that still lists the former members.
         var first = InitialMembership.Entries(members);
         first = first with { HardState = first.HardState!.Value with { Term = new Term(2) } };
-        // Other members may have acknowledged writes that never reached this one.
+        // The cluster may have acknowledged writes that never reached the salvaged member.
         var mayLackWrites = !losses.IsEmpty || view.Cluster.Members.Count != 1;
         var bump = parsed.GetNumber(BumpRevision) ?? (mayLackWrites ? RestoreOptions.Default.BumpRevision : 0);
         var options = new RestoreOptions(bump, MarkCompacted: bump > 0 || !losses.IsEmpty)

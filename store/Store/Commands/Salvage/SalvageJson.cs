@@ -6,10 +6,12 @@ using Store.Storage;
 
 namespace Store.Commands.Salvage;
 
-/// <summary>The complete report of `store salvage` as JSON. The repair guide describes the fields.</summary>
+/// <summary>
+/// Serializes the complete <c>store salvage</c> report as JSON. The repair guide documents the fields.
+/// </summary>
 static class SalvageJson
 {
-    public static string Of(SalvageReport report) =>
+    public static string Serialize(SalvageReport report) =>
         new JsonObject
         {
             ["complete"] = report.Losses.IsEmpty,
@@ -62,7 +64,7 @@ static class SalvageJson
                     ["keysKnown"] = lost.AreKeysKnown,
                 }),
             ["keys"] = Array(losses.LostKeys, Key),
-            // A lost entry may have changed anything.
+            // A lost log entry may have changed any key, lease or user.
             ["unlistedKeys"] = losses.Entries.Count > 0 || losses.Revisions.Any(lost => !lost.AreKeysKnown),
             ["leases"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Leases),
             ["auth"] = losses.Entries.Count > 0 || losses.Metadata.HasFlag(LostMetadata.Authentication),

@@ -6,8 +6,8 @@ using Store.Storage;
 
 namespace Store.Commands.Salvage;
 
-/// <summary>The outcome of `store salvage`, and its text form.</summary>
-/// <param name="Identity">Of the new member.</param>
+/// <summary>Represents the result of <c>store salvage</c> and formats it as text.</summary>
+/// <param name="Identity">The identity of the new member.</param>
 sealed record SalvageReport(
     DirectorySalvage Salvage,
     DataOwner Identity,
@@ -16,7 +16,7 @@ sealed record SalvageReport(
     bool IsCompacted
 )
 {
-    const int ItemsShown = 20;
+    const int MaxItemsShown = 20;
 
     public SalvageLosses Losses => Salvage.State.Losses;
 
@@ -26,22 +26,30 @@ sealed record SalvageReport(
 
     public string SavedAt => Path.Combine(Salvage.Output, DirectorySalvage.ReportName);
 
-    /// <summary>The cluster had found this member's data to be wrong, and had not rebuilt it yet.</summary>
+    /// <summary>
+    /// Whether the cluster had detected corruption in this member's data and had not rebuilt the member yet.
+    /// </summary>
     public bool HadCorruptAlarm => Salvage.Identity is { } owner && View.Cluster.Diverged.Contains(owner.Member);
 
     public void Write(TextWriter output)
     {
         var report = new InspectionReport(output);
-        report.Section("SOURCE", $"{Salvage.Source}: {Salvage.Identity?.ToString() ?? "unknown member"} (not changed)");
+        report.Section(
+            "SOURCE",
+            $"{Salvage.Source}: {Salvage.Identity?.ToString() ?? "unknown member"} (not modified)"
+        );
         report.Section(
             "DAMAGE",
-            Shortened([.. Salvage.Damage.Select(Describe)]).DefaultIfEmpty("none found in the data")
+            Truncate([.. Salvage.Damage.Select(Describe)]).DefaultIfEmpty("none found in the data")
         );
         report.Section("RECOVERED", Recovered());
         report.Section("LOST", Lost().DefaultIfEmpty("nothing"));
         report.Section(
             "UNVERIFIED",
-            Listed(Losses.UnverifiedKeys, "may be stale or wrongly present or absent; check them")
+            ListKeys(
+                Losses.UnverifiedKeys,
+                "may have stale values or may be incorrectly present or absent; verify them"
+            )
         );
         report.Section("WARNING", Warnings());
         report.Section("OUTPUT", Result());
@@ -61,62 +69,71 @@ sealed record SalvageReport(
         var entries = Losses.Entries.Select(lost =>
             lost.Last is { } last
                 ? $"log entries {lost.First} to {last}, after revision {lost.AfterRevision}"
-                : $"log entries from {lost.First} on, if there were any: all writes after revision {lost.AfterRevision}"
+                : $"any log entries from {lost.First} onward, that is, all writes after revision {lost.AfterRevision}"
         );
         var revisions = Losses.Revisions.Select(lost =>
             $"changes in revisions {lost.First} to {lost.Last}"
-            + (lost.AreKeysKnown ? "" : "; keys that were last written there are missing, and their names are unknown")
+            + (
+                lost.AreKeysKnown
+                    ? ""
+                    : "; keys last written in these revisions are missing, and their names are unknown"
+            )
         );
-        foreach (var line in Shortened([.. entries, .. revisions]))
+        foreach (var line in Truncate([.. entries, .. revisions]))
             yield return line;
         if (Losses.Entries.Count > 0)
-            yield return "Lost entries may have changed any key, lease, user or role that was not written again later.";
+            yield return "The lost entries may have changed any key, lease, user or role that was not overwritten"
+                + " later.";
         if (Losses.Metadata.HasFlag(LostMetadata.Leases))
-            yield return $"possibly leases; keys whose lease is lost expire after {RestoreOptions.LostLeaseSeconds} s";
+            yield return $"possibly leases; keys attached to a lost lease expire after"
+                + $" {RestoreOptions.LostLeaseSeconds} s";
         if (Losses.Metadata.HasFlag(LostMetadata.Authentication))
-            yield return "possibly users, roles, and whether authentication is enabled; check before clients connect";
+            yield return "possibly users, roles and the authentication setting; verify them before clients connect";
         if (Losses.Metadata.HasFlag(LostMetadata.Other))
             yield return "possibly alarms and other metadata; writes that the cluster rejected may have been applied";
-        foreach (var line in Listed(Losses.LostKeys, "lost their newest value and were omitted"))
+        foreach (var line in ListKeys(Losses.LostKeys, "lost their latest value and were omitted"))
             yield return line;
     }
 
     IEnumerable<string> Warnings()
     {
         if (View.Cluster.Members.Count > 1)
-            yield return $"This was one of {View.Cluster.Members.Count} members. The others may have later writes:"
-                + " salvage each of them, and compare.";
+            yield return $"The source was one of {View.Cluster.Members.Count} members. The other members may have later"
+                + $" writes, so salvage each of them and compare the reports.";
         if (View.Cluster.Members.Count > 1 && Losses.IsEmpty && IsCompacted)
         {
-            yield return "Nothing was lost here, but clients may have seen such writes, so the revision is raised.";
+            yield return "No data was lost from this directory, but clients may have observed later writes, so the"
+                + " revision was bumped.";
             yield return "If no member had later writes, salvage again with --bump-revision 0 to keep the history.";
         }
         if (HadCorruptAlarm)
-            yield return "This member had a CORRUPT alarm. Prefer the data of another member.";
+            yield return "This member had a CORRUPT alarm. If possible, use another member's data instead.";
     }
 
     IEnumerable<string> Result() =>
         [
             $"{Salvage.Output}: {Identity}, named {Member.Name}, at {string.Join(',', Member.PeerUrls)}",
             IsCompacted
-                ? $"Its revision is {Restored.Revision} and marked as compacted, so that watchers list the keys again."
-                : $"Its revision is {Restored.Revision}, and its history is unchanged.",
+                ? $"The new revision is {Restored.Revision}. It is marked as compacted so that watchers resync."
+                : $"The revision is {Restored.Revision}, and the history is unchanged.",
             $"The full report is in {SavedAt}.",
             $"Start the member with its usual flags and --data-dir {Salvage.Output}, without --wal-dir.",
-            "Keep all former members stopped, even if the IDs are unchanged.",
+            "Keep all former members stopped, even if the cluster and member IDs are unchanged.",
         ];
 
-    static IEnumerable<string> Listed(IReadOnlyList<ByteString> keys, string what) =>
+    static IEnumerable<string> ListKeys(IReadOnlyList<ByteString> keys, string description) =>
         keys.Count == 0
             ? []
-            : [$"{keys.Count} keys {what}:", .. Shortened([.. keys.Select(key => "  " + Printable(key))])];
+            : [$"{keys.Count} keys {description}:", .. Truncate([.. keys.Select(key => "  " + Printable(key))])];
 
-    static IEnumerable<string> Shortened(IReadOnlyList<string> lines) =>
-        lines.Count <= ItemsShown
+    static IEnumerable<string> Truncate(IReadOnlyList<string> lines) =>
+        lines.Count <= MaxItemsShown
             ? lines
-            : [.. lines.Take(ItemsShown), $"  and {lines.Count - ItemsShown} more in the full report"];
+            : [.. lines.Take(MaxItemsShown), $"  and {lines.Count - MaxItemsShown} more in the full report"];
 
-    /// <summary>Bytes other than printable ASCII are escaped: a key must not control the terminal.</summary>
+    /// <summary>
+    /// Escapes all bytes other than printable ASCII, so that a key cannot inject terminal control sequences.
+    /// </summary>
     public static string Printable(ByteString key)
     {
         var text = new StringBuilder();

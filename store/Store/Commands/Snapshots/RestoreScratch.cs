@@ -3,43 +3,47 @@ using Store.Agent.Scratch;
 
 namespace Store.Commands.Snapshots;
 
-/// <summary>Where a restore puts what it unpacks or brings here: a folder of its own, on the disk that has to take the
-/// restored state, too. What lies beside it belongs to others.</summary>
+/// <summary>
+/// Manages a dedicated scratch directory for the downloads and unpacked backups of a restore. By default, it is on the
+/// same disk as the restored state. Other files in the parent directory are never touched.
+/// </summary>
 sealed class RestoreScratch : IDisposable
 {
     public static readonly Option<string> Parent = CommandOptions.Value(
         "--scratch-dir",
         "DIR",
-        "For downloads and unpacked backups; by default, beside the data directory."
+        "Directory for downloads and unpacked backups. Defaults to the parent of the data directory."
     );
 
     public static readonly Option<bool> Once = CommandOptions.Switch(
         "--once",
-        "Do nothing if this member is already restored, and start over after an interrupted restore."
+        "Make the restore idempotent: do nothing if this member is already restored, and start over if a previous"
+            + " restore was interrupted."
     );
 
     public RestoreScratch(ParseResult parsed, string dataDirectory)
     {
         var data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
         var parent = parsed.GetValue(Parent) ?? Path.GetDirectoryName(data)!;
-        Folder = Path.Combine(parent, Path.GetFileName(data) + ".restoring");
-        // What an interrupted restore has left: nobody else restores this member.
-        if (parsed.GetValue(Once) && Directory.Exists(Folder))
-            Directory.Delete(Folder, recursive: true);
-        PrivateFile.CreateFolder(Folder);
+        DirectoryPath = Path.Combine(parent, Path.GetFileName(data) + ".restoring");
+        // Remove any files left by an interrupted restore. This is safe with --once, because no other process can be
+        // restoring this member.
+        if (parsed.GetValue(Once) && Directory.Exists(DirectoryPath))
+            Directory.Delete(DirectoryPath, recursive: true);
+        PrivateFile.CreateDirectory(DirectoryPath);
     }
 
-    public string Folder { get; }
+    public string DirectoryPath { get; }
 
     public void Dispose()
     {
         try
         {
-            Directory.Delete(Folder);
+            Directory.Delete(DirectoryPath);
         }
         catch (IOException)
         {
-            // Another restore with the same --scratch-dir is at work in it.
+            // Another restore with the same --scratch-dir is still using the directory.
         }
     }
 }

@@ -9,45 +9,49 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Snapshots;
 
-/// <summary>`store snapshot status|restore`: etcdutl's commands, with its flags and output formats. `restore` also
-/// reads the agent's backups.</summary>
+/// <summary>
+/// Implements <c>store snapshot status</c> and <c>store snapshot restore</c> with etcdutl's flags and output formats.
+/// The <c>restore</c> command can also read the agent's backups.
+/// </summary>
 static class SnapshotCommand
 {
     const string RestoreDescription = """
-        Create the data directory of one member of a new cluster, from a snapshot or from backups.
-
-        The data directory must be empty or not exist. Restore every member from the same file, or to the same revision.
-        Use the same --initial-cluster, --initial-cluster-token, --bump-revision and --above-revision for all of them.
-        Then start each member with these flags. Its other flags are accepted here too, and have no effect.
+        Restore a member's data directory for a new cluster from a snapshot or from backups.
+        The data directory must be empty or must not exist.
+        Restore every member from the same file or to the same revision, with the same --initial-cluster,
+        --initial-cluster-token, --bump-revision and --above-revision. Then start each member with the same
+        member flags that you used to restore it. This command accepts and ignores all other member flags.
         """;
 
     static readonly Argument<string> StatusFile = new("FILE")
     {
-        Description = "A file from `etcdctl snapshot save`, of etcd or of this store.",
+        Description = "Snapshot file saved from etcd or StoreCluster with `etcdctl snapshot save`.",
     };
 
     static readonly Option<bool> SkipHashCheck = Switch(
             "--skip-hash-check",
-            "Accept a database that was copied out of a data directory."
+            "Skip the integrity hash check. Required for a database copied from a data directory."
         ),
         MarkCompacted = Switch(
             "--mark-compacted",
-            "Mark the new revision as compacted, so that watchers resync. Implied when the revision is raised."
+            "Mark the new revision as compacted so that watchers resync. Implied when the revision is bumped."
         );
 
     static readonly Option<string> BumpRevision = Value(
             "--bump-revision",
             "N",
-            "Added to the revision, so that none is used twice; 0 continues where the snapshot ends.",
+            "Amount to add to the revision so that no revision is reused. If 0, the cluster continues from the"
+                + " snapshot's revision.",
             RestoreOptions.Default.BumpRevision
         ),
         AboveRevision = Value(
             "--above-revision",
             "N",
-            "A revision that clients have seen. The revision is raised to it before --bump-revision is added."
+            "Highest revision that clients are known to have observed. The revision is raised to at least this value"
+                + " before --bump-revision is added."
         );
 
-    static readonly MemberFlagOptions Member = MemberFlagOptions.Showing(
+    static readonly MemberFlagOptions Member = MemberFlagOptions.WithVisible(
         "name",
         "data-dir",
         "wal-dir",
@@ -67,7 +71,7 @@ static class SnapshotCommand
             .WithOptions([.. Member.All, SkipHashCheck, BumpRevision, AboveRevision, MarkCompacted])
             .WithOptions([RestoreScratch.Once, RestoreScratch.Parent, .. SnapshotFile.DownloadOptions])
             .WithOptions([.. BackupSource.Options, .. ObjectStoreOptions.All])
-            // etcdutl's size of bbolt's memory map.
+            // etcdutl uses this flag to size bbolt's memory map. It is accepted and ignored.
             .WithOptions([new Option<string>("--initial-memory-map-size") { Hidden = true }]);
         restore.SetAction(async parsed => Console.WriteLine(await RestoreAsync(parsed)));
         var snapshot = new Command("snapshot", "Inspect or restore a snapshot.") { status, restore, WriteOut };
@@ -77,62 +81,70 @@ static class SnapshotCommand
 
     static string Status(ParseResult parsed)
     {
-        using var snapshot = SnapshotArchive.Open(parsed.GetRequiredValue(StatusFile), HashCheck.IfThere);
+        using var snapshot = SnapshotArchive.Open(parsed.GetRequiredValue(StatusFile), HashCheck.IfPresent);
         return SnapshotReport.Write(snapshot.Status(), parsed.GetFormat());
     }
 
     static async Task<string> RestoreAsync(ParseResult parsed)
     {
         var format = parsed.GetFormat();
-        var options = OptionsOf(parsed);
+        var options = ReadOptions(parsed);
         var member = Member.Read(parsed);
-        var (clusterId, self, members) = InitialMembership.Of(member);
+        var (clusterId, self, members) = InitialMembership.FromOptions(member);
         if (
             parsed.GetValue(RestoreScratch.Once)
-            && SnapshotRestore.IsDone(member.DataDirectory, member.WalDirectory, new(clusterId, self))
+            && SnapshotRestore.IsRestored(member.DataDirectory, member.WalDirectory, new(clusterId, self))
         )
-            return $"{member.DataDirectory} holds member {self} already";
-        RestoredState Make(Func<string, IEnumerable<BackendPair>> read, RestoreOptions how) =>
+            return $"{member.DataDirectory} already contains the data of member {self}";
+        RestoredState CreateDataDirectory(Func<string, IEnumerable<BackendPair>> read, RestoreOptions restoreOptions) =>
             SnapshotRestore.Run(
                 read,
                 member.DataDirectory,
                 member.WalDirectory,
                 new(clusterId, self),
                 InitialMembership.Entries(members),
-                how
+                restoreOptions
             );
 
-        if (BackupSource.Of(parsed) is { } backups)
+        if (BackupSource.FromOptions(parsed) is { } backups)
         {
-            var (restored, plan) = await backups.RestoreAsync(member.DataDirectory, options, Make);
+            var (restored, plan) = await backups.RestoreAsync(member.DataDirectory, options, CreateDataDirectory);
             return SnapshotReport.Write(restored, new(clusterId, self), member.DataDirectory, format, plan)
-                + (members.Count > 1 && format == "simple" ? ForOthers(plan) : "");
+                + (members.Count > 1 && format == "simple" ? HintForOtherMembers(plan) : "");
         }
 
         using var file = await SnapshotFile.FetchAsync(parsed, member.DataDirectory);
         using var snapshot = file.Open(parsed.GetValue(SkipHashCheck) ? HashCheck.Skipped : HashCheck.Required);
-        return SnapshotReport.Write(Make(snapshot.Read, options), new(clusterId, self), member.DataDirectory, format);
+        return SnapshotReport.Write(
+            CreateDataDirectory(snapshot.Read, options),
+            new(clusterId, self),
+            member.DataDirectory,
+            format
+        );
     }
 
-    /// <summary>More may be backed up until they are restored, and all have to begin with the same.</summary>
-    static string ForOthers(RecoveryPlan plan) =>
+    /// <summary>
+    /// Returns the options that pin the other members to the same recovery point. New backups may be taken before those
+    /// members are restored, and all members must start from identical state.
+    /// </summary>
+    static string HintForOtherMembers(RecoveryPlan plan) =>
         $"\nrestore the other members with --to-revision {plan.Until} --backup-cluster"
         + $" {plan.Chain[0].Incarnation}";
 
-    static RestoreOptions OptionsOf(ParseResult parsed)
+    static RestoreOptions ReadOptions(ParseResult parsed)
     {
         var bump = parsed.GetNumber(BumpRevision)!.Value;
         var mark = parsed.GetResult(MarkCompacted) is { Implicit: false } ? parsed.GetValue(MarkCompacted) : bump > 0;
         if (bump > 0 != mark)
             throw new ConfigurationException(
-                "--mark-compacted and a --bump-revision above 0 go together: without the mark watchers would"
-                    + " wait for revisions that nobody writes"
+                "--mark-compacted and a --bump-revision greater than 0 must be used together; otherwise watchers would"
+                    + " wait for revisions that are never written"
             );
         var above = parsed.GetNumber(AboveRevision) ?? 0;
         if (above > 0 && bump == 0)
             throw new ConfigurationException(
-                "--above-revision goes with a --bump-revision above 0: what is restored has to differ from"
-                    + " what was handed out"
+                "--above-revision requires a --bump-revision greater than 0, so that the restored revision differs from"
+                    + " every revision that clients have observed"
             );
         return new(bump, mark) { AboveRevision = above };
     }

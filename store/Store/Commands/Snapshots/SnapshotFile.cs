@@ -7,49 +7,54 @@ using static Store.Commands.CommandOptions;
 
 namespace Store.Commands.Snapshots;
 
-/// <summary>The snapshot that a restore begins with: a file here, or one that is brought here from a URL or a
-/// bucket.</summary>
-/// <param name="name">What the user called it.</param>
-/// <param name="scratch">Contains the download; null for a local file.</param>
+/// <summary>
+/// Represents the snapshot file to restore, which is either local or downloaded from a URL or bucket.
+/// </summary>
+/// <param name="name">The path or URL that the user specified.</param>
+/// <param name="scratch">The directory that contains the download, or <c>null</c> for a local file.</param>
 sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : IDisposable
 {
     public static readonly Argument<string?> Source = new("FILE")
     {
         Description =
-            "A file from `etcdctl snapshot save`: a path, an HTTP(S) URL, s3://BUCKET/FILE or azblob://CONTAINER/FILE.",
+            "Snapshot saved with `etcdctl snapshot save`: a path, an HTTP(S) URL, s3://BUCKET/FILE or"
+            + " azblob://CONTAINER/FILE.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     static readonly Option<string> Authorization = Value(
             "--http-authorization-file",
             "FILE",
-            "With a URL: contains the value of the Authorization header."
+            "File that contains the Authorization header value for an HTTP(S) download."
         ),
-        CaFile = Value("--http-cacert", "FILE", "With a URL: CA certificates that verify the server.");
+        CAFile = Value("--http-cacert", "FILE", "CA bundle used to verify the server for an HTTPS download.");
 
     static readonly Option<bool> PublicHostsOnly = Switch(
         "--public-hosts-only",
-        "With a URL: reject addresses of this machine and of private networks."
+        "Reject HTTP(S) downloads from local and private network addresses."
     );
 
-    public static readonly IReadOnlyList<Option> DownloadOptions = [Authorization, CaFile, PublicHostsOnly];
+    public static readonly IReadOnlyList<Option> DownloadOptions = [Authorization, CAFile, PublicHostsOnly];
 
-    /// <exception cref="ConfigurationException">Flags do not fit together.</exception>
-    /// <exception cref="BackupException">It cannot be had, or does not fit onto the disk.</exception>
+    /// <summary>Locates the snapshot file, and downloads it if necessary.</summary>
+    /// <exception cref="ConfigurationException">The options conflict.</exception>
+    /// <exception cref="BackupException">The file cannot be downloaded or does not fit on the disk.</exception>
     public static async Task<SnapshotFile> FetchAsync(ParseResult parsed, string dataDirectory)
     {
         var from = parsed.GetValue(Source)
-            ?? throw new ConfigurationException("name the file; see store snapshot restore --help");
+            ?? throw new ConfigurationException(
+                "a snapshot file or --from is required; see 'store snapshot restore --help'"
+            );
         var url =
             Uri.TryCreate(from, UriKind.Absolute, out var uri) && from.Contains("://", StringComparison.Ordinal)
                 ? uri
                 : null;
-        var unfit =
+        var inapplicable =
             url is null ? [.. DownloadOptions, RestoreScratch.Parent, .. ObjectStoreOptions.All]
             : url.Scheme is "http" or "https" ? ObjectStoreOptions.All
             : DownloadOptions;
-        if (unfit.FirstOrDefault(parsed.IsGiven) is { } stray)
-            throw new ConfigurationException($"{stray.Name} does not go with the file {from}");
+        if (inapplicable.FirstOrDefault(parsed.IsSpecified) is { } unexpected)
+            throw new ConfigurationException($"{unexpected.Name} cannot be used with the file {from}");
         if (url is null)
         {
             if (File.Exists(from))
@@ -58,12 +63,12 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
         }
 
         var scratch = new RestoreScratch(parsed, dataDirectory);
-        var path = Path.Combine(scratch.Folder, "snapshot.download");
+        var path = Path.Combine(scratch.DirectoryPath, "snapshot.download");
         var file = new SnapshotFile(from.Split('?')[0], path, scratch);
         try
         {
             var download = new SnapshotDownload(path, bytes =>
-                RestoreSpace.Require(dataDirectory, scratch.Folder, bytes)
+                RestoreSpace.Require(dataDirectory, scratch.DirectoryPath, bytes)
             );
             await SaveAsync(download, parsed, url);
             return file;
@@ -82,19 +87,22 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
                 url,
                 new UrlOptions(
                     parsed.GetValue(Authorization),
-                    parsed.GetValue(CaFile),
+                    parsed.GetValue(CAFile),
                     parsed.GetValue(PublicHostsOnly)
                 ),
                 CancellationToken.None
             );
-        if (ObjectStoreOptions.Read(parsed, "the file", url.OriginalString) is not LocationOptions.Server place)
-            throw new ConfigurationException($"the file {url.OriginalString} is on this machine: give its path");
-        var at = place.Prefix.LastIndexOf('/');
-        var folder = place with { Prefix = at < 0 ? "" : place.Prefix[..at] };
-        return download.SaveAsync(folder, place.Prefix[(at + 1)..], CancellationToken.None);
+        if (ObjectStoreOptions.Read(parsed, "the file", url.OriginalString) is not LocationOptions.Server server)
+            throw new ConfigurationException(
+                $"{url.OriginalString} is a local file; specify its path instead of a URL"
+            );
+        var at = server.Prefix.LastIndexOf('/');
+        var directory = server with { Prefix = at < 0 ? "" : server.Prefix[..at] };
+        return download.SaveAsync(directory, server.Prefix[(at + 1)..], CancellationToken.None);
     }
 
-    /// <exception cref="StorageException">It is no snapshot, or a damaged one.</exception>
+    /// <summary>Opens the snapshot.</summary>
+    /// <exception cref="StorageException">The file is not a snapshot or is corrupt.</exception>
     public SnapshotArchive Open(HashCheck check)
     {
         try
@@ -103,7 +111,7 @@ sealed class SnapshotFile(string name, string path, RestoreScratch? scratch) : I
         }
         catch (StorageException e) when (scratch is not null)
         {
-            // People know it by where it lies.
+            // Report the URL that the user specified instead of the temporary download path.
             throw new StorageException(e.Message.Replace(path, name, StringComparison.Ordinal), e);
         }
     }

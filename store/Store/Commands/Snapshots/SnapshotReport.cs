@@ -7,7 +7,7 @@ using Store.Telemetry.Logging;
 
 namespace Store.Commands.Snapshots;
 
-/// <summary>The output of `store snapshot`, in etcdutl's formats.</summary>
+/// <summary>Formats the output of <c>store snapshot</c> in etcdutl's formats.</summary>
 static class SnapshotReport
 {
     public static string Write(SnapshotStatus status, string format) =>
@@ -32,7 +32,8 @@ static class SnapshotReport
             _ => string.Join(", ", Row(status).Select(column => column.Value)),
         };
 
-    /// <param name="plan">Of a restore from backups.</param>
+    /// <summary>Formats the result of a restore.</summary>
+    /// <param name="plan">The recovery plan, or <c>null</c> for a restore from a snapshot file.</param>
     public static string Write(
         RestoredState restored,
         DataOwner member,
@@ -64,15 +65,13 @@ static class SnapshotReport
             _ => (
                 plan is null
                     ? ""
-                    : $"took backup {plan.Chain[0].Id} and {plan.Chain.Count - 1} deltas: the state of"
-                        + $" {plan.Moment.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}\n"
+                    : $"applied full backup {plan.Chain[0].Id} and {plan.Chain.Count - 1} incremental backups; the"
+                        + $" recovery point is {plan.RecoveryTime.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}\n"
             )
-                + $"restored {directory} for {member}: {restored.Rows} rows and {restored.Leases} leases; the"
-                + $" revision was {restored.SnapshotRevision} and is {restored.Revision}"
+                + $"restored {directory} for {member}: {restored.Rows} rows and {restored.Leases} leases; the revision"
+                + $" was {restored.SnapshotRevision} and is now {restored.Revision}"
                 + (
-                    restored.DroppedAlarms > 0
-                        ? $"; {restored.DroppedAlarms} alarms of the old members were not taken over"
-                        : ""
+                    restored.DroppedAlarms > 0 ? $"; dropped {restored.DroppedAlarms} alarms of the former members" : ""
                 ),
         };
 
@@ -83,7 +82,7 @@ static class SnapshotReport
             ("HASH", status.Hash.ToString("x", CultureInfo.InvariantCulture)),
             ("REVISION", $"{status.Revision}"),
             ("TOTAL KEYS", $"{status.TotalKeys}"),
-            ("TOTAL SIZE", ByteSize.Of(status.TotalSizeBytes)),
+            ("TOTAL SIZE", ByteSize.Format(status.TotalSizeBytes)),
         ];
         if (status.Version.Length > 0)
             row.Add(("STORAGE VERSION", status.Version));
@@ -129,10 +128,10 @@ static class SnapshotReport
             ["droppedAlarms"] = restored.DroppedAlarms,
         };
         if (plan is not null)
-            (json["backup"], json["deltas"], json["backupTime"]) = (
+            (json["backup"], json["incrementals"], json["backupTime"]) = (
                 plan.Chain[0].Id,
                 plan.Chain.Count - 1,
-                plan.Moment
+                plan.RecoveryTime
             );
         return json.ToJsonString();
     }

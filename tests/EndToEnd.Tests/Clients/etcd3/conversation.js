@@ -1,5 +1,6 @@
 'use strict';
-// Drives one member through Microsoft's client: keys, leases, watches, locks, elections, users. Ends with "all said", or with the first thing that was not as expected.
+// Tests keys, leases, watches, locks, elections and users on one member with Microsoft's etcd3 client.
+// Prints "all checks passed" on success, or exits at the first failed assertion.
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { Etcd3, EtcdAuthenticationFailedError, EtcdLockFailedError, EtcdPermissionDeniedError, Range } = require('etcd3');
@@ -79,8 +80,8 @@ async function elections() {
   let elected = false;
   second.on('elected', () => { elected = true; });
   const proclaimed = once(observer, 'change');
-  await first.proclaim('one, still');
-  assert.deepEqual(await proclaimed, ['one, still']);
+  await first.proclaim('one, updated');
+  assert.deepEqual(await proclaimed, ['one, updated']);
   assert.equal(elected, false);
   const changed = new Promise((resolve) => observer.on('change', (leader) => leader === 'other' && resolve()));
   await first.resign();
@@ -106,15 +107,15 @@ async function auth() {
   await client.put('open/1').value('one');
   await client.auth.authEnable({});
   const as = (username, password) => new Etcd3({ hosts: process.argv[2], auth: { username, password } });
-  const [root, ann, nobody] = [as('root', 'secret'), as('ann', 'ann'), as('ann', 'wrong')];
+  const [root, ann, impostor] = [as('root', 'secret'), as('ann', 'ann'), as('ann', 'wrong')];
   assert.deepEqual(await ann.getAll().prefix('open/').strings(), { 'open/1': 'one' });
   await assert.rejects(ann.put('open/1').value('two').exec(), EtcdPermissionDeniedError);
   await assert.rejects(ann.get('closed').string(), EtcdPermissionDeniedError);
-  await assert.rejects(nobody.get('open/1').string(), EtcdAuthenticationFailedError);
+  await assert.rejects(impostor.get('open/1').string(), EtcdAuthenticationFailedError);
   await root.put('closed').value('x');
   assert.deepEqual((await root.getUsers()).map((user) => user.name).sort(), ['ann', 'root']);
   await root.auth.authDisable({});
-  for (const each of [root, ann, nobody]) each.close();
+  for (const each of [root, ann, impostor]) each.close();
 }
 
 async function main() {
@@ -123,7 +124,7 @@ async function main() {
     console.log(part.name);
   }
   client.close();
-  console.log('all said');
+  console.log('all checks passed');
 }
 
 main().catch((error) => { console.error(error); process.exit(1); });

@@ -1,6 +1,7 @@
 'use strict';
-// writer.js PREFIX ENDPOINT...: puts numbered keys until it is killed. It prints "put KEY" for each that was acknowledged, and
-// "seen KEY" for each that its watch tells.
+// Usage: writer.js PREFIX ENDPOINT...
+// Writes numbered keys until it is killed. Prints "put KEY" for each acknowledged write and "seen KEY" for each watch
+// event.
 const { Etcd3 } = require('etcd3');
 
 const [prefix, ...hosts] = process.argv.slice(2);

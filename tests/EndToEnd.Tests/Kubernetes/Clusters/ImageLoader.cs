@@ -4,8 +4,10 @@ using LocalCluster;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Takes image archives from <c>make demo</c> for a cluster that only this process can load them into:
-/// LOAD_IMAGE becomes a curl that uploads them here.</summary>
+/// <summary>
+/// A server that receives image archives from <c>make demo</c>. It is used when only the test process can load images
+/// into the cluster. LOAD_IMAGE is set to a curl command that uploads the archives to this server.
+/// </summary>
 sealed class ImageLoader : IAsyncDisposable
 {
     readonly HttpListener listener = new();
@@ -16,17 +18,18 @@ sealed class ImageLoader : IAsyncDisposable
     ImageLoader(Func<string, CancellationToken, Task> load)
     {
         this.load = load;
-        var url = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Ports.Take()}/");
+        var url = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Ports.Allocate()}/");
         Command = $"curl --fail-with-body --silent --show-error {url} --upload-file";
         listener.Prefixes.Add(url);
         listener.Start();
         serving = ServeAsync();
     }
 
-    /// <summary>For LOAD_IMAGE: a path is appended to it.</summary>
+    /// <summary>The value for LOAD_IMAGE. The caller appends the path of the archive.</summary>
     public string Command { get; }
 
-    /// <param name="load">Gets the path of an archive, which is gone afterwards.</param>
+    /// <summary>Starts the server.</summary>
+    /// <param name="load">Receives the path of an archive. The file is deleted afterward.</param>
     public static ImageLoader Start(Func<string, CancellationToken, Task> load) => new(load);
 
     public async ValueTask DisposeAsync()
@@ -50,14 +53,14 @@ sealed class ImageLoader : IAsyncDisposable
             {
                 return;
             }
-            await AnswerAsync(request);
+            await RespondAsync(request);
         }
     }
 
-    async Task AnswerAsync(HttpListenerContext request)
+    async Task RespondAsync(HttpListenerContext request)
     {
         var archive = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}.tar");
-        var said = "loaded\n";
+        var body = "loaded\n";
         try
         {
             await using (var file = File.Create(archive))
@@ -66,13 +69,13 @@ sealed class ImageLoader : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            (request.Response.StatusCode, said) = ((int)HttpStatusCode.InternalServerError, failure.Message + "\n");
+            (request.Response.StatusCode, body) = ((int)HttpStatusCode.InternalServerError, failure.Message + "\n");
         }
         finally
         {
             File.Delete(archive);
         }
-        await using var answer = new StreamWriter(request.Response.OutputStream);
-        await answer.WriteAsync(said);
+        await using var response = new StreamWriter(request.Response.OutputStream);
+        await response.WriteAsync(body);
     }
 }

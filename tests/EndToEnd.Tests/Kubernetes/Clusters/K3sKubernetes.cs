@@ -3,16 +3,19 @@ using Testcontainers.K3s;
 
 namespace EndToEnd.Tests;
 
-/// <summary>A K3s of one node in Docker, by Testcontainers. From outside its container only published ports are
-/// reached: the API server's, and a few for Services.</summary>
-/// <param name="dockerEndpoint">Where Docker listens; found by Testcontainers (DOCKER_HOST, the usual sockets) when
-/// null.</param>
+/// <summary>
+/// A single-node K3s cluster that Testcontainers runs in Docker. Only published ports are reachable from outside the
+/// container: the API server port and a few node ports for Services.
+/// </summary>
+/// <param name="dockerEndpoint">
+/// The Docker endpoint. If <c>null</c>, Testcontainers uses DOCKER_HOST or the default sockets.
+/// </param>
 sealed class K3sKubernetes(string? dockerEndpoint = null) : IKubernetes
 {
     const int FirstNodePort = 30000;
     const int NodePorts = 4;
 
-    readonly string folder = Directory.CreateTempSubdirectory("k3s-").FullName;
+    readonly string directory = Directory.CreateTempSubdirectory("k3s-").FullName;
     K3sContainer? container;
     ImageLoader? loader;
     int servicesPublished;
@@ -20,32 +23,35 @@ sealed class K3sKubernetes(string? dockerEndpoint = null) : IKubernetes
     static string Image =>
         Environment.GetEnvironmentVariable("K3S_IMAGE") is { Length: > 0 } image ? image : "rancher/k3s:v1.34.1-k3s1";
 
-    public bool ReachesPods => false;
+    public bool CanReachPods => false;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
-            container = Configured().Build();
+            container = CreateBuilder().Build();
             await container.StartAsync(cancellationToken);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             throw new InvalidOperationException(
-                $"{KubernetesChoice.Variable}=k3s needs a Docker that can run {Image} (privileged):"
-                    + $" {failure.Message}\nStart Docker or set DOCKER_HOST; where there is none, unset"
-                    + $" {KubernetesChoice.Variable} and set KUBECONFIG.",
+                $"{KubernetesSelector.Variable}=k3s requires a Docker daemon that can run {Image} as a privileged"
+                    + $" container: {failure.Message}\nStart Docker or set DOCKER_HOST. If Docker is not available,"
+                    + $" unset {KubernetesSelector.Variable} and set KUBECONFIG.",
                 failure
             );
         }
-        var kubeConfig = Path.Combine(folder, "kubeconfig");
+        var kubeConfig = Path.Combine(directory, "kubeconfig");
         await File.WriteAllTextAsync(kubeConfig, await container.GetKubeconfigAsync(), cancellationToken);
         loader = ImageLoader.Start(ImportAsync);
         Environment.SetEnvironmentVariable("KUBECONFIG", kubeConfig);
         Environment.SetEnvironmentVariable("LOAD_IMAGE", loader.Command);
     }
 
-    /// <summary>A Service like the given one, at a port of the node that is published.</summary>
+    /// <summary>
+    /// Creates a NodePort Service that selects the same pods as the given Service and uses a published port. Returns
+    /// the URL of the new Service.
+    /// </summary>
     public async Task<string> EndpointAsync(string service)
     {
         var selector = (await Kubectl.GetAsync("service", service))
@@ -54,7 +60,7 @@ sealed class K3sKubernetes(string? dockerEndpoint = null) : IKubernetes
             .GetRawText();
         if (servicesPublished == NodePorts)
             throw new InvalidOperationException(
-                $"only {NodePorts} Services can be reached from outside: raise {nameof(NodePorts)}"
+                $"only {NodePorts} Services can be exposed outside the container; increase {nameof(NodePorts)}"
             );
         var port = FirstNodePort + servicesPublished++;
         await Kubectl.ApplyAsync(
@@ -83,12 +89,13 @@ sealed class K3sKubernetes(string? dockerEndpoint = null) : IKubernetes
             await loader.DisposeAsync();
         if (container is not null)
             await container.DisposeAsync();
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 
-    K3sBuilder Configured()
+    K3sBuilder CreateBuilder()
     {
-        // The whole command, so that it does not depend on whether one is added to the builder's own.
+        // Specify the complete command, so that the result is the same whether the container builder extends its
+        // default command or replaces it.
         string[] command =
         [
             "server",
@@ -103,14 +110,14 @@ sealed class K3sKubernetes(string? dockerEndpoint = null) : IKubernetes
 
     async Task ImportAsync(string archive, CancellationToken cancellationToken)
     {
-        var there = $"/tmp/{Path.GetFileName(archive)}";
+        var containerPath = $"/tmp/{Path.GetFileName(archive)}";
         await container!.CopyAsync(new FileInfo(archive), "/tmp/", ct: cancellationToken);
         var import = await container.ExecAsync(
-            ["ctr", "--namespace", "k8s.io", "images", "import", there],
+            ["ctr", "--namespace", "k8s.io", "images", "import", containerPath],
             cancellationToken
         );
-        await container.ExecAsync(["rm", "-f", there], cancellationToken);
+        await container.ExecAsync(["rm", "-f", containerPath], cancellationToken);
         if (import.ExitCode != 0)
-            throw new InvalidOperationException($"ctr images import {there}: {import.Stdout}{import.Stderr}");
+            throw new InvalidOperationException($"ctr images import {containerPath}: {import.Stdout}{import.Stderr}");
     }
 }

@@ -3,39 +3,39 @@ using Xunit;
 
 namespace EndToEnd.Tests;
 
-/// <summary>Where the tests' Kubernetes comes from, up to where Docker begins.</summary>
+/// <summary>Tests the selection of the Kubernetes cluster, as far as that is possible without Docker.</summary>
 public sealed class KubernetesChoiceTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task One_variable_chooses_and_a_word_that_means_nothing_is_refused()
+    public async Task The_environment_variable_selects_the_cluster_and_an_unknown_value_is_rejected()
     {
-        Assert.Null(KubernetesChoice.Of(null, null));
-        Assert.IsType<GivenKubernetes>(KubernetesChoice.Of("", "/some/kubeconfig"));
-        await using var k3s = KubernetesChoice.Of("k3s", "/some/kubeconfig");
+        Assert.Null(KubernetesSelector.Of(null, null));
+        Assert.IsType<ExistingKubernetes>(KubernetesSelector.Of("", "/some/kubeconfig"));
+        await using var k3s = KubernetesSelector.Of("k3s", "/some/kubeconfig");
         Assert.IsType<K3sKubernetes>(k3s);
         Assert.Contains(
             "use kubeconfig",
-            Assert.Throws<ArgumentException>(() => KubernetesChoice.Of("kind", null)).Message,
+            Assert.Throws<ArgumentException>(() => KubernetesSelector.Of("kind", null)).Message,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task K3s_without_Docker_says_what_is_missing_and_what_to_do()
+    public async Task Starting_K3s_without_Docker_reports_the_cause_and_the_remedy()
     {
-        await using var k3s = new K3sKubernetes($"tcp://127.0.0.1:{Ports.Take()}");
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => k3s.StartAsync(Stop));
-        Assert.StartsWith("E2E_CLUSTER=k3s needs a Docker", failure.Message, StringComparison.Ordinal);
+        await using var k3s = new K3sKubernetes($"tcp://127.0.0.1:{Ports.Allocate()}");
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => k3s.StartAsync(Cancellation));
+        Assert.Matches("^E2E_CLUSTER=k3s .*Docker", failure.Message);
         Assert.Contains("set KUBECONFIG", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Make_demo_gives_its_images_to_the_process_that_can_load_them()
+    public async Task The_demo_script_uploads_image_archives_to_the_image_loader()
     {
         var archive = Path.GetTempFileName();
-        await File.WriteAllBytesAsync(archive, new byte[100_000], Stop);
+        await File.WriteAllBytesAsync(archive, new byte[100_000], Cancellation);
         long loaded = 0;
         await using var loader = ImageLoader.Start(
             (path, _) =>
@@ -50,7 +50,7 @@ public sealed class KubernetesChoiceTests
     }
 
     [Fact]
-    public async Task An_image_that_cannot_be_loaded_ends_the_demo_with_the_reason()
+    public async Task The_demo_script_fails_with_the_cause_if_an_image_cannot_be_loaded()
     {
         await using var loader = ImageLoader.Start(
             (_, _) => throw new InvalidOperationException("no space left on device")
@@ -66,6 +66,6 @@ public sealed class KubernetesChoiceTests
             ["load", archive],
             new Dictionary<string, string>(StringComparer.Ordinal) { ["LOAD_IMAGE"] = loader.Command },
             TimeSpan.FromMinutes(1),
-            cancellationToken: Stop
+            cancellationToken: Cancellation
         );
 }

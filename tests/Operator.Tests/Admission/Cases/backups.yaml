@@ -1,20 +1,20 @@
 # See sizes.yaml for the format.
 
-# Targets.
+# Backup targets.
 - spec: {backup: {target: {s3: {bucket: backups, prefix: etcd/}}, unencrypted: true}}
 - spec: {backup: {target: {s3: {bucket: backups, prefix: /etcd, endpoint: 'https://minio.example:9000/'}}, unencrypted: true}}
 - spec: {backup: {target: {s3: {bucket: backups, prefix: '', endpoint: '', region: ''}}, unencrypted: true}}
 - spec: {backup: {target: {s3: {bucket: backups, endpoint: 'http://[fd00::1]:9000', region: GRA}}, unencrypted: true}}
 - spec: {backup: {target: {s3: {bucket: backups, prefix: a/../b}}, unencrypted: true}}
-  rejected: 'write it like backups/payments'
+  rejected: 'such as backups/payments'
 - spec: {backup: {target: {s3: {bucket: backups, endpoint: minio}}, unencrypted: true}}
-  rejected: 'write it like https://'
+  rejected: 'such as https://'
 - spec: {backup: {target: {s3: {bucket: backups, serverSideEncryption: {algorithm: AES256, kmsKeyID: a}}}, unencrypted: true}}
-  rejected: 'goes with algorithm'
+  rejected: 'kmsKeyID requires algorithm'
 - spec: {backup: {target: {}, unencrypted: true}}
-  rejected: 'one of s3, azure and volume'
+  rejected: "one of 's3', 'azure' and 'volume'"
 - spec: {backup: {target: {s3: {bucket: backups}, volume: {claimName: backups}}, unencrypted: true}}
-  rejected: 'one of s3, azure and volume'
+  rejected: "one of 's3', 'azure' and 'volume'"
 
 # Encryption and intervals.
 - spec: {backup: {target: {s3: {bucket: backups}}}}
@@ -22,62 +22,62 @@
 - spec: {backup: {target: {s3: {bucket: backups}}, unencrypted: false}}
   rejected: 'set unencrypted: true'
 - spec: {backup: {target: {s3: {bucket: backups}}, encryptionKeySecretRef: {name: key}}}
-- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, deltaIntervalSeconds: 180}}
+- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, incrementalIntervalSeconds: 180}}
   rejected: 'at least twice'
-- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, fullIntervalSeconds: 60, deltaIntervalSeconds: 120}}
-  rejected: 'more than deltaIntervalSeconds'
+- spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, fullIntervalSeconds: 60, incrementalIntervalSeconds: 120}}
+  rejected: 'greater than incrementalIntervalSeconds'
 
 # Bootstrap.
 - spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: '2026-11-27T20:34:00Z'}}}
 - spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: '2026-02-31T20:34:00Z'}}}
   rejected: 'valid date and time'
 - spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, time: yesterday}}}
-  rejected: 'write it like 2026'
+  rejected: 'valid format, such as 2026'
 - spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}, revision: 7, time: '2026-11-27T20:34:00Z'}}}
-  rejected: 'give one of them'
+  rejected: "both 'time' and 'revision'"
 - spec: {bootstrap: {restore: {revision: 7}}}
-  rejected: 'one of backupRef, from and snapshot'
+  rejected: "one of 'backupRef', 'from' and 'snapshot'"
 - spec: {bootstrap: {restore: {backupRef: {name: nightly}, from: {volume: {claimName: backups}}}}}
-  rejected: 'one of backupRef, from and snapshot'
+  rejected: "one of 'backupRef', 'from' and 'snapshot'"
 - spec: {bootstrap: {restore: {backupRef: {name: nightly}, backupSetID: cafe}}}
-  rejected: 'has its backupSetID from there'
+  rejected: 'backupSetID cannot be combined with backupRef'
 - spec: {bootstrap: {restore: {snapshot: {url: 'https://files.example/a.db'}, revision: 7}}}
-  rejected: 'omit backupSetID'
+  rejected: "omit 'backupSetID'"
 - spec: {bootstrap: {restore: {snapshot: {path: a.db}}}}
-  rejected: 'one of url and from'
+  rejected: "one of 'url' and 'from'"
 - spec: {bootstrap: {etcd: {endpoints: ['https://etcd-0.etcd:2379/']}}}
 - spec: {bootstrap: {etcd: {endpoints: []}}}
-  rejected: 'at least one client URL'
+  rejected: 'at least one etcd client URL'
 - spec: {bootstrap: {etcd: {endpoints: ['etcd:2379']}}}
-  rejected: 'write it like https://'
+  rejected: 'such as https://'
 - spec: {bootstrap: {etcd: {endpoints: ['http://a:2379,http://b:2379']}}}
-  rejected: 'write it like https://'
+  rejected: 'such as https://'
 - spec: {bootstrap: {etcd: {endpoints: ['http://a']}, restore: {backupRef: {name: a}}}}
-  rejected: 'one of restore and etcd'
+  rejected: "one of 'restore' and 'etcd'"
 
-# Credentials and addresses of the source can change, but not the source.
+# The credentials and endpoint of a restore source can change, but the source itself is immutable.
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: other}}}}}}
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, endpoint: 'https://minio.example'}}}}}
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
-  spec: {bootstrap: {restore: {from: {s3: {bucket: others}}}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  spec: {bootstrap: {restore: {from: {s3: {bucket: archive}}}}}
+  rejected: 'bootstrap.restore is immutable'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, prefix: orders}}}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  rejected: 'bootstrap.restore is immutable'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {volume: {claimName: backups}}}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  rejected: 'bootstrap.restore is immutable'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, time: '2026-11-27T20:34:00Z'}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  rejected: 'bootstrap.restore is immutable'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}, backupSetID: cafe}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  rejected: 'bootstrap.restore is immutable'
 - old: {bootstrap: {restore: {from: {s3: {bucket: backups, credentialsSecretRef: {name: one}}}}}}
   spec: {bootstrap: {restore: {backupRef: {name: monday}}}}
-  rejected: 'bootstrap.restore cannot be changed'
+  rejected: 'bootstrap.restore is immutable'
 
 # StoreBackup and StoreBackupSchedule.
 - kind: StoreBackup
@@ -88,7 +88,7 @@
 - kind: StoreBackup
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: other}}
-  rejected: 'cannot be changed'
+  rejected: 'StoreBackup is immutable'
 - kind: StoreBackupSchedule
   spec: {clusterRef: {name: orders}, schedule: '0 2 * * *'}
 - kind: StoreBackupSchedule
@@ -119,35 +119,35 @@
   rejected: 'spec.revision'
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, revision: 9, time: '2026-11-27T20:34:00Z'}
-  rejected: 'give one of them'
+  rejected: "both 'time' and 'revision'"
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}, from: {volume: {claimName: backups}}}
-  rejected: 'not from both'
+  rejected: "one of 'backupRef' and 'from'"
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}, backupSetID: cafe}
-  rejected: 'leave it out'
+  rejected: 'backupSetID cannot be combined with backupRef'
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, member: Best, revision: 9}
-  rejected: 'a member''s disk'
+  rejected: 'restore from a member'
 - kind: StoreRestore
   spec: {clusterRef: {name: orders}, from: {}}
-  rejected: 'one of s3, azure and volume'
+  rejected: "one of 's3', 'azure' and 'volume'"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, confirm: orders@epoch=1}
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, time: '2026-11-27T20:34:00Z'}
-  rejected: 'cannot be changed but for confirm'
+  rejected: "except 'confirm' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, safetyBackup: None}
-  rejected: 'cannot be changed but for confirm'
+  rejected: "except 'confirm' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, backupRef: {name: monday}}
-  rejected: 'cannot be changed but for confirm'
+  rejected: "except 'confirm' are immutable"
 - kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, from: {volume: {claimName: backups}}}
-  rejected: 'cannot be changed but for confirm'
+  rejected: "except 'confirm' are immutable"

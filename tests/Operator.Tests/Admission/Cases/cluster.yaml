@@ -7,13 +7,13 @@
   spec: {}
 - name: orders-1-client
   spec: {}
-  rejected: 'the Service of another cluster''s member'
+  rejected: 'member Service of another cluster'
 - name: orders-peers
   spec: {}
-  rejected: 'another cluster''s headless Service'
+  rejected: 'headless Service of another cluster'
 - name: 3d-orders
   spec: {}
-  rejected: 'must begin with a letter'
+  rejected: 'must start with a letter'
 - name: orders.eu
   spec: {}
   rejected: 'must not contain a dot'
@@ -21,7 +21,7 @@
   spec: {}
   rejected: 'at most 40 characters'
 
-# Single fields.
+# Individual fields.
 - spec: {replicas: 2}
   rejected: 'spec.replicas'
 - spec: {storage: {retentionPolicy: {whenDeleted: Forget}}}
@@ -39,14 +39,14 @@
 - spec: {image: 'a/b:1.4.0', version: 1.4.0}
 - spec: {image: 'host:5000/a/b', version: 1.4.0}
 - spec: {image: 'a/b:1.4.0', version: 1.5.0}
-  rejected: 'version does nothing'
+  rejected: 'version has no effect'
 
-# The server.
+# Server settings.
 - spec: {server: {heartbeatIntervalMs: 300, electionTimeoutMs: 1500}}
 - spec: {server: {electionTimeoutMs: 400}}
-  rejected: 'five heartbeat intervals'
+  rejected: 'five times the heartbeat interval'
 - spec: {server: {heartbeatIntervalMs: 300}}
-  rejected: 'needs an electionTimeoutMs'
+  rejected: 'requires an electionTimeoutMs'
 - spec: {server: {autoCompaction: {retainRevisions: 1000}}}
 - spec: {server: {autoCompaction: {retainSeconds: 300, retainRevisions: 1000}}}
   rejected: 'spec.server.autoCompaction'
@@ -60,16 +60,16 @@
 - spec: {server: {extraArgs: [--pre-vote, --quota-backend-bytes=1]}}
   rejected: 'use spec.server.quota instead'
 - spec: {server: {extraArgs: [max-concurrent-streams=100]}}
-  rejected: 'write it like --max'
+  rejected: 'such as --max'
 - spec: {server: {extraArgs: [--a b]}}
-  rejected: 'write it like --max'
+  rejected: 'such as --max'
 
 # Update windows.
 - spec: {update: {windows: [{schedule: '0 2 * * 6', timeZone: Europe/Lisbon, durationSeconds: 3600}]}}
 - spec: {update: {windows: [{schedule: '@daily', timeZone: UTC, durationSeconds: 3600}]}}
 - spec: {update: {windows: [{schedule: '*/15 0-23 1,31 JAN-DEC MON-FRI', timeZone: UTC, durationSeconds: 3600}]}}
 - spec: {update: {windows: [{schedule: '0 0 2 * * *', timeZone: UTC, durationSeconds: 3600}]}}
-  rejected: 'five fields and no seconds'
+  rejected: "five fields (no seconds)"
 - spec: {update: {windows: [{schedule: '60 2 * * *', timeZone: UTC, durationSeconds: 3600}]}}
   rejected: 'minute must be 0 to 59'
 - spec: {update: {windows: [{schedule: '0 2-24 * * *', timeZone: UTC, durationSeconds: 3600}]}}
@@ -86,24 +86,24 @@
 # Services and monitoring.
 - spec: {services: {client: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8, 'fd00::/64']}}}
 - spec: {services: {client: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0]}}}
-  rejected: 'write it like 10.0.0.0/8'
+  rejected: 'such as 10.0.0.0/8'
 - spec: {services: {client: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.256/8]}}}
-  rejected: 'write it like 10.0.0.0/8'
+  rejected: 'such as 10.0.0.0/8'
 - spec: {services: {client: {loadBalancerSourceRanges: []}}}
 - spec: {services: {client: {loadBalancerSourceRanges: [10.0.0.0/8]}}}
-  rejected: 'go with type: LoadBalancer'
+  rejected: 'require type: LoadBalancer'
 - spec: {services: {client: {loadBalancerClass: example.com/internal}}}
-  rejected: 'go with type: LoadBalancer'
+  rejected: 'require type: LoadBalancer'
 - spec: {services: {client: {externalTrafficPolicy: Local}}}
-  rejected: 'goes with type'
+  rejected: 'externalTrafficPolicy requires type'
 - spec: {monitoring: {labels: {release: prometheus}}}
-  rejected: 'write mode: PodMonitor'
+  rejected: 'set mode: PodMonitor'
 - spec: {monitoring: {labels: {release: prometheus}, mode: PodMonitor}}
 
 # Labels and annotations.
 - spec: {inheritedMetadata: {labels: {example.com/a_B.c: ''}, annotations: {Example.com/a: any text!}}}
 - spec: {inheritedMetadata: {labels: {team: my shop!}}}
-  rejected: 'write it like payments'
+  rejected: 'such as payments'
 - spec: {inheritedMetadata: {labels: {my team: shop}}}
   rejected: 'qualified name'
 - spec: {inheritedMetadata: {annotations: {a/b/c: x}}}
@@ -116,6 +116,6 @@
 # Certificates.
 - spec: {tls: {extraSANs: ['*.example.com', 10.0.0.7, 'fd00::1']}}
 - spec: {tls: {extraSANs: [Store.Example]}}
-  rejected: 'write it like store.example.com'
+  rejected: 'such as store.example.com'
 - spec: {tls: {rotateCABefore: '2026-02-30T00:00:00Z'}}
   rejected: 'valid date and time'

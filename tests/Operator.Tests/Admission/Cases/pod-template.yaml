@@ -31,13 +31,13 @@
 - spec: { podTemplate: { spec: { volumes: [{ name: a, emptyDir: { sizeLimit: 1GB } }] } } }
   rejected: sizeLimit
 - spec: { podTemplate: { spec: { containers: [{ name: a }] } } }
-  rejected: an added container needs an image
+  rejected: "an additional container must set 'image'"
 - spec: { podTemplate: { spec: { containers: [{ name: store, image: a }] } } }
-  rejected: take theirs from spec.image
+  rejected: because they use spec.image
 - spec: { podTemplate: { spec: { containers: [{ name: backup-agent, args: [a] }] } } }
-  rejected: the operator sets command and args
+  rejected: the operator sets the command and args
 - spec: { podTemplate: { spec: { initContainers: [{ name: restore, restartPolicy: Always }] } } }
-  rejected: the operator depends on restartPolicy
+  rejected: the operator manages the restartPolicy
 - spec: { podTemplate: { spec: { containers: [{ name: store, ports: [{ name: grpc, containerPort: 2379 }] }] } } }
   rejected: refer to the operator's ports by name
 - spec: { podTemplate: { spec: { containers: [{ name: store, volumeMounts: [{ name: a, mountPath: /data/a }] }] } } }
@@ -47,13 +47,13 @@
 - spec: { podTemplate: { spec: { containers: [{ name: migrate }] } } }
   rejected: move the entry to initContainers
 - spec: { podTemplate: { spec: { initContainers: [{ name: store }] } } }
-  rejected: move the entry to containers
+  rejected: "move the entry to the 'containers' list"
 - spec: { podTemplate: { spec: { volumes: [{ name: data, emptyDir: {} }] } } }
   rejected: choose another name
 - spec: { podTemplate: { spec: { subdomain: a } } }
-  rejected: which the StatefulSet sets
+  rejected: set by the StatefulSet
 - spec: { podTemplate: { spec: { restartPolicy: Never } } }
-  rejected: members run until they are stopped
+  rejected: remove activeDeadlineSeconds and restartPolicy
 - spec: { podTemplate: { metadata: { labels: { storecluster.io/cluster: other } } } }
   rejected: use another key
 - spec: { inheritedMetadata: { labels: { app.kubernetes.io/name: other } } }

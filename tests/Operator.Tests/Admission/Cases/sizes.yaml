@@ -1,7 +1,7 @@
-# A case is a create, or an update from `old`. `rejected` is a part of the error; without it the
-# request is accepted. `kind` defaults to StoreCluster.
+# Each case creates an object with `spec`, or updates it from `old` to `spec`. `rejected` is a substring of the
+# expected error; if it is omitted, the request must be accepted. `kind` defaults to StoreCluster.
 
-# Quantities are written as in a StatefulSet.
+# Quantities use the same format as in a StatefulSet.
 - spec: {}
 - spec: {storage: {size: 50Gi}}
 - spec: {storage: {size: 100Mi}}
@@ -15,29 +15,29 @@
 - spec: {resources: {requests: {cpu: 0.5}}}
   rejected: 'a fraction in quotes (''0.5'') or with a unit (500m)'
 
-# A missing or wrong unit.
+# Quantities with a missing or wrong unit.
 - spec: {storage: {size: 10m}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 50}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 50M}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 50GB}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 50gi}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 0}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: much}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {storage: {size: 99E}}
-  rejected: 'write it like 50Gi'
+  rejected: 'such as 50Gi'
 - spec: {server: {quota: 4}}
-  rejected: 'write it like 4Gi'
+  rejected: 'such as 4Gi'
 - spec: {server: {maxRequestSize: 4}}
-  rejected: 'write it like 4Mi'
+  rejected: 'such as 4Mi'
 - spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, scratchSize: 20m}}
-  rejected: 'write it like 20Gi'
+  rejected: 'such as 20Gi'
 - spec: {resources: {limits: {memory: 512}}}
   rejected: 'limits.memory must be between 1Mi'
 - spec: {resources: {requests: {memory: 512m}}}
@@ -49,11 +49,11 @@
 - spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, resources: {limits: {memory: 512m}}}}
   rejected: 'limits.memory must be between 1Mi'
 
-# A memory limit with which no member starts.
+# A memory limit that is too low for a member to start.
 - spec: {resources: {limits: {memory: 128Mi}}}
   rejected: 'limits.memory must be at least 256Mi'
 
-# A request above its limit.
+# Requests that exceed their limits.
 - spec: {resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}
   rejected: 'requests.memory must not exceed limits.memory'
 - spec: {resources: {requests: {cpu: 2}, limits: {cpu: 1500m}}}
@@ -63,7 +63,7 @@
 - spec: {backup: {target: {volume: {claimName: backups}}, unencrypted: true, resources: {requests: {cpu: 2}, limits: {cpu: 1}}}}
   rejected: 'requests.cpu must not exceed limits.cpu'
 
-# A quota that does not fit the volume.
+# The quota must fit on the volume.
 - spec: {server: {quota: 6Gi}}
 - spec: {server: {quota: 8Gi}, storage: {size: 10Gi}}
 - spec: {server: {quota: 7Gi}}
@@ -75,4 +75,4 @@
 - spec: {storage: {storageClassName: '', volumeAttributesClassName: ''}}
 - spec: {storage: {storageClassName: fast, volumeAttributesClassName: high-iops}}
 - spec: {storage: {storageClassName: Fast}}
-  rejected: 'write it like fast'
+  rejected: 'such as fast'

@@ -25,17 +25,17 @@
   spec: { tls: { client: { mode: Permissive, issuer: { certManager: { issuerRef: { name: a } } } } } }
 - old: {}
   spec: { tls: { client: { issuer: { certManager: { issuerRef: { name: a } } } } } }
-  rejected: only while the mode is Plaintext
+  rejected: "tls.client.mode is Plaintext"
 - old: { tls: { client: { mode: Plaintext, issuer: { certManager: { issuerRef: { name: a } } } } } }
   spec: { tls: { client: { mode: Plaintext } } }
-  rejected: only from selfSigned
+  rejected: "only if it is currently selfSigned"
 - old: { tls: { peer: { issuer: { provided: { memberSecretRef: { name: a } } } } } }
   spec: {}
   rejected: tls.peer.issuer is immutable
 - spec: { tls: { peer: { issuer: {} } } }
-  rejected: exactly one of selfSigned, provided and certManager
+  rejected: "exactly one of 'selfSigned', 'provided' and 'certManager'"
 - spec: { tls: { client: { issuer: { selfSigned: {}, provided: { memberSecretRef: { name: a } } } } } }
-  rejected: exactly one of selfSigned, provided and certManager
+  rejected: "exactly one of 'selfSigned', 'provided' and 'certManager'"
 - spec: { tls: { peer: { issuer: { selfSigned: { validityHours: 2, caValidityHours: 5 } } } } }
   rejected: at least three times validityHours
 - spec: { tls: { rotateCABefore: "2026-11-27T08:00:00Z" } }

@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -43,8 +43,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c6e562b4c3cd4196
-    storecluster.io/checksum: ce22600a3c68ffd5
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -74,8 +74,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9a8644b6b1a91fae"
-    storecluster.io/checksum: "95b2c967360a860a"
+    storecluster.io/applied-hash: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "8a20bf04fac0cbe5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -148,12 +148,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "08ecc531333dbf5e"
-    storecluster.io/checksum: "0712c884f7eefd4a"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "361d9a9706a781be"
+    storecluster.io/checksum: "3886759a888b9542"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -180,7 +180,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "8e975416df2b82ca"
+        storecluster.io/template-hash: "81832407ebc3affa"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -309,9 +309,9 @@ spec:
             - "--s3-credentials-dir=/etc/store/backup/credentials"
             - "--encryption-key-file=/etc/store/backup/key/key"
             - "--full-interval=12h"
-            - "--delta-interval=5s"
-            - "--drill-interval=24h"
-            - "--keep-every-moment-days=20"
+            - "--incremental-interval=5s"
+            - "--verification-interval=24h"
+            - "--pitr-retention-days=20"
             - "--keep-hourly=12"
             - "--keep-daily=14"
             - "--keep-weekly=8"
@@ -477,9 +477,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "7a673dd5550d9342"
-    storecluster.io/checksum: a27c7862dbc6e4fd
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "71501c2582ce9e79"
+    storecluster.io/checksum: "3de3e25f0efd51f2"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -506,7 +506,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "8e975416df2b82ca"
+        storecluster.io/template-hash: "81832407ebc3affa"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -635,9 +635,9 @@ spec:
             - "--s3-credentials-dir=/etc/store/backup/credentials"
             - "--encryption-key-file=/etc/store/backup/key/key"
             - "--full-interval=12h"
-            - "--delta-interval=5s"
-            - "--drill-interval=24h"
-            - "--keep-every-moment-days=20"
+            - "--incremental-interval=5s"
+            - "--verification-interval=24h"
+            - "--pitr-retention-days=20"
             - "--keep-hourly=12"
             - "--keep-daily=14"
             - "--keep-weekly=8"
@@ -798,8 +798,8 @@ spec:
 ---
 apiVersion: v1
 data:
-  ca.crt: YXV0aG9yaXR5
-  ca.key: YXV0aG9yaXR5J3Mga2V5
+  ca.crt: Y3VycmVudA==
+  ca.key: Y3VycmVudCdzIGtleQ==
   next.crt: bmV4dA==
   next.key: bmV4dCdzIGtleQ==
 kind: Secret
@@ -815,11 +815,11 @@ apiVersion: v1
 data:
   tls.crt: Y2VydGlmaWNhdGU=
   tls.key: a2V5
-  ca.crt: YXV0aG9yaXRpZXM=
+  ca.crt: Y2EtYnVuZGxl
 kind: Secret
 metadata:
   annotations:
-    storecluster.io/changed: "2026-11-23T10:00:00Z"
+    storecluster.io/updated-at: "2026-11-23T10:00:00Z"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

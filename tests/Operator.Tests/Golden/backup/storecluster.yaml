@@ -18,10 +18,10 @@ spec:
         credentialsSecretRef: { name: backup-credentials }
     encryptionKeySecretRef: { name: backup-key }
     fullIntervalSeconds: 43200
-    deltaIntervalSeconds: 5
+    incrementalIntervalSeconds: 5
     recoveryPointSeconds: 120
-    retention: { everyMomentDays: 20, hourly: 12, daily: 14, weekly: 8, minimum: 3 }
-    drill: { intervalSeconds: 86400 }
+    retention: { pitrDays: 20, hourly: 12, daily: 14, weekly: 8, minimum: 3 }
+    verification: { intervalSeconds: 86400 }
     resources:
       requests: { cpu: 50m, memory: 128Mi }
     scratchSize: 40Gi

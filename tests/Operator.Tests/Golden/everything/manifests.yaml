@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -44,8 +44,8 @@ metadata:
   annotations:
     cloud.example/internal: "true"
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cloud.example/internal storecluster.io/cluster team
-    storecluster.io/applied: "7590e2301d854f1f"
-    storecluster.io/checksum: "2bb38375de84fffa"
+    storecluster.io/applied-hash: "7590e2301d854f1f"
+    storecluster.io/checksum: c1ddae39c91a3473
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -77,8 +77,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c44e6131ebf904ab
-    storecluster.io/checksum: "54797d19f276f4e1"
+    storecluster.io/applied-hash: c44e6131ebf904ab
+    storecluster.io/checksum: "41989aa821473bca"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -128,12 +128,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render team
-    storecluster.io/applied: "34acace0ee2057a7"
-    storecluster.io/checksum: "122f5f54871d8624"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash team
+    storecluster.io/applied-hash: "0f6d0441dd811218"
+    storecluster.io/checksum: "84c28da899b97168"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -160,7 +160,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "32da30eae4f50b39"
+        storecluster.io/template-hash: "32da30eae4f50b39"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -386,9 +386,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render team
-    storecluster.io/applied: d349e2798e24377b
-    storecluster.io/checksum: "72ac0206e3b1c1fe"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name example.com/logs storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash team
+    storecluster.io/applied-hash: "64425da9bc8e53d9"
+    storecluster.io/checksum: "50874f060fd1a388"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -415,7 +415,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "32da30eae4f50b39"
+        storecluster.io/template-hash: "32da30eae4f50b39"
         example.com/logs: json
       labels:
         app.kubernetes.io/name: store
@@ -636,8 +636,8 @@ spec:
 ---
 apiVersion: v1
 data:
-  ca.crt: YXV0aG9yaXR5
-  ca.key: YXV0aG9yaXR5J3Mga2V5
+  ca.crt: Y3VycmVudA==
+  ca.key: Y3VycmVudCdzIGtleQ==
   next.crt: bmV4dA==
   next.key: bmV4dCdzIGtleQ==
 kind: Secret
@@ -660,11 +660,11 @@ apiVersion: v1
 data:
   tls.crt: Y2VydGlmaWNhdGU=
   tls.key: a2V5
-  ca.crt: YXV0aG9yaXRpZXM=
+  ca.crt: Y2EtYnVuZGxl
 kind: Secret
 metadata:
   annotations:
-    storecluster.io/changed: "2026-11-23T10:00:00Z"
+    storecluster.io/updated-at: "2026-11-23T10:00:00Z"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

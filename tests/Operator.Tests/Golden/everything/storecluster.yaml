@@ -43,7 +43,7 @@ spec:
       mode: Required
   update:
     order: ByNumber
-    soakSeconds: 30
+    minReadySeconds: 30
     memberTimeoutSeconds: 300
     onFailure: Retry
   services:

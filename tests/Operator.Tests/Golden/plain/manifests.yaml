@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -43,8 +43,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c6e562b4c3cd4196
-    storecluster.io/checksum: ce22600a3c68ffd5
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -74,8 +74,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9a8644b6b1a91fae"
-    storecluster.io/checksum: "95b2c967360a860a"
+    storecluster.io/applied-hash: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "8a20bf04fac0cbe5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "481496a910dbfd65"
-    storecluster.io/checksum: d4db137d9c2f462a
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "5c164cf5d2d36a9e"
+    storecluster.io/checksum: "843d6ceabee1c92f"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "86753deeb4cb59a8"
+        storecluster.io/template-hash: "86753deeb4cb59a8"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -314,9 +314,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: c129b48d0e6b0713
-    storecluster.io/checksum: "99a3621571d674b2"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "4ff75eff8311606d"
+    storecluster.io/checksum: b51554c4f209616e
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "86753deeb4cb59a8"
+        storecluster.io/template-hash: "86753deeb4cb59a8"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -519,8 +519,8 @@ spec:
 ---
 apiVersion: v1
 data:
-  ca.crt: YXV0aG9yaXR5
-  ca.key: YXV0aG9yaXR5J3Mga2V5
+  ca.crt: Y3VycmVudA==
+  ca.key: Y3VycmVudCdzIGtleQ==
   next.crt: bmV4dA==
   next.key: bmV4dCdzIGtleQ==
 kind: Secret
@@ -536,11 +536,11 @@ apiVersion: v1
 data:
   tls.crt: Y2VydGlmaWNhdGU=
   tls.key: a2V5
-  ca.crt: YXV0aG9yaXRpZXM=
+  ca.crt: Y2EtYnVuZGxl
 kind: Secret
 metadata:
   annotations:
-    storecluster.io/changed: "2026-11-23T10:00:00Z"
+    storecluster.io/updated-at: "2026-11-23T10:00:00Z"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

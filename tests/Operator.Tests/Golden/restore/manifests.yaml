@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -43,8 +43,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c6e562b4c3cd4196
-    storecluster.io/checksum: ce22600a3c68ffd5
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -74,8 +74,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9a8644b6b1a91fae"
-    storecluster.io/checksum: "95b2c967360a860a"
+    storecluster.io/applied-hash: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "8a20bf04fac0cbe5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "100932589857a3ea"
-    storecluster.io/checksum: "3acecec2401aa794"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: d548be27b5531ae0
+    storecluster.io/checksum: "888ce954f5dc2b61"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0b1c7763b82a0ffe"
+        storecluster.io/template-hash: "903c11a1b0ba786e"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -247,7 +247,7 @@ spec:
               readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
-            - "--drill-interval=0s"
+            - "--verification-interval=0s"
             - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
@@ -442,9 +442,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "982a82206d701307"
-    storecluster.io/checksum: "887e6ccb28b2f765"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "8b25338be966f7a2"
+    storecluster.io/checksum: b3b23d819be4de3e
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -471,7 +471,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "0b1c7763b82a0ffe"
+        storecluster.io/template-hash: "903c11a1b0ba786e"
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: backup-scratch
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
@@ -585,7 +585,7 @@ spec:
               readOnly: true
         - args:
             - "--location=/etc/store/backup/volume"
-            - "--drill-interval=0s"
+            - "--verification-interval=0s"
             - "--endpoint=https://$(POD_NAME).orders-peers.shop.svc:2379"
             - "--cacert=/etc/store/tls/client/ca.crt"
             - "--cert=/etc/store/tls/client/tls.crt"
@@ -710,8 +710,8 @@ spec:
 ---
 apiVersion: v1
 data:
-  ca.crt: YXV0aG9yaXR5
-  ca.key: YXV0aG9yaXR5J3Mga2V5
+  ca.crt: Y3VycmVudA==
+  ca.key: Y3VycmVudCdzIGtleQ==
   next.crt: bmV4dA==
   next.key: bmV4dCdzIGtleQ==
 kind: Secret
@@ -727,11 +727,11 @@ apiVersion: v1
 data:
   tls.crt: Y2VydGlmaWNhdGU=
   tls.key: a2V5
-  ca.crt: YXV0aG9yaXRpZXM=
+  ca.crt: Y2EtYnVuZGxl
 kind: Secret
 metadata:
   annotations:
-    storecluster.io/changed: "2026-11-23T10:00:00Z"
+    storecluster.io/updated-at: "2026-11-23T10:00:00Z"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

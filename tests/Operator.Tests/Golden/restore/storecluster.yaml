@@ -20,4 +20,4 @@ spec:
   backup:
     target:
       volume: { claimName: backups }
-    drill: { mode: None }
+    verification: { mode: None }

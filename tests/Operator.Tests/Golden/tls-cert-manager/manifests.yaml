@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -43,8 +43,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c6e562b4c3cd4196
-    storecluster.io/checksum: ce22600a3c68ffd5
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -74,8 +74,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9a8644b6b1a91fae"
-    storecluster.io/checksum: "95b2c967360a860a"
+    storecluster.io/applied-hash: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "8a20bf04fac0cbe5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: b8eaaf5a6658d767
-    storecluster.io/checksum: "808b68100dbf5b38"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: e262d007db2d1646
+    storecluster.io/checksum: "4a7e8edb977dc9bd"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "93e97e726aa7e846"
+        storecluster.io/template-hash: "93e97e726aa7e846"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -313,9 +313,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "04fb226e2086a27f"
-    storecluster.io/checksum: "44ffd2962328c776"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "6e80a578d38e9135"
+    storecluster.io/checksum: b48228ac7003095c
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -342,7 +342,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "93e97e726aa7e846"
+        storecluster.io/template-hash: "93e97e726aa7e846"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -520,8 +520,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: e8fa59b6cbba1860
-    storecluster.io/checksum: "35d306a47d437644"
+    storecluster.io/applied-hash: e8fa59b6cbba1860
+    storecluster.io/checksum: "9054d9a896aba781"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -561,8 +561,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9d28a54bfec6e66a"
-    storecluster.io/checksum: "6c79b3b0d45be42d"
+    storecluster.io/applied-hash: "9d28a54bfec6e66a"
+    storecluster.io/checksum: "6de3cdcb1fcfa488"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -602,8 +602,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: dc959f2d103a2025
-    storecluster.io/checksum: "3b6e18a1555d8b93"
+    storecluster.io/applied-hash: dc959f2d103a2025
+    storecluster.io/checksum: "1f5e323ac48904f6"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -656,8 +656,8 @@ kind: Certificate
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "33842cc1ad8b6dfb"
-    storecluster.io/checksum: "70ff3bbd693f58d2"
+    storecluster.io/applied-hash: "33842cc1ad8b6dfb"
+    storecluster.io/checksum: "271ae78e38f412b7"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders

@@ -3,8 +3,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "5e6f0dee3530458a"
-    storecluster.io/checksum: "3cfaf339db6d19c6"
+    storecluster.io/applied-hash: "5e6f0dee3530458a"
+    storecluster.io/checksum: "7b8b36eb09bcd2b9"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -43,8 +43,8 @@ kind: Service
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: c6e562b4c3cd4196
-    storecluster.io/checksum: ce22600a3c68ffd5
+    storecluster.io/applied-hash: c6e562b4c3cd4196
+    storecluster.io/checksum: a7d7ec27eb433032
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -74,8 +74,8 @@ kind: PodDisruptionBudget
 metadata:
   annotations:
     storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name storecluster.io/cluster
-    storecluster.io/applied: "9a8644b6b1a91fae"
-    storecluster.io/checksum: "95b2c967360a860a"
+    storecluster.io/applied-hash: "9a8644b6b1a91fae"
+    storecluster.io/checksum: "8a20bf04fac0cbe5"
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -101,12 +101,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    storecluster.io/bootstrap-mode: form
+    storecluster.io/bootstrap-mode: seed
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "2e08cc82f9284660"
-    storecluster.io/checksum: d2d7822e9088b7b5
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "2b69be23d5699bb7"
+    storecluster.io/checksum: fd0402b278288860
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -133,7 +133,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "69627cb857e04d69"
+        storecluster.io/template-hash: "69627cb857e04d69"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics
@@ -314,9 +314,9 @@ metadata:
     storecluster.io/bootstrap-mode: join
     storecluster.io/initial-cluster: "orders-1=https://orders-1-0.orders-peers.shop.svc:2380,orders-2=https://orders-2-0.orders-peers.shop.svc:2380"
     storecluster.io/cluster-token: token
-    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/render
-    storecluster.io/applied: "62ec3869fdedc5f4"
-    storecluster.io/checksum: "61dc5c8c00b9d8f7"
+    storecluster.io/managed-keys: app.kubernetes.io/instance app.kubernetes.io/managed-by app.kubernetes.io/name prometheus.io/path prometheus.io/port prometheus.io/scrape storecluster.io/bootstrap-mode storecluster.io/cluster storecluster.io/cluster-token storecluster.io/initial-cluster storecluster.io/member storecluster.io/template-hash
+    storecluster.io/applied-hash: "175f97a5bc648b46"
+    storecluster.io/checksum: c66fa3c399b8fda1
   labels:
     app.kubernetes.io/name: store
     app.kubernetes.io/instance: orders
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       annotations:
-        storecluster.io/render: "69627cb857e04d69"
+        storecluster.io/template-hash: "69627cb857e04d69"
         prometheus.io/scrape: "true"
         prometheus.io/port: "2381"
         prometheus.io/path: /metrics

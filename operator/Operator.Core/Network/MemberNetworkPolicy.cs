@@ -1,0 +1,113 @@
+using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Network;
+
+/// <summary>
+/// The namespaces from which the operator and Prometheus connect to members. Client namespaces are not included.
+/// </summary>
+/// <param name="Operator">The operator's own namespace.</param>
+/// <param name="Monitoring">
+/// The namespaces that Prometheus runs in. If the list is empty, pods with the Prometheus name label are allowed from
+/// any namespace.
+/// </param>
+public sealed record NetworkPolicyPeers(string Operator, IReadOnlyList<string> Monitoring);
+
+/// <summary>
+/// Builds the NetworkPolicy that controls access to each port of the members and denies all other ingress. Without it,
+/// every pod in the Kubernetes cluster could reach the metrics and peer ports.
+/// </summary>
+public static class MemberNetworkPolicy
+{
+    const string NamespaceName = "kubernetes.io/metadata.name";
+
+    public static V1NetworkPolicy Build(ClusterView view, NetworkPolicyPeers peers)
+    {
+        var cluster = view.Cluster;
+        var members = new V1LabelSelector { MatchLabels = Labels.Selector(cluster.Metadata.Name) };
+        return ChildObject.Complete(
+            cluster,
+            new V1NetworkPolicy
+            {
+                Metadata = new V1ObjectMeta { Name = Names.NetworkPolicy(cluster.Metadata.Name) },
+                Spec = new V1NetworkPolicySpec
+                {
+                    PodSelector = members,
+                    PolicyTypes = ["Ingress"],
+                    Ingress =
+                    [
+                        // Backup agents connect to the client port of every member.
+                        Rule([new V1NetworkPolicyPeer { PodSelector = members }], Ports.Peer, Ports.Client),
+                        Rule(
+                            [NamespacePeer(peers.Operator)],
+                            [
+                                Ports.Client,
+                                // The operator connects to the peer port to check which certificate a member presents.
+                                Ports.Peer,
+                                Ports.Metrics,
+                                Ports.Agent,
+                                Ports.AgentControl,
+                            ]
+                        ),
+                        Rule(Monitoring(peers), Ports.Metrics, Ports.Agent),
+                        Rule(Clients(view), Ports.Client),
+                    ],
+                },
+            }
+        );
+    }
+
+    /// <summary>Returns the sources that may reach the client port, or <c>null</c> to allow all sources.</summary>
+    static List<V1NetworkPolicyPeer>? Clients(ClusterView view)
+    {
+        var spec = view.Spec;
+        // Setting spec.auth protects nothing until authentication is actually enabled.
+        var requiresAuth =
+            (spec.IsAuthRequested && view.Status.Auth?.RootSecretVersion is not null)
+            || ClientModes.RequireCertificates(view);
+        var isExposed = spec.Services is not { Client.Type: "ClusterIP", Members: null } && Exposure.IsAllowed(view);
+        if (
+            spec.Network.Clients == NetworkSpec.Everywhere
+            || (spec.Network.Clients == NetworkSpec.Auto && (requiresAuth || isExposed))
+        )
+            return null;
+        return
+        [
+            new V1NetworkPolicyPeer { PodSelector = new V1LabelSelector() },
+            .. (spec.Network.ClientNamespaces ?? []).Select(one => NamespacePeer(one.Name)),
+        ];
+    }
+
+    static List<V1NetworkPolicyPeer> Monitoring(NetworkPolicyPeers peers) =>
+        peers.Monitoring.Count > 0
+            ? [.. peers.Monitoring.Select(NamespacePeer)]
+            :
+            [
+                new V1NetworkPolicyPeer
+                {
+                    NamespaceSelector = new V1LabelSelector(),
+                    PodSelector = new V1LabelSelector
+                    {
+                        MatchLabels = new Dictionary<string, string> { ["app.kubernetes.io/name"] = "prometheus" },
+                    },
+                },
+            ];
+
+    static V1NetworkPolicyPeer NamespacePeer(string @namespace) =>
+        new()
+        {
+            NamespaceSelector = new V1LabelSelector
+            {
+                MatchLabels = new Dictionary<string, string> { [NamespaceName] = @namespace },
+            },
+        };
+
+    static V1NetworkPolicyIngressRule Rule(List<V1NetworkPolicyPeer>? from, params int[] ports) =>
+        new()
+        {
+            FromProperty = from,
+            Ports = [.. ports.Select(port => new V1NetworkPolicyPort { Port = port, Protocol = "TCP" })],
+        };
+}

@@ -1,0 +1,5 @@
+using Xunit.Sdk;
+using Xunit.v3;
+
+// Each test runs its own servers, so parallel tests would only compete for CPU.
+[assembly: Parallelization(Mode = ParallelMode.None)]

@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using LocalCluster;
+using Store.Protocol.Etcdserverpb;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>
+/// Sends malicious input to a member while a well-behaved client writes and reads continuously. The same input is sent
+/// twice. The first run warms up the pools and the compiled code, so any growth in resource usage during the second run
+/// counts as a leak.
+/// </summary>
+sealed class FuzzHarness(MemberProcess member)
+{
+    const long MaxGrowthBytes = 64 << 20;
+    const int DescriptorTolerance = 16;
+    static readonly TimeSpan MaxSettleTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>The deadline for each request of the well-behaved client, with headroom for a busy machine.</summary>
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>The number of cases of each kind, from FUZZ_CASES.</summary>
+    public static int Cases { get; } = Setting("FUZZ_CASES", 200);
+
+    /// <summary>The random seed, from FUZZ_SEED.</summary>
+    public static int Seed { get; } = Setting("FUZZ_SEED", 1);
+
+    /// <summary>Starts a single-member cluster and runs the attack against it.</summary>
+    /// <param name="certificates">The certificates for client and peer TLS, or <c>null</c> for plaintext.</param>
+    public static async Task RunOnSingleMemberAsync(
+        Func<MemberProcess, Random, Task> attack,
+        ClusterCertificates? certificates,
+        ITestOutputHelper output,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var cluster = await LoopbackCluster.StartAsync(Product.Store, 1, certificates, cancellationToken);
+        try
+        {
+            var (served, slowest, grown) = await new FuzzHarness(cluster[0]).RunAsync(
+                () => attack(cluster[0], new Random(Seed)),
+                cancellationToken
+            );
+            output.WriteLine(
+                $"served {served} requests of the well-behaved client, the slowest in {slowest.TotalMilliseconds:F0}"
+                    + $" ms; memory grew by {grown >> 20} MiB"
+            );
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            throw new InvalidOperationException($"FUZZ_SEED={Seed}: {exception.Message}\n{cluster.Logs()}", exception);
+        }
+    }
+
+    public static bool IsStackTrace(string line) => line.Contains("   at ", StringComparison.Ordinal);
+
+    static int Setting(string name, int defaultValue) =>
+        int.TryParse(Environment.GetEnvironmentVariable(name), out var value) ? value : defaultValue;
+
+    /// <returns>
+    /// The number of requests served for the well-behaved client, their highest latency, and the member's memory growth
+    /// in bytes.
+    /// </returns>
+    public async Task<(int Served, TimeSpan Slowest, long GrownBytes)> RunAsync(
+        Func<Task> attack,
+        CancellationToken cancellationToken
+    )
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var goodClient = RunGoodClientAsync(stop.Token);
+        await attack();
+        await SettleAsync(() => true, cancellationToken);
+        var (bytes, descriptors) = (member.ResidentBytes(), Descriptors());
+        await attack();
+        await SettleAsync(
+            () =>
+                Descriptors() <= descriptors + DescriptorTolerance && member.ResidentBytes() <= bytes + MaxGrowthBytes,
+            cancellationToken
+        );
+        await stop.CancelAsync();
+        var (served, slowest) = await goodClient;
+
+        Assert.True(member.IsRunning, member.LogTail());
+        Assert.True(served > 0, "The well-behaved client was not served.");
+        Assert.True(
+            Descriptors() <= descriptors + DescriptorTolerance,
+            $"The number of open files grew from {descriptors} to {Descriptors()}."
+        );
+        Assert.True(
+            member.ResidentBytes() <= bytes + MaxGrowthBytes,
+            $"Resident memory grew from {bytes >> 20} MiB to {member.ResidentBytes() >> 20} MiB."
+        );
+        var failures = member
+            .Log()
+            .Split('\n')
+            .Where(line =>
+                line.Contains("fatal error", StringComparison.Ordinal)
+                || line.Contains("a request failed unexpectedly", StringComparison.Ordinal)
+                || line.Contains("Reading is already in progress", StringComparison.Ordinal)
+                || IsStackTrace(line)
+            );
+        Assert.True(!failures.Any(), failures.FirstOrDefault());
+        return (served, slowest, member.ResidentBytes() - bytes);
+    }
+
+    /// <summary>Runs the well-behaved client. Any request that fails or times out fails the test.</summary>
+    async Task<(int Served, TimeSpan Slowest)> RunGoodClientAsync(CancellationToken stop)
+    {
+        using var channel = member.NewChannel();
+        var kv = new KV.KVClient(channel);
+        var served = 0;
+        var slowest = TimeSpan.Zero;
+        while (!stop.IsCancellationRequested)
+        {
+            await TimedAsync(
+                kv.PutAsync(
+                    new PutRequest { Key = ByteString.CopyFromUtf8("witness") },
+                    deadline: DateTime.UtcNow + RequestTimeout,
+                    cancellationToken: CancellationToken.None
+                ).ResponseAsync
+            );
+            await TimedAsync(
+                kv.RangeAsync(
+                    new RangeRequest { Key = ByteString.CopyFromUtf8("witness") },
+                    deadline: DateTime.UtcNow + RequestTimeout,
+                    cancellationToken: CancellationToken.None
+                ).ResponseAsync
+            );
+            served += 2;
+        }
+
+        return (served, slowest);
+
+        async Task TimedAsync(Task request)
+        {
+            var started = Stopwatch.GetTimestamp();
+            await request;
+            if (Stopwatch.GetElapsedTime(started) is var took && took > slowest)
+                slowest = took;
+        }
+    }
+
+    /// <summary>
+    /// Waits for resource usage to stabilize. The member releases a connection's resources shortly after the connection
+    /// closes, and frees memory only in later garbage collections.
+    /// </summary>
+    static async Task SettleAsync(Func<bool> settled, CancellationToken cancellationToken)
+    {
+        var started = Stopwatch.GetTimestamp();
+        do await Task.Delay(500, cancellationToken);
+        while (!settled() && Stopwatch.GetElapsedTime(started) < MaxSettleTime);
+    }
+
+    int Descriptors() => Directory.GetFileSystemEntries($"/proc/{member.ProcessId}/fd").Length;
+}

@@ -1,0 +1,55 @@
+using LocalCluster;
+using Xunit;
+
+namespace EndToEnd.Tests;
+
+/// <summary>A Kubernetes cluster that is dedicated to one test and independent of the cluster in KUBECONFIG.</summary>
+/// <param name="run">The cluster's state directory, such as /run/kube-moves.</param>
+/// <param name="port">The port of the API server.</param>
+/// <param name="network">The first two octets of the cluster's IP addresses.</param>
+/// <param name="version">
+/// The Kubernetes version, such as 1.29.4, or <c>null</c> to use KUBE_VERSION or the scripts' default.
+/// </param>
+sealed class DedicatedKubernetes(string run, string port, string network, string? version = null)
+{
+    /// <summary>The path of the shell script that configures kubectl for this cluster when it is sourced.</summary>
+    public string Environment => $"{run}/env";
+
+    public static void Require() =>
+        Assert.SkipUnless(Binaries.KubeScripts is not null, "requires the Kubernetes setup scripts in ../shared/kube");
+
+    /// <summary>Runs one of the scripts that start, inspect or stop the cluster.</summary>
+    public Task<ShellResult> RunAsync(string script, TimeSpan limit, params string[] arguments) =>
+        Shell.RunAsync(
+            Path.Combine(Binaries.KubeScripts!, script),
+            arguments,
+            Variables(),
+            limit,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+
+    /// <summary>Runs a bash command line in which kubectl and helm use this cluster.</summary>
+    public Task<ShellResult> ShellAsync(string line, TimeSpan limit, string? input = null) =>
+        Shell.RunAsync(
+            "bash",
+            ["-c", $". {Environment}; {line}"],
+            null,
+            limit,
+            input,
+            TestContext.Current.CancellationToken
+        );
+
+    Dictionary<string, string> Variables()
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["KUBE_RUN"] = run,
+            ["KUBE_PORT"] = port,
+            ["KUBE_NET"] = network,
+        };
+        // Do not inherit KUBE_CACHE, because that cache contains the binaries of another Kubernetes version.
+        if (version is not null)
+            (variables["KUBE_VERSION"], variables["KUBE_CACHE"]) = (version, "");
+        return variables;
+    }
+}
