@@ -171,9 +171,11 @@ public sealed class LeaderKillTests(ITestOutputHelper output)
     {
         var kv = new KV.KVClient(member.Channel);
         var expectedEvents = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var (name, keys) in writtenKeys)
+        foreach (var (name, acknowledged) in writtenKeys)
         {
+            // The external clients are still writing. The read is required to return only the keys that were
             // acknowledged before it started.
+            var keys = acknowledged.ToArray();
             var range = new RangeRequest
             {
                 Key = ByteString.CopyFromUtf8($"{name}/"),
