@@ -72,6 +72,7 @@ sealed class WatchReplayer(StateMachine state, Func<long, Task<long>> getLeaseTt
     /// </summary>
     public void Compact(long revision)
     {
+        revision = Math.Min(revision, Revision);
         if (revision > state.View.Compacted.Value)
             Run([new() { Compaction = new() { Revision = revision } }]);
         while (state.CompactBatch(CompactionBatchSize)) { }
