@@ -164,6 +164,9 @@ public sealed class NoisyClientTests
             var http = i < StreamsPerConnection ? first : second;
             watches.Add(http.PostAsync(store.Url + "/etcdserverpb.Watch/Watch", content, Token));
             await Task.WhenAny(content.Started, watches[^1]);
+            // The member reads the two connections independently, so later streams could overtake the earlier ones.
+            if (i == StreamsPerConnection)
+                await WaitForWatchStreamsAsync(store, i + 1);
         }
         using var rejected = await await Task.WhenAny(watches).WaitAsync(TestTimeout, Token);
         Assert.Equal(
@@ -249,6 +252,18 @@ public sealed class NoisyClientTests
             }
             return fastest;
         }
+    }
+
+    static async Task WaitForWatchStreamsAsync(StoreUnderTest store, int count)
+    {
+        using var http = new HttpClient();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        timeout.CancelAfter(TestTimeout);
+        var line = $"\netcd_debugging_mvcc_watch_stream_total {count}\n";
+        while (
+            !(await http.GetStringAsync(store.Url + "/metrics", timeout.Token)).Contains(line, StringComparison.Ordinal)
+        )
+            await Task.Delay(20, timeout.Token);
     }
 
     [Fact]
