@@ -15,6 +15,9 @@ namespace EndToEnd.Tests;
 /// </summary>
 sealed class WritingClient : IAsyncDisposable
 {
+    /// <summary>The connect timeout for calls that are not retried. A TLS handshake can be slow under load.</summary>
+    static readonly TimeSpan SingleAttemptTimeout = TimeSpan.FromSeconds(30);
+
     readonly TimeSpan writeTimeout;
     readonly Func<SocketsHttpHandler> dial;
     readonly ConcurrentDictionary<string, long> acknowledged = new(StringComparer.Ordinal);
@@ -78,7 +81,7 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>Writes large values until the store runs out of space.</summary>
     public async Task FillAsync()
     {
-        using var writer = Connect();
+        using var writer = Connect(SingleAttemptTimeout);
         var large = new PutRequest { Value = ByteString.CopyFrom(new byte[1 << 20]) };
         for (var n = 0; ; n++)
         {
@@ -113,7 +116,7 @@ sealed class WritingClient : IAsyncDisposable
     public async Task AssertNoWritesLostAsync()
     {
         var expected = acknowledged.ToArray();
-        using var reader = Connect();
+        using var reader = Connect(SingleAttemptTimeout);
         var all = new RangeRequest { Key = ByteString.CopyFromUtf8("w/"), RangeEnd = ByteString.CopyFromUtf8("w0") };
         var response = await new KV.KVClient(reader).RangeAsync(all, deadline: DateTime.UtcNow.AddSeconds(30));
         var found = response.Kvs.ToDictionary(kv => kv.Key.ToStringUtf8(), kv => kv, StringComparer.Ordinal);
@@ -133,7 +136,7 @@ sealed class WritingClient : IAsyncDisposable
     /// <summary>Returns the Raft term of a member behind the Service. The term increases with each election.</summary>
     public async Task<ulong> TermAsync()
     {
-        using var reader = Connect();
+        using var reader = Connect(SingleAttemptTimeout);
         var status = await new Maintenance.MaintenanceClient(reader).StatusAsync(
             new StatusRequest(),
             deadline: DateTime.UtcNow.AddSeconds(10)
@@ -211,10 +214,11 @@ sealed class WritingClient : IAsyncDisposable
         }
     }
 
-    GrpcChannel Connect()
+    /// <param name="connectTimeout">The default is short, so that the write loop soon skips a dead endpoint.</param>
+    GrpcChannel Connect(TimeSpan? connectTimeout = null)
     {
         var handler = dial();
-        (handler.ConnectTimeout, handler.UseProxy) = (writeTimeout / 2, false);
+        (handler.ConnectTimeout, handler.UseProxy) = (connectTimeout ?? writeTimeout / 2, false);
         return GrpcChannel.ForAddress(
             endpoint,
             new GrpcChannelOptions
