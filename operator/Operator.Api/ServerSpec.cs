@@ -43,6 +43,12 @@ public sealed record ServerSpec
     public AutoCompactionSpec? AutoCompaction { get; init; }
 
     [Doc(
+        "Determines how long compacted history is kept for undo and for restoring a tenant. Clients cannot read this"
+            + " history."
+    )]
+    public HistoryRetentionSpec? HistoryRetention { get; init; }
+
+    [Doc(
         "Number of log entries retained for lagging followers. A follower that needs older entries receives a snapshot."
             + " Example: 5000."
     )]
@@ -91,4 +97,15 @@ public sealed record AutoCompactionSpec
     [Doc("Number of revisions to keep, such as 1000.")]
     [Range(1, 9_000_000_000_000_000_000)]
     public long? RetainRevisions { get; init; }
+}
+
+public sealed record HistoryRetentionSpec
+{
+    [Doc("Number of seconds of history to keep. With 0, a compaction removes history immediately. Default: 3600.")]
+    [Range(0, Limits.MaxSeconds)]
+    public int? Seconds { get; init; }
+
+    [Doc("Maximum size of the retained history, such as 1Gi. If omitted, the store's default applies.")]
+    [Size("1Mi", "1Gi")]
+    public Quantity? MaxSize { get; init; }
 }

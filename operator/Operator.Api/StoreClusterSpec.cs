@@ -91,6 +91,12 @@ public sealed record StoreClusterSpec
     )]
     public AuthSpec? Auth { get; init; }
 
+    [Doc(
+        "Settings for tenants, which require spec.auth and TLS. If omitted, only StoreTenants in the cluster's own"
+            + " namespace are accepted."
+    )]
+    public TenantsSpec? Tenants { get; init; }
+
     [Doc("Encryption and certificates. By default, clients and members use mTLS with self-signed CAs.")]
     [Default("{}", Stored = true)]
     public TlsSpec Tls { get; init; } = new();

@@ -100,6 +100,9 @@ public sealed record StoreClusterStatus
     [Doc("Status of the backups, as reported by the backup agents.")]
     public BackupStatus? Backup { get; init; }
 
+    [Doc("A summary of the tenants. Present if spec.tenants is set or the store has tenants.")]
+    public TenantsStatus? Tenants { get; init; }
+
     [Doc("Progress of the migration from spec.bootstrap.etcd. Present until the switchover is complete.")]
     public EtcdStatus? Etcd { get; init; }
 
@@ -124,8 +127,8 @@ public sealed record StoreClusterStatus
 
     [Doc(
         "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth"
-            + " is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are"
-            + " present only while True."
+            + " is set, BackupReady if spec.backup is set and TenantsReady if the cluster has tenants or spec.tenants."
+            + " Reconciling, Stalled, Degraded and UpdatePending are present only while True."
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "7f7aa4bbfe7f290b"
+    storecluster.io/schema-hash: f1cad77647623ade
 spec:
   group: storecluster.io
   names:
@@ -831,6 +831,30 @@ spec:
                           message: server.autoCompaction can set only one of 'disabled', 'retainSeconds' and 'retainRevisions'
                       description: Settings for automatic compaction. By default, history is kept for one hour, or for twice backup.incrementalIntervalSeconds if that is longer.
                       nullable: true
+                    historyRetention:
+                      type: object
+                      properties:
+                        seconds:
+                          type: integer
+                          format: int32
+                          description: "Number of seconds of history to keep. With 0, a compaction removes history immediately. Default: 3600."
+                          minimum: 0
+                          maximum: 999999999
+                        maxSize:
+                          anyOf:
+                            - enum:
+                                - a fraction in quotes ('0.5') or with a unit (500m)
+                            - multipleOf: 1
+                          minimum: 0
+                          pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                          maxLength: 32
+                          x-kubernetes-int-or-string: true
+                          description: Maximum size of the retained history, such as 1Gi. If omitted, the store's default applies.
+                          x-kubernetes-validations:
+                            - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                              message: must be a size between 1Mi and 1Pi, such as 1Gi
+                      description: Determines how long compacted history is kept for undo and for restoring a tenant. Clients cannot read this history.
+                      nullable: true
                     snapshotCatchUpEntries:
                       type: integer
                       format: int32
@@ -880,6 +904,8 @@ spec:
                             message: the operator manages this flag; use spec.server.electionTimeoutMs instead
                           - rule: "!self.matches('^--(heartbeat-interval(=|$))')"
                             message: the operator manages this flag; use spec.server.heartbeatIntervalMs instead
+                          - rule: "!self.matches('^--(history-retention(=|$)|history-retention-)')"
+                            message: the operator manages this flag; use spec.server.historyRetention instead
                           - rule: "!self.matches('^--(log-level(=|$))')"
                             message: the operator manages this flag; use spec.server.logLevel instead
                           - rule: "!self.matches('^--(max-request-bytes(=|$))')"
@@ -940,6 +966,198 @@ spec:
                   required:
                     - rootSecretRef
                   description: Enables authentication. Members reject clients until authentication is active. Adding or removing this field triggers a rolling update. Use etcdctl to create additional users and roles.
+                tenants:
+                  type: object
+                  properties:
+                    allowedNamespaces:
+                      type: object
+                      properties:
+                        names:
+                          type: array
+                          items:
+                            type: string
+                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                            x-kubernetes-validations:
+                              - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                                message: must have a valid format, such as shop
+                            maxLength: 63
+                          description: "Names of allowed namespaces. Example: shop."
+                          x-kubernetes-list-type: set
+                          maxItems: 64
+                          nullable: true
+                        selector:
+                          type: object
+                          properties:
+                            matchLabels:
+                              type: object
+                              additionalProperties:
+                                type: string
+                                pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
+                                x-kubernetes-validations:
+                                  - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
+                                    message: must have a valid format, such as payments
+                                maxLength: 63
+                              description: "Labels that a namespace must have, such as example.com/hosted: 'true'."
+                              x-kubernetes-validations:
+                                - rule: "self.all(key, key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && !key.matches('^[^/]{254}'))"
+                                  message: every key must be a qualified name, such as team or example.com/team
+                              maxProperties: 64
+                              nullable: true
+                            matchExpressions:
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  key:
+                                    type: string
+                                    description: "The label key. Example: example.com/team."
+                                    pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"
+                                    x-kubernetes-validations:
+                                      - rule: "self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')"
+                                        message: must have a valid format, such as example.com/team
+                                    maxLength: 317
+                                  operator:
+                                    type: string
+                                    description: "The relation between the label and the values. One of: In, NotIn, Exists, DoesNotExist."
+                                    enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                  values:
+                                    type: array
+                                    items:
+                                      type: string
+                                      pattern: "^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$"
+                                      x-kubernetes-validations:
+                                        - rule: "self.matches('^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$')"
+                                          message: must have a valid format, such as payments
+                                      maxLength: 63
+                                    description: "The label values, for In and NotIn. Example: payments."
+                                    x-kubernetes-list-type: atomic
+                                    maxItems: 64
+                                    nullable: true
+                                required:
+                                  - key
+                                  - operator
+                                x-kubernetes-validations:
+                                  - rule: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)"
+                                    message: the operators In and NotIn require values, and Exists and DoesNotExist must not have values
+                              description: Requirements that a namespace's labels must meet.
+                              x-kubernetes-list-type: atomic
+                              maxItems: 64
+                              nullable: true
+                          x-kubernetes-map-type: atomic
+                          description: Also allows the namespaces that match this label selector. An empty selector matches all namespaces.
+                          nullable: true
+                      description: The namespaces whose StoreTenants may use this cluster, in addition to the cluster's own namespace. If a namespace is no longer allowed, its tenants keep their data, but their credentials are revoked.
+                      nullable: true
+                    defaultQuota:
+                      anyOf:
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
+                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                      maxLength: 32
+                      x-kubernetes-int-or-string: true
+                      description: "The quota of a tenant that does not set one, such as 500Mi. Default: maxQuota, or the store's default."
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Mi and 1Pi, such as 500Mi
+                    maxQuota:
+                      anyOf:
+                        - enum:
+                            - a fraction in quotes ('0.5') or with a unit (500m)
+                        - multipleOf: 1
+                      minimum: 0
+                      pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                      maxLength: 32
+                      x-kubernetes-int-or-string: true
+                      description: The largest quota that a StoreTenant may request, such as 2Gi. If omitted, any quota is allowed.
+                      x-kubernetes-validations:
+                        - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
+                          message: must be a size between 1Mi and 1Pi, such as 2Gi
+                    defaultLimits:
+                      type: object
+                      properties:
+                        leases:
+                          type: integer
+                          format: int32
+                          description: Maximum number of leases.
+                          minimum: 1
+                          maximum: 1000000000
+                        watches:
+                          type: integer
+                          format: int32
+                          description: Maximum number of watches on each member.
+                          minimum: 1
+                          maximum: 1000000000
+                        connections:
+                          type: integer
+                          format: int32
+                          description: Maximum number of connections to each member.
+                          minimum: 1
+                          maximum: 1000000000
+                        writeBytesPerSecond:
+                          anyOf:
+                            - enum:
+                                - a fraction in quotes ('0.5') or with a unit (500m)
+                            - multipleOf: 1
+                          minimum: 0
+                          pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                          maxLength: 32
+                          x-kubernetes-int-or-string: true
+                          description: Maximum size of the writes per second through each member, such as 4Mi.
+                          x-kubernetes-validations:
+                            - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Ki')) && !q.isGreaterThan(quantity('1Pi')))"
+                              message: must be a size between 1Ki and 1Pi, such as 4Mi
+                      description: The limits of a tenant that does not set its own. Omitted fields use the store's defaults.
+                      nullable: true
+                    maxLimits:
+                      type: object
+                      properties:
+                        leases:
+                          type: integer
+                          format: int32
+                          description: Maximum number of leases.
+                          minimum: 1
+                          maximum: 1000000000
+                        watches:
+                          type: integer
+                          format: int32
+                          description: Maximum number of watches on each member.
+                          minimum: 1
+                          maximum: 1000000000
+                        connections:
+                          type: integer
+                          format: int32
+                          description: Maximum number of connections to each member.
+                          minimum: 1
+                          maximum: 1000000000
+                        writeBytesPerSecond:
+                          anyOf:
+                            - enum:
+                                - a fraction in quotes ('0.5') or with a unit (500m)
+                            - multipleOf: 1
+                          minimum: 0
+                          pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
+                          maxLength: 32
+                          x-kubernetes-int-or-string: true
+                          description: Maximum size of the writes per second through each member, such as 4Mi.
+                          x-kubernetes-validations:
+                            - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Ki')) && !q.isGreaterThan(quantity('1Pi')))"
+                              message: must be a size between 1Ki and 1Pi, such as 4Mi
+                      description: The highest limits that a StoreTenant may request. For an omitted field, the default limit is the maximum.
+                      nullable: true
+                    roleTenants:
+                      type: boolean
+                      description: Treats every role whose only permission is read and write access to one prefix as a tenant with the default quota and limits. Kamaji creates such a role for each control plane.
+                    dataStoreSecret:
+                      type: boolean
+                      description: Creates the Secret NAME-datastore for a Kamaji DataStore. It contains the client CA (ca.crt and ca.key) and a certificate for root (tls.crt and tls.key), so it grants full access to the cluster. This requires tls.client.mode Mutual and a selfSigned client issuer.
+                  description: Settings for tenants, which require spec.auth and TLS. If omitted, only StoreTenants in the cluster's own namespace are accepted.
+                  nullable: true
                 tls:
                   type: object
                   properties:
@@ -5180,6 +5398,41 @@ spec:
                       format: date-time
                       description: Time of the latest successful restore verification.
                   description: Status of the backups, as reported by the backup agents.
+                tenants:
+                  type: object
+                  properties:
+                    count:
+                      type: integer
+                      format: int32
+                      description: Number of tenants in the store, including retained tenants and those that have no StoreTenant.
+                    committedBytes:
+                      type: integer
+                      format: int64
+                      description: The sum of the tenants' quotas, in bytes. Tenants without a quota are not counted.
+                    clusterQuotaBytes:
+                      type: integer
+                      format: int64
+                      description: The cluster's own quota, in bytes.
+                    overcommitted:
+                      type: boolean
+                      description: True if the sum of the tenants' quotas exceeds the cluster's quota.
+                    settingsManaged:
+                      type: boolean
+                      description: True while the store's tenant settings come from spec.tenants. They are reset when that field is removed.
+                    dataStore:
+                      type: object
+                      properties:
+                        endpoints:
+                          type: array
+                          items:
+                            type: string
+                          description: "The endpoints as host:port."
+                          x-kubernetes-list-type: set
+                        secretName:
+                          type: string
+                          description: The Secret with ca.crt, ca.key, tls.crt and tls.key.
+                      description: The values for a Kamaji DataStore. Present if spec.tenants.dataStoreSecret is set.
+                  description: A summary of the tenants. Present if spec.tenants is set or the store has tenants.
                 etcd:
                   type: object
                   properties:
@@ -5315,7 +5568,7 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
-                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set and BackupReady if spec.backup is set. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
+                  description: "Conditions of the cluster: Ready, Available, StorageHealthy and CertificatesReady, plus AuthReady if spec.auth is set, BackupReady if spec.backup is set and TenantsReady if the cluster has tenants or spec.tenants. Reconciling, Stalled, Degraded and UpdatePending are present only while True."
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -4,7 +4,7 @@ them with the operator's API calls. Access to Secrets is defined separately belo
 */}}
 {{- define "store-operator.readRules" -}}
 - apiGroups: [storecluster.io]
-  resources: [storeclusters, storebackups, storebackupschedules, storerestores]
+  resources: [storeclusters, storebackups, storebackupschedules, storerestores, storetenants]
   verbs: [get, list, watch]
 - apiGroups: [apps]
   resources: [statefulsets]

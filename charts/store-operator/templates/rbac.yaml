@@ -192,7 +192,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [storecluster.io]
-    resources: [storeclusters, storeclusters/status, storeclusters/scale, storebackups, storebackups/status, storebackupschedules, storebackupschedules/status, storerestores, storerestores/status]
+    resources: [storeclusters, storeclusters/status, storeclusters/scale, storebackups, storebackups/status, storebackupschedules, storebackupschedules/status, storerestores, storerestores/status, storetenants, storetenants/status]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -205,7 +205,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [storecluster.io]
-    resources: [storeclusters, storeclusters/scale, storebackups, storebackupschedules, storerestores]
+    resources: [storeclusters, storeclusters/scale, storebackups, storebackupschedules, storerestores, storetenants]
     verbs: [create, update, patch, delete, deletecollection]
 {{- end }}
 {{- end }}

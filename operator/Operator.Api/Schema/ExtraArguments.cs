@@ -23,6 +23,8 @@ static class ExtraArguments
         ["election-timeout"] = "spec.server.electionTimeoutMs",
         ["force-new-cluster"] = null,
         ["heartbeat-interval"] = "spec.server.heartbeatIntervalMs",
+        ["history-retention"] = "spec.server.historyRetention",
+        ["history-retention-"] = "spec.server.historyRetention",
         ["initial-advertise-"] = null,
         ["initial-cluster"] = null,
         ["initial-cluster-"] = null,

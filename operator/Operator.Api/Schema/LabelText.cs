@@ -32,7 +32,7 @@ public static class LabelText
     /// Returns whether a field contains labels. The check uses the field name, so that new fields are covered
     /// automatically.
     /// </summary>
-    public static bool IsLabels(string field) => field is "labels" or "nodeSelector";
+    public static bool IsLabels(string field) => field is "labels" or "matchLabels" or "nodeSelector";
 
     /// <summary>
     /// Returns the validation rule for the keys of a map, or <c>null</c> if the field contains neither labels nor

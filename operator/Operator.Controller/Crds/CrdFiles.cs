@@ -14,6 +14,7 @@ static class CrdFiles
             ("storebackups.yaml", CrdBuilder.Yaml<StoreBackup>()),
             ("storebackupschedules.yaml", CrdBuilder.Yaml<StoreBackupSchedule>()),
             ("storerestores.yaml", CrdBuilder.Yaml<StoreRestore>()),
+            ("storetenants.yaml", CrdBuilder.Yaml<StoreTenant>()),
         ];
 
     public static int Write(IReadOnlyList<string> directories)

@@ -44,6 +44,7 @@ sealed class Caches
             Watch(Backups, queues.Backups);
             Watch(Schedules, queues.Schedules);
             Watch(Restores, queues.Restores);
+            Watch(Tenants, queues.Tenants);
             WatchOwned(StatefulSets);
             WatchOwned(Pods);
             WatchOwned(Claims);
@@ -65,6 +66,7 @@ sealed class Caches
     public ObjectCache<StoreBackup> Backups { get; } = new(backup => ObjectKey.Of(backup));
     public ObjectCache<StoreBackupSchedule> Schedules { get; } = new(schedule => ObjectKey.Of(schedule));
     public ObjectCache<StoreRestore> Restores { get; } = new(restore => ObjectKey.Of(restore));
+    public ObjectCache<StoreTenant> Tenants { get; } = new(tenant => ObjectKey.Of(tenant));
     public ObjectCache<V1StatefulSet> StatefulSets { get; } = new(ByLabel);
     public ObjectCache<V1ControllerRevision> Revisions { get; } = new(ByLabel);
     public ObjectCache<V1Pod> Pods { get; } = new(ByLabel);
@@ -88,6 +90,7 @@ sealed class Caches
             Backups,
             Schedules,
             Restores,
+            Tenants,
             StatefulSets,
             Revisions,
             Pods,
@@ -125,6 +128,9 @@ sealed class Caches
 
     public IEnumerable<StoreRestore> RestoresOf(ObjectKey cluster) =>
         Restores.All.Where(restore => restore.Namespace() == cluster.Namespace && restore.Spec.Cluster == cluster.Name);
+
+    public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) =>
+        Tenants.All.Where(tenant => ObjectKey.ClusterOf(tenant) == cluster);
 
     /// <summary>Returns a message for each of the cluster's objects that cannot be read.</summary>
     public IReadOnlyList<string> UnreadableOf(ObjectKey cluster) =>

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Operator.Api;
 
 namespace Operator.Controller.KubernetesApi;
 
@@ -6,6 +7,8 @@ namespace Operator.Controller.KubernetesApi;
 readonly record struct ObjectKey(string Namespace, string Name)
 {
     public static ObjectKey Of(IMetadata<V1ObjectMeta> item) => new(item.Namespace() ?? "", item.Name());
+
+    public static ObjectKey ClusterOf(StoreTenant tenant) => new(tenant.ClusterNamespace, tenant.Spec.ClusterRef.Name);
 
     public override string ToString() => $"{Namespace}/{Name}";
 }

@@ -97,6 +97,7 @@ static class ObjectReader
             ResourceVersion = all.ResourceVersion,
             CreationTimestamp = all.CreationTimestamp,
             DeletionTimestamp = all.DeletionTimestamp,
+            Finalizers = all.Finalizers?.Contains(StoreTenant.Finalizer) == true ? [StoreTenant.Finalizer] : null,
             Labels = Labels.IsRestoredByVelero(all) ? Labels.VeleroMarker : null,
             Annotations = all
                 .Annotations?.Where(pair =>

@@ -25,9 +25,6 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
 {
     static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>The maximum size of a response. Responses for a seven-member cluster take a few KiB.</summary>
-    const int MaxResponseBytes = 256 << 10;
-
     /// <summary>The maximum size of a member list, in which each member has a name and a few URLs.</summary>
     const int MaxListBytes = 32 << 10;
 
@@ -170,7 +167,7 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
                 {
                     HttpHandler = dial(endpoint, shown: null),
                     DisposeHttpClient = true,
-                    MaxReceiveMessageSize = MaxResponseBytes,
+                    MaxReceiveMessageSize = endpoint.MaxResponseBytes,
                     // Reconnect to a restarted pod promptly. The default gRPC backoff grows to two minutes.
                     InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
                     MaxReconnectBackoff = TimeSpan.FromSeconds(1),

@@ -15,6 +15,11 @@ sealed record MemberEndpoint(string Ip, int Port, string Host, MemberTrust? Tls)
     /// </summary>
     internal string? SetupPassword { get; init; }
 
+    /// <summary>
+    /// The maximum size of a response, in bytes. Responses about a seven-member cluster take a few KiB.
+    /// </summary>
+    public int MaxResponseBytes { get; init; } = 256 << 10;
+
     public string Url =>
         Tls is not null ? $"https://{Host}:{Port}"
         : Ip.Contains(':', StringComparison.Ordinal) ? $"http://[{Ip}]:{Port}"

@@ -9,9 +9,11 @@ sealed class WorkQueues(TimeProvider time) : IDisposable
     public WorkQueue Backups { get; } = new("storebackup", time);
     public WorkQueue Schedules { get; } = new("storebackupschedule", time);
     public WorkQueue Restores { get; } = new("storerestore", time);
+    public WorkQueue Tenants { get; } = new("storetenant", time);
 
     public void Dispose()
     {
+        Tenants.Dispose();
         Restores.Dispose();
         Schedules.Dispose();
         Backups.Dispose();

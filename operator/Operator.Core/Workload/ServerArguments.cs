@@ -47,6 +47,8 @@ static class ServerArguments
             Add("auto-compaction-retention", Lifetime.Format(server.AutoCompaction?.RetainSeconds ?? Retention(spec)));
         }
 
+        Add("history-retention", server.HistoryRetention?.Seconds is { } seconds ? Lifetime.Format(seconds) : null);
+        Add("history-retention-bytes", Bytes(server.HistoryRetention?.MaxSize));
         Add("snapshot-catchup-entries", server.SnapshotCatchUpEntries);
         Add("max-request-bytes", Bytes(server.MaxRequestSize));
         Add("max-txn-ops", server.MaxTxnOps);
