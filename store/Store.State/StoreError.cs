@@ -121,4 +121,25 @@ public enum StoreError
     /// <summary>This member's state is corrupt or has diverged, and is being replaced. Other members keep serving.
     /// </summary>
     MemberRebuilding,
+
+    /// <summary>The caller's tenant is fenced by a restore, import or deletion.</summary>
+    TenantUnavailable,
+    TenantLeaseLimit,
+    TenantExists,
+    TenantNotFound,
+    TenantNameInvalid,
+    TenantNotEmpty,
+
+    /// <summary>The change conflicts with a running restore, import or deletion.</summary>
+    TenantBusy,
+
+    /// <summary>The operation that a batch belongs to has ended or has been replaced.</summary>
+    TenantOperationEnded,
+    TenantPrefixOverlap,
+    TenantKeysReserved,
+    TenantRoleManaged,
+    TenantUserTaken,
+    TenantUserIsRoot,
+    TenantServerNameTaken,
+    TenantsRequireAuth,
 }

@@ -53,7 +53,7 @@ public sealed class ElectionService(LockQueue queue)
 
     async ValueTask<RpcResult> CampaignAsync(CampaignRequest request, long lease, RpcCall call)
     {
-        var key = LockQueue.Key(request.Name, lease);
+        var key = LockQueue.Key(request.Name, call.Keyspace.Lease(lease));
         var result = await queue.EnqueueAsync(key, request.Value, lease, call);
         if (result.Message is not TxnResponse enqueued)
             return result;

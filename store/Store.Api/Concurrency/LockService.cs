@@ -24,7 +24,7 @@ public sealed class LockService(LockQueue queue)
 
     async ValueTask<RpcResult> LockAsync(ByteString name, long lease, RpcCall call)
     {
-        var key = LockQueue.Key(name, lease);
+        var key = LockQueue.Key(name, call.Keyspace.Lease(lease));
         var result = await queue.EnqueueAsync(key, ByteString.Empty, lease, call, LockQueue.First(name));
         if (result.Message is not TxnResponse enqueued)
             return result;

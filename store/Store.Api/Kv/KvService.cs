@@ -73,7 +73,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             {
                 hasResponse = true;
                 var encoder = new RangeEncoder(identity, result.Revision, node.Status, result.More, result.Count);
-                return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, permit));
+                return RpcResult.Of(new BufferedRange(encoder, result.KeyValues, call.Keyspace, permit));
             }
             if (result.Error != StoreError.ResponseTooLarge)
                 return result.Error;
@@ -106,12 +106,12 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
             // sending.
             if (node.Condition != StateCondition.Healthy)
                 await Task.Run(() => RangeRows.Drain(view, request, memory.Budget), call.Aborted);
-            var error = RangeRows.Begin(view, request, memory.Budget, out var range);
+            var error = RangeRows.Begin(view, request, memory.Budget, out var range, call.Keyspace);
             if (error != StoreError.None)
                 return error;
             hasResponse = true;
             var encoder = new RangeEncoder(identity, range!.Revision, node.Status, range.More, range.Count);
-            return RpcResult.Of(new StreamedRange(encoder, view, range, permit));
+            return RpcResult.Of(new StreamedRange(encoder, view, range, call.Keyspace, permit));
         }
         finally
         {
@@ -215,7 +215,8 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     public async ValueTask<RpcResult> CompactAsync(CompactionRequest request, RpcCall call)
     {
         var response = await node.ProposeAsync(new() { Compaction = request }, call, identity);
-        if (response.Error != StoreError.None || !request.Physical)
+        // A tenant's history is removed by retention, and a tenant must not wait for the compactions of others.
+        if (response.Error != StoreError.None || !request.Physical || call.Tenant is not null)
             return response;
         // A physical compaction also waits until the old revisions are deleted. The replica loop deletes them in small
         // batches between other work.

@@ -27,6 +27,9 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     /// <summary>The size of an HTTP/2 frame.</summary>
     const int SpanBytes = 16 << 10;
 
+    /// <summary>The most that a row can grow when its lease ID is translated for a tenant.</summary>
+    const int MaxRowGrowthBytes = 10;
+
     /// <summary>The size of all fields except the rows.</summary>
     public int EnvelopeBytes => 2 + HeaderBytes + TailBytes;
 
@@ -39,7 +42,16 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
 
     int TailBytes => (more ? 2 : 0) + FieldSize((ulong)count);
 
-    public static int RowBytes(int length) => 1 + CodedOutputStream.ComputeLengthSize(length) + length;
+    /// <summary>Returns the size of the rows as fields of a response to a client of the keyspace.</summary>
+    public static long RowBytes(IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < rows.Count; i++)
+            bytes += RowBytes(keyspace.ClientSize(rows[i].Span));
+        return bytes;
+    }
+
+    static int RowBytes(int length) => 1 + CodedOutputStream.ComputeLengthSize(length) + length;
 
     /// <summary>
     /// Writes the rows and flushes them to the client whenever <paramref name="chunkBytes"/> bytes are buffered.
@@ -48,6 +60,7 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     public static async ValueTask<bool> WriteRowsAsync(
         PipeWriter writer,
         IReadOnlyList<ReadOnlyMemory<byte>> rows,
+        Keyspace keyspace,
         SendTimeout timeout,
         int chunkBytes,
         CancellationToken cancellationToken = default
@@ -55,7 +68,7 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     {
         for (var next = 0; next < rows.Count; )
         {
-            next = WriteBatch(writer, rows, next);
+            next = WriteBatch(writer, rows, keyspace, next);
             if (writer.UnflushedBytes >= chunkBytes && !await timeout.FlushAsync(writer, cancellationToken))
                 return false;
         }
@@ -86,20 +99,23 @@ readonly struct RangeEncoder(MemberIdentity identity, Revision revision, RaftSta
     /// Writes one or more rows into a single span, because requesting a span costs more than copying a row.
     /// </summary>
     /// <returns>The index of the first unwritten row.</returns>
-    static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, int next)
+    static int WriteBatch(PipeWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> rows, Keyspace keyspace, int next)
     {
         var (end, bytes) = (next + 1, RowBytes(rows[next].Length));
         while (end < rows.Count && bytes + RowBytes(rows[end].Length) <= SpanBytes)
             bytes += RowBytes(rows[end++].Length);
-        for (var span = writer.GetSpan(bytes); next < end; next++)
+        var span = writer.GetSpan(bytes + (keyspace.IsIdentity ? 0 : (end - next) * MaxRowGrowthBytes));
+        var written = 0;
+        for (; next < end; next++)
         {
             var row = rows[next].Span;
-            span[0] = RowTag;
-            span = span[(1 + Varint.Write(span[1..], (ulong)row.Length))..];
-            row.CopyTo(span);
-            span = span[row.Length..];
+            var length = keyspace.ClientSize(row);
+            span[written++] = RowTag;
+            written += Varint.Write(span[written..], (ulong)length);
+            keyspace.WriteForClient(row, span[written..]);
+            written += length;
         }
-        writer.Advance(bytes);
+        writer.Advance(written);
         return end;
     }
 

@@ -46,11 +46,20 @@ public sealed class RangeStreamService(INode node, MemberIdentity identity, ApiO
         var (writer, timeout) = (call.Http.Response.BodyWriter, flow.SendTimeout);
         // Only the last chunk includes the header and the count.
         RangeEncoder? envelope = chunk.IsLast ? new(identity, revision, node.Status, chunk.More, chunk.Count) : null;
-        var size = chunk.KeyValueBytes + (envelope?.EnvelopeBytes ?? 0);
+        var size = RangeEncoder.RowBytes(chunk.KeyValues, call.Keyspace) + (envelope?.EnvelopeBytes ?? 0);
         WriteStart(writer, size);
         envelope?.WriteHeader(writer);
         var rows = chunk.KeyValues;
-        if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, EncodedResponse.FlushBytes, call.Aborted))
+        if (
+            !await RangeEncoder.WriteRowsAsync(
+                writer,
+                rows,
+                call.Keyspace,
+                timeout,
+                EncodedResponse.FlushBytes,
+                call.Aborted
+            )
+        )
             return false;
         envelope?.WriteTail(writer);
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + size);

@@ -13,8 +13,13 @@ namespace Store.Api.Kv;
 /// chunk, so memory use does not depend on the size of the range. The response owns the pinned state view and the
 /// memory permit.
 /// </summary>
-sealed class StreamedRange(RangeEncoder encoder, PinnedView view, RangeRows range, FairLimiter.Permit memory)
-    : EncodedResponse
+sealed class StreamedRange(
+    RangeEncoder encoder,
+    PinnedView view,
+    RangeRows range,
+    Keyspace keyspace,
+    FairLimiter.Permit memory
+) : EncodedResponse
 {
     /// <summary>
     /// The memory reserved for one chunk, the transport's buffer, and the underlying key pages, in bytes.
@@ -50,7 +55,7 @@ sealed class StreamedRange(RangeEncoder encoder, PinnedView view, RangeRows rang
     {
         encoder.WriteHeader(writer);
         while (range.Next(ChunkBytes) is { Count: > 0 } rows)
-            if (!await RangeEncoder.WriteRowsAsync(writer, rows, timeout, ChunkBytes))
+            if (!await RangeEncoder.WriteRowsAsync(writer, rows, keyspace, timeout, ChunkBytes))
                 return;
         encoder.WriteTail(writer);
     }

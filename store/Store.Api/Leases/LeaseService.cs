@@ -113,23 +113,34 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
     /// </summary>
     public async ValueTask<RpcResult> ListAsync(LeaseLeasesRequest request, RpcCall call)
     {
-        var cost = node.View.LeaseCount * RowOverheadBytes;
+        var leases = call.Tenant is { } tenant ? node.View.UsageOf(tenant.Id).Leases : node.View.LeaseCount;
+        var cost = leases * RowOverheadBytes;
         if (cost > memory.Budget)
             return StoreError.ResponseTooLarge;
         return await call.WithMemoryAsync(memory, cost, async () =>
         {
-            var ids = await ListByExpirationAsync(call.Aborted);
+            var ids = await ListByExpirationAsync(await VisibleLeasesAsync(call), call.Aborted);
             var response = new LeaseLeasesResponse { Header = Header() };
             response.Leases.Add(ids.Select(id => new LeaseStatus { ID = id.Value }));
             return RpcResult.Of(response);
         });
     }
 
-    async Task<LeaseId[]> ListByExpirationAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the leases of the caller's keyspace, in the order of the IDs that the caller sees.</summary>
+    async Task<LeaseId[]> VisibleLeasesAsync(RpcCall call)
     {
-        LeaseId[] ids;
-        using (var view = node.View.Pin())
-            ids = [.. view.Leases.Select(lease => lease.Id).Order()];
+        if (call.Tenant is { } tenant)
+        {
+            var owned = await node.ReadLeasesAsync(leases => leases.OwnedBy(tenant.Id).ToArray());
+            return [.. owned.OrderBy(id => call.Keyspace.Lease(id.Value))];
+        }
+        using var view = node.View.Pin();
+        var visible = view.Leases.Where(lease => lease.Tenant == 0 || call.Keyspace == Keyspace.Whole);
+        return [.. visible.Select(lease => lease.Id).Order()];
+    }
+
+    async Task<LeaseId[]> ListByExpirationAsync(LeaseId[] ids, CancellationToken cancellationToken)
+    {
         if (!node.IsLeader)
             return ids;
         var remainingSeconds = new long[ids.Length];

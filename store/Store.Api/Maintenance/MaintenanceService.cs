@@ -53,6 +53,8 @@ public sealed class MaintenanceService(
                 TargetVersion = view.Cluster.DowngradeTarget,
             },
         };
+        if (call.Tenant is { } tenant)
+            ReportTenant(response, view, tenant);
         if (raft.Leader.IsNone)
         {
             response.Errors.Add(StatusMapping.ToStatus(StoreError.NoLeader).Detail);
@@ -66,6 +68,14 @@ public sealed class MaintenanceService(
         response.Alarms.AddRange(node.Alarms);
         response.Errors.AddRange(response.Alarms.Select(FormatAlarm));
         return new(RpcResult.Of(response));
+    }
+
+    /// <summary>Replaces the cluster's size and quota with those of the tenant.</summary>
+    void ReportTenant(StatusResponse response, StateView view, Tenant tenant)
+    {
+        var quota = view.Auth.Tenants.LimitsOf(tenant).QuotaBytes;
+        response.DbSize = response.DbSizeInUse = view.UsageOf(tenant.Id).Bytes;
+        response.DbSizeQuota = quota == EffectiveLimits.None ? options.QuotaBytes : quota;
     }
 
     /// <summary>

@@ -40,6 +40,9 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     byte[] buffer = [];
     int length;
 
+    /// <summary>The keyspace to which events are translated. It must not change within a response.</summary>
+    public Keyspace Keyspace { get; set; } = Keyspace.Whole;
+
     public int Length => length;
 
     public ReadOnlyMemory<byte> Written => buffer.AsMemory(0, length);
@@ -103,9 +106,9 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         WriteField(EventTag, (ulong)size);
         if (change.Stored.IsDelete)
             WriteField(EventTypeTag, 1);
-        WriteBytes(KeyValueTag, change.Stored.KeyValue.Span);
+        WriteKeyValue(KeyValueTag, change.Stored.KeyValue.Span);
         if (withPrevious && change.PreviousBytes > 0)
-            WriteBytes(PreviousTag, change.ReadPrevious().Span);
+            WriteKeyValue(PreviousTag, change.ReadPrevious().Span);
     }
 
     /// <summary>Returns the encoded size of a response without its events, in bytes.</summary>
@@ -117,13 +120,15 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
     }
 
     /// <summary>Returns the encoded size of an event in bytes, including its tag and length prefix.</summary>
-    public static int EventFieldBytes(in WatchEvent change, bool withPrevious) =>
-        FieldBytes(EventBytes(change, withPrevious));
+    public int EventFieldBytes(in WatchEvent change, bool withPrevious) => FieldBytes(EventBytes(change, withPrevious));
 
-    static int EventBytes(in WatchEvent change, bool withPrevious) =>
+    int EventBytes(in WatchEvent change, bool withPrevious) =>
         (change.Stored.IsDelete ? 2 : 0)
-        + FieldBytes(change.Stored.KeyValue.Length)
-        + (withPrevious && change.PreviousBytes > 0 ? FieldBytes(change.PreviousBytes) : 0);
+        + FieldBytes(Keyspace.ClientSize(change.Stored.KeyValue.Span))
+        + (withPrevious && change.PreviousBytes > 0 ? FieldBytes(PreviousBytes(change)) : 0);
+
+    int PreviousBytes(in WatchEvent change) =>
+        Keyspace.IsIdentity ? change.PreviousBytes : Keyspace.ClientSize(change.ReadPrevious().Span);
 
     static int FieldBytes(int bytes) => 1 + Varint.Size((ulong)bytes) + bytes;
 
@@ -153,11 +158,12 @@ sealed class WatchFrames(MemberIdentity identity) : IDisposable
         length += Varint.Write(buffer.AsSpan(length), value);
     }
 
-    void WriteBytes(byte tag, ReadOnlySpan<byte> bytes)
+    void WriteKeyValue(byte tag, ReadOnlySpan<byte> keyValue)
     {
-        WriteField(tag, (ulong)bytes.Length);
-        bytes.CopyTo(buffer.AsSpan(length));
-        length += bytes.Length;
+        var size = Keyspace.ClientSize(keyValue);
+        WriteField(tag, (ulong)size);
+        Keyspace.WriteForClient(keyValue, buffer.AsSpan(length));
+        length += size;
     }
 
     void Reserve(int bytes)

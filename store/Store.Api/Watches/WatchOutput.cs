@@ -44,6 +44,12 @@ sealed class WatchOutput(
 
     public GrpcMetrics? Metrics { get; init; }
 
+    public Keyspace Keyspace
+    {
+        get => frames.Keyspace;
+        set => frames.Keyspace = value;
+    }
+
     /// <summary>Whether a memory permit is currently held for the events being written.</summary>
     public bool HasMemoryPermit { get; private set; }
 
@@ -123,16 +129,13 @@ sealed class WatchOutput(
         HasMemoryPermit = true;
     }
 
-    static bool HasLargeEvent(WatchReply response) =>
+    bool HasLargeEvent(WatchReply response) =>
         response.Events is { } events
-        && events.Any(change => WatchFrames.EventFieldBytes(change, response.WithPrevious) > SmallEventBytes);
+        && events.Any(change => frames.EventFieldBytes(change, response.WithPrevious) > SmallEventBytes);
 
     async ValueTask<bool> WriteFragmentsAsync(WatchReply response, RaftStatus raft, CancellationToken cancellationToken)
     {
-        long[] sizes =
-        [
-            .. response.Events!.Select(change => WatchFrames.EventFieldBytes(change, response.WithPrevious)),
-        ];
+        long[] sizes = [.. response.Events!.Select(change => frames.EventFieldBytes(change, response.WithPrevious))];
         var envelopeBytes = frames.EnvelopeBytes(response.WatchId, response.Revision, raft);
         foreach (var fragment in WatchFragments.Split(envelopeBytes, sizes, fragmentBytes))
         {
@@ -153,13 +156,13 @@ sealed class WatchOutput(
         var end = fragment.First + fragment.Count;
         var bytes = 0L;
         for (var i = fragment.First; i < end; i++)
-            bytes += WatchFrames.EventFieldBytes(events[i], response.WithPrevious);
+            bytes += frames.EventFieldBytes(events[i], response.WithPrevious);
         Metrics?.Sent();
         WatchMetrics.Events.Add(fragment.Count);
         frames.WriteEventsStart(response.WatchId, response.Revision, raft, fragment.More, bytes);
         for (var i = fragment.First; i < end; i++)
         {
-            var size = WatchFrames.EventFieldBytes(events[i], response.WithPrevious);
+            var size = frames.EventFieldBytes(events[i], response.WithPrevious);
             if (size > SmallEventBytes && !HasMemoryPermit)
             {
                 // Flush the earlier responses so that they are not delayed by the wait for memory.

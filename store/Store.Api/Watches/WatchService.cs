@@ -40,7 +40,9 @@ public sealed class WatchService(
             Limiter = flow.Requests.For(http),
             DiskLimiter = flow.Work.PastEvents.For(http),
             Memory = call.Connection?.Memory,
+            CurrentTenant = () => call.Tenant is { } tenant ? node.View.Auth.Tenants.Find(tenant.Id) : null,
         };
+        stream.Authorization?.FenceChanged = session.Wake;
         var receiving = ReceiveAsync(session, requests, stream);
         try
         {

@@ -36,6 +36,9 @@ sealed class WatchSession : IDisposable
     long chargedBytes;
     volatile bool progressDue;
 
+    /// <summary>The <see cref="Tenant.Since"/> value under which the current watchers were created.</summary>
+    ulong tenantSince;
+
     /// <summary>Whether the next events must be read from disk.</summary>
     bool readsDisk;
 
@@ -73,6 +76,9 @@ sealed class WatchSession : IDisposable
     /// The memory account that is charged for watchers and queued requests, or <c>null</c> for no limit.
     /// </summary>
     public ConnectionMemory? Memory { get; init; }
+
+    /// <summary>Returns the current definition of the client's tenant, or <c>null</c> if it has none.</summary>
+    public Func<Tenant?> CurrentTenant { get; init; } = static () => null;
 
     bool IsMemoryFull => Memory?.HasCapacity(MemoryUse.LongLived) == false;
 
@@ -136,6 +142,8 @@ sealed class WatchSession : IDisposable
         }
     }
 
+    public void Wake() => wake.Set();
+
     public void Dispose()
     {
         progressTimer?.Dispose();
@@ -161,11 +169,19 @@ sealed class WatchSession : IDisposable
             progressDue = false;
             stream.TickProgress();
         }
+        FollowTenant();
         feed.Synchronize(stream, requests);
         // Release the processed requests now, because an idle session may not run again for days.
         requests.Clear();
         ChargeWatchers();
         Memory?.Add(-dequeuedBytes);
+        // The tenant is read after the stream has advanced, so no event of a restore is ever delivered.
+        if (CurrentTenant() is { } tenant && (tenant.IsFenced || tenant.Since != tenantSince))
+        {
+            readsDisk = false;
+            stream.PullControlReplies(responses);
+            return !tenant.IsFenced || inbox.Reader.TryPeek(out _);
+        }
         var history = feed.History;
         readsDisk = !output.HasMemoryPermit && stream.ReadsDisk(history);
         if (readsDisk)
@@ -177,6 +193,16 @@ sealed class WatchSession : IDisposable
         );
         readsDisk = more && stream.ReadsDisk(history);
         return more || inbox.Reader.TryPeek(out _);
+    }
+
+    /// <summary>Cancels the existing watchers if the tenant has been restored since they were created.</summary>
+    void FollowTenant()
+    {
+        if (CurrentTenant() is not { IsFenced: false } tenant || tenant.Since == tenantSince)
+            return;
+        (tenantSince, output.Keyspace) = (tenant.Since, tenant.Keyspace);
+        var restored = new Revision(tenant.Record.Operation?.EndRevision ?? tenant.Record.CreatedRevision);
+        requests.Insert(0, stream => stream.CancelAll(restored));
     }
 
     void ChargeWatchers()

@@ -35,7 +35,7 @@ readonly record struct IndexAge(Revision Revision, long Rows)
     public Revision RevisionFor(StateView view) =>
         Revision > view.SavedIndexRevision ? Revision : view.SavedIndexRevision;
 
-    bool IsBehindCompaction(StateView view) => RevisionFor(view) < view.Compacted;
+    bool IsBehindCompaction(StateView view) => RevisionFor(view).Value < view.HistoryFloors.Highest;
 
     /// <summary>
     /// Returns the number of rows that would have to be read at startup. These are normally the rows written after the

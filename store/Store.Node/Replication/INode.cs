@@ -116,5 +116,7 @@ public readonly struct LeaseReader(Replica replica)
 
     public LeaseInfo? Find(LeaseId id) => replica.State.FindLease(id);
 
+    public IReadOnlyCollection<LeaseId> OwnedBy(uint tenant) => replica.State.LeasesOf(tenant);
+
     public LeaseRemaining TimeToLive(LeaseId id) => replica.TimeToLive(id);
 }

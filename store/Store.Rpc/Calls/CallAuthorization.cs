@@ -21,6 +21,9 @@ public static class CallAuthorization
         {
             if (caller.Error != StoreError.None)
                 return caller.Error;
+            // The request was translated for another tenant if the user has moved since then.
+            if (caller.CheckedView is { } auth && auth.TenantOf(caller.Credentials.User)?.Id != call.Tenant?.Id)
+                return StoreError.AuthRevisionOld;
             call.Credentials = caller.Credentials;
             call.Stream?.Authorization?.Grant(caller);
             return StoreError.None;
@@ -67,10 +70,10 @@ public static class StepAuthorization
         /// </summary>
         public RpcResult Recheck(RpcCall call, RequiredAccess required, RpcResult response)
         {
-            if (response.Failed || !required.IsReadOnly || !access.IsOutdated(call.Credentials))
+            if (response.Failed || !required.IsReadOnly || !access.IsOutdated(call.Credentials, call.Tenant))
                 return response;
             response.Release();
-            return StoreError.AuthRevisionOld;
+            return access.IsFenced(call.Credentials) ? StoreError.TenantUnavailable : StoreError.AuthRevisionOld;
         }
     }
 }

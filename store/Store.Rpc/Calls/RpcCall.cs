@@ -34,6 +34,12 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The authenticated user. It is empty if authentication is disabled or the method is public.</summary>
     public Credentials Credentials { get; set; }
 
+    /// <summary>The caller's tenant as of the current request, or <c>null</c> if the caller has none.</summary>
+    public Tenant? Tenant { get; set; }
+
+    /// <summary>The keyspace from which the current request was translated to stored keys.</summary>
+    public Keyspace Keyspace { get; set; } = Keyspace.Whole;
+
     /// <summary>
     /// The final status of the call. It is set before the pipeline stages are notified that the call has ended.
     /// </summary>

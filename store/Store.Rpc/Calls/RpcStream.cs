@@ -41,6 +41,9 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
     /// </summary>
     public StreamAuthorization? Authorization { get; set; }
 
+    /// <summary>The keyspace to which responses are translated, in place, when they are written.</summary>
+    public Keyspace Keyspace { get; set; } = Keyspace.Whole;
+
     public bool IsAuthorized => Authorization?.IsValid != false;
 
     public CancellationToken Ended { get; }
@@ -100,6 +103,7 @@ public sealed class RpcStream : IServerStreamWriter<IMessage>, IAsyncDisposable
 
     public Task WriteAsync(IMessage message, CancellationToken cancellationToken)
     {
+        Keyspace.TranslateResponse(message);
         metrics?.Sent();
         TrafficMetrics.SentBytes.Add(GrpcFrame.PrefixBytes + message.CalculateSize());
         return responses.WriteAsync(message, cancellationToken);

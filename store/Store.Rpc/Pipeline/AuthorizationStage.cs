@@ -34,7 +34,7 @@ sealed class AuthorizationStage(AccessControl access, int maxRequestBytes) : Rpc
     }
 
     public override RpcResult OnResponse(RpcCall call, RpcResult response) =>
-        access.IsOutdated(call.Credentials) && call.Method.RequiredAccessOf(call.Request) is { } required
+        access.IsOutdated(call.Credentials, call.Tenant) && call.Method.RequiredAccessOf(call.Request) is { } required
             ? access.Recheck(call, required, response)
             : response;
 

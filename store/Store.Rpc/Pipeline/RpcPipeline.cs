@@ -44,6 +44,7 @@ public sealed class RpcPipeline(
         new DecodingStage(),
         new PreconditionStage(node, leaderLoss, options.Stopping),
         new AuthenticationStage(access),
+        new TenantStage(node),
         new AuthorizationStage(access, options.MaxRequestBytes),
     ];
 

@@ -39,7 +39,14 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         usesCertificates && !IsAuthDisabled && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
 
     /// <summary>Returns whether users or roles have changed since the caller was authenticated.</summary>
-    public bool IsOutdated(Credentials caller) => !caller.IsAnonymous && caller.Revision < node.View.Auth.Revision;
+    /// <param name="tenant">The tenant that the caller belonged to at that time.</param>
+    public bool IsOutdated(Credentials caller, Tenant? tenant) =>
+        !caller.IsAnonymous
+        && node.View.Auth is var auth
+        && caller.Revision < auth.Revision
+        && (auth.IsOutdated(caller) || auth.TenantOf(caller.User)?.Id != tenant?.Id);
+
+    public bool IsFenced(Credentials caller) => node.View.Auth.TenantOf(caller.User) is { IsFenced: true };
 
     /// <summary>Authenticates the caller and checks the required permission.</summary>
     public async ValueTask<AuthResult> AdmitAsync(HttpContext http, RequiredAccess required)
@@ -120,8 +127,13 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
 
     async ValueTask<StoreError> CheckEveryLeaseAsync(HttpContext http, Credentials caller)
     {
+        // A tenant lists only its own leases, and other users list only the leases outside all tenants.
+        if (node.View.Auth.TenantOf(caller.User) is not null)
+            return StoreError.None;
         using var view = node.View.Pin();
-        foreach (var page in view.Leases.Select(lease => lease.Id).Chunk(LeasesPerCheck))
+        foreach (
+            var page in view.Leases.Where(lease => lease.Tenant == 0).Select(lease => lease.Id).Chunk(LeasesPerCheck)
+        )
         {
             var result = await CheckAsync(http, caller, RequiredAccess.ReadLeases(page));
             if (result.Error != StoreError.None)

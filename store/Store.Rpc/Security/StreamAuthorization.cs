@@ -37,6 +37,12 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
 
     public CancellationToken Revoked => revoked.Token;
 
+    /// <summary>
+    /// A callback for when the caller's tenant is fenced or unfenced. Without one, the authorization is revoked
+    /// instead.
+    /// </summary>
+    public Action? FenceChanged { get; set; }
+
     public bool IsValid
     {
         get
@@ -47,7 +53,7 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
                 // recent permission check.
                 var current = owner.Current;
                 if (granted is not null && !ReferenceEquals(compared, current))
-                    isRevoked |= !current.RetainsPermissions(granted, user);
+                    Compare(granted, current);
                 compared = current;
                 return !isRevoked;
             }
@@ -61,7 +67,8 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
             return;
         lock (gate)
         {
-            isRevoked |= granted is not null && !view.RetainsPermissions(granted, user);
+            if (granted is not null)
+                Compare(granted, view);
             (granted, compared, user) = (view, view, bearer.Credentials.User ?? "");
         }
         // Users or roles may have changed since the permission check.
@@ -81,6 +88,15 @@ public sealed class StreamAuthorization(StreamAuthorizations owner) : IDisposabl
     {
         if (!IsValid)
             _ = revoked.CancelAsync();
+    }
+
+    void Compare(AuthView earlier, AuthView now)
+    {
+        isRevoked |= !now.RetainsPermissions(earlier, user);
+        if (now.TenantOf(user)?.Since == compared!.TenantOf(user)?.Since)
+            return;
+        isRevoked |= FenceChanged is null;
+        FenceChanged?.Invoke();
     }
 
     public void Dispose() => owner.Remove(this);

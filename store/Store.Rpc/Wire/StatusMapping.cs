@@ -207,6 +207,96 @@ public static class StatusMapping
                 "the request was applied, but the values needed for its response are corrupt on this member"
             )
         },
+        {
+            StoreError.TenantUnavailable,
+            EtcdStatus(StatusCode.Unavailable, "the tenant is being restored, imported or deleted; try again later")
+        },
+        {
+            StoreError.TenantLeaseLimit,
+            EtcdStatus(
+                StatusCode.ResourceExhausted,
+                "the tenant has too many leases: revoke leases, or raise its lease limit"
+            )
+        },
+        {
+            StoreError.TenantExists,
+            EtcdStatus(StatusCode.AlreadyExists, "a tenant with this name already exists: choose another name")
+        },
+        { StoreError.TenantNotFound, EtcdStatus(StatusCode.NotFound, "tenant not found") },
+        {
+            StoreError.TenantNameInvalid,
+            EtcdStatus(
+                StatusCode.InvalidArgument,
+                "invalid tenant name: use up to 320 letters, digits, '.', '-' and '_', and start with a letter or digit"
+            )
+        },
+        {
+            StoreError.TenantNotEmpty,
+            EtcdStatus(StatusCode.FailedPrecondition, "the tenant has keys: confirm that they may be deleted")
+        },
+        {
+            StoreError.TenantBusy,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the tenant is being restored, imported or deleted: wait until that operation has ended"
+            )
+        },
+        {
+            StoreError.TenantOperationEnded,
+            EtcdStatus(StatusCode.Aborted, "the tenant's operation has ended or was replaced by another")
+        },
+        {
+            StoreError.TenantPrefixOverlap,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the role's prefix overlaps the prefix of another tenant: choose a prefix that no other tenant's prefix"
+                    + " starts with or extends"
+            )
+        },
+        {
+            StoreError.TenantKeysReserved,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "keys at or after \\xff\\xfftenants/ are reserved for tenants: move or delete these keys first"
+            )
+        },
+        {
+            StoreError.TenantRoleManaged,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the role belongs to a tenant, so its permissions are fixed: use another role, or run 'store tenant"
+                    + " delete'"
+            )
+        },
+        {
+            StoreError.TenantUserTaken,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "a user can belong to only one tenant: remove the user from its current tenant first"
+            )
+        },
+        {
+            StoreError.TenantUserIsRoot,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "a user with the root role cannot belong to a tenant: use another user"
+            )
+        },
+        {
+            StoreError.TenantServerNameTaken,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "the server name belongs to another tenant's endpoint: choose another name"
+            )
+        },
+        {
+            StoreError.TenantsRequireAuth,
+            EtcdStatus(
+                StatusCode.FailedPrecondition,
+                "tenants require authentication: run 'etcdctl auth enable' before you create one, and delete all"
+                    + " tenants and disable role tenants before you disable it"
+            )
+        },
     }.ToFrozenDictionary();
 
     /// <summary>Returns the gRPC status for an error. <see cref="StoreError.None"/> maps to OK.</summary>

@@ -24,4 +24,7 @@ public sealed record ApplyResult(
 
     /// <summary>The ID of the lease that the entry revoked. Not set for other commands.</summary>
     public LeaseId Revoked { get; init; }
+
+    /// <summary>The leases that a tenant import granted. Not set for other commands.</summary>
+    public IReadOnlyList<LeaseInfo>? Imported { get; init; }
 }

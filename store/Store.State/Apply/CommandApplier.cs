@@ -9,18 +9,41 @@ namespace Store.State;
 /// <summary>
 /// Applies one log entry to the writer's state and builds its response. The result must be the same on every member.
 /// </summary>
-sealed class CommandApplier(
-    MvccStore store,
-    LeaseTable leases,
-    ClusterTable cluster,
-    AuthRunner auth,
-    Quota quota,
-    RevisionTimeWriter times,
-    ResponseMemoryLimit responseLimit
-)
+sealed class CommandApplier
 {
-    readonly KeyValueWriter keys = new(store, leases, responseLimit);
-    readonly RestoreRunner restores = new(store, auth, quota);
+    readonly MvccStore store;
+    readonly LeaseTable leases;
+    readonly ClusterTable cluster;
+    readonly Quota quota;
+    readonly RevisionTimeWriter times;
+    readonly ResponseMemoryLimit responseLimit;
+    readonly AuthRunner auth;
+    readonly TenantQuota tenantQuota;
+    readonly KeyValueWriter keys;
+    readonly RestoreRunner restores;
+    readonly CompactionRunner compactions;
+    readonly TenantCommands tenants;
+
+    public CommandApplier(
+        MvccStore store,
+        LeaseTable leases,
+        ClusterTable cluster,
+        AuthTable users,
+        UsageTable usage,
+        Quota quota,
+        RevisionTimeWriter times,
+        ResponseMemoryLimit responseLimit
+    )
+    {
+        (this.store, this.leases, this.cluster, this.quota) = (store, leases, cluster, quota);
+        (this.times, this.responseLimit) = (times, responseLimit);
+        auth = new(users, leases);
+        tenantQuota = new(store, users, usage);
+        keys = new(store, leases, usage, tenantQuota, responseLimit);
+        restores = new(store, auth, quota, tenantQuota);
+        compactions = new(store, users, usage, times);
+        tenants = new(store, keys, users, leases, usage);
+    }
 
     /// <summary>The bit mask of applied operation types. See <see cref="AppliedEntries"/>.</summary>
     public ulong Operations { get; set; }
@@ -61,6 +84,10 @@ sealed class CommandApplier(
         return (result.Error, command.OperationCase) switch
         {
             (StoreError.None, Operation.TokenGrant) => result with { Token = auth.GrantOf(command, entry.Index) },
+            (StoreError.None, Operation.Tenant) when command.Tenant.Batch is { } batch => result with
+            {
+                Imported = [.. batch.Leases.Select(grant => leases.Find(new(grant.ID))).OfType<LeaseInfo>()],
+            },
             (StoreError.None, Operation.LeaseRevoke) => result with { Revoked = new(command.LeaseRevoke.ID) },
             _ => result,
         };
@@ -94,28 +121,45 @@ sealed class CommandApplier(
             return StoreError.CorruptCluster;
         if (auth.Enabled && auth.Check(command) is not StoreError.None and var denied)
             return denied;
-        var error = quota.Admit(RequestValidation.QuotaCost(command), command.QuotaBytes);
+        var tenant = auth.View.TenantOf(command.Username);
+        var error =
+            tenant is null ? tenants.Roles.Check(command)
+            : command.Put is { } put ? tenantQuota.AdmitPuts(tenant, [put])
+            : command.OperationCase == Operation.LeaseGrant ? tenantQuota.AdmitLease(tenant)
+            : StoreError.None;
+        if (error == StoreError.None)
+            error = quota.Admit(RequestValidation.QuotaCost(command), command.QuotaBytes);
         if (error != StoreError.None)
             return error;
         return command.OperationCase switch
         {
             Operation.Put => Put(PutFields.From(command.Put), out response),
-            Operation.Txn => keys.Txn(command.Txn, out response),
+            Operation.Txn => keys.Txn(command.Txn, tenant, out response),
             Operation.DeleteRange => DeleteRange(command.DeleteRange, out response),
             Operation.Restore => restores.Run(command, out response),
-            Operation.Compaction => Compact(command.Compaction, out response),
-            Operation.LeaseGrant => Grant(command.LeaseGrant, out response),
+            Operation.Compaction => Compact(command, out response),
+            Operation.Tenant => tenants.Run(command.Tenant, index, out response),
+            Operation.LeaseGrant => Grant(command.LeaseGrant, tenant, out response),
             Operation.LeaseRevoke => Revoke(command.LeaseRevoke, out response),
             Operation.LeaseCheckpoint => Checkpoint(command.LeaseCheckpoint, out response),
             Operation.Alarm => Alarm(command.Alarm, out response),
             Operation.Downgrade => Downgrade(command.Downgrade),
             _ when TryRunInternal(command) => StoreError.None,
-            _ when auth.TryRun(command, index, store.Revision, out error, out response) => error,
+            _ when TryRunAuth(command, index, out error, out response) => error,
             // Skipping a command written by a newer version would make this member diverge permanently.
             _ => throw new InvariantException(
                 "the Raft log contains a command from a newer version; upgrade this member to that version"
             ),
         };
+    }
+
+    bool TryRunAuth(Command command, LogIndex index, out StoreError error, out IMessage? response)
+    {
+        if (!auth.TryRun(command, index, store.Revision, out error, out response))
+            return false;
+        if (error == StoreError.None)
+            tenants.Roles.OnApplied(command);
+        return true;
     }
 
     StoreError Put(in PutFields request, long quotaBytes, out IMessage? response)
@@ -144,16 +188,13 @@ sealed class CommandApplier(
         return StoreError.None;
     }
 
-    StoreError Compact(CompactionRequest request, out IMessage? response)
+    StoreError Compact(Command command, out IMessage? response)
     {
         response = new CompactionResponse { Header = Header() };
-        var error = store.Compact(request.Revision);
-        if (error == StoreError.None)
-            times.Compact(new(request.Revision));
-        return error;
+        return compactions.Compact(command);
     }
 
-    StoreError Grant(LeaseGrantRequest request, out IMessage? response)
+    StoreError Grant(LeaseGrantRequest request, Tenant? tenant, out IMessage? response)
     {
         response = new LeaseGrantResponse
         {
@@ -161,20 +202,14 @@ sealed class CommandApplier(
             ID = request.ID,
             TTL = request.TTL,
         };
-        var error = RequestValidation.CheckLeaseGrant(request);
-        return error != StoreError.None ? error : leases.Grant(new(request.ID), request.TTL);
+        return keys.Grant(request, tenant?.Id ?? 0);
     }
 
     StoreError Revoke(LeaseRevokeRequest request, out IMessage? response)
     {
-        response = null;
-        var id = new LeaseId(request.ID);
-        if (leases.Find(id) is not { } lease)
-            return StoreError.LeaseNotFound;
-        keys.DeleteAll(lease.AttachedKeys);
-        leases.Remove(id);
+        var error = keys.Revoke(new(request.ID));
         response = new LeaseRevokeResponse { Header = Responses.Header(store.Reader.Current) };
-        return StoreError.None;
+        return error;
     }
 
     StoreError Checkpoint(LeaseCheckpointRequest request, out IMessage? response)
@@ -237,6 +272,9 @@ sealed class CommandApplier(
             case Operation.RevisionTime:
                 times.Add(new(store.Revision), ClockReading.FromCommand(command.RevisionTime));
                 return true;
+            case Operation.Trim:
+                compactions.Trim(command.Trim);
+                return true;
             case Operation.Divergence:
                 cluster.SetCondition(command.Divergence);
                 return true;
@@ -288,6 +326,7 @@ sealed class CommandApplier(
                 or Operation.DeleteRange
                 or Operation.Restore
                 or Operation.Compaction
+                or Operation.Tenant
                 or Operation.LeaseGrant
                 or Operation.LeaseRevoke;
 }

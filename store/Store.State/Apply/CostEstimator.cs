@@ -97,7 +97,7 @@ readonly struct CostEstimator(RangeReader reader, long maxCost)
         {
             if (operations[i].RequestTxn is { } nested)
                 keys += CountKeys(nested, exactly);
-            else if (operations[i].RequestRange is { } range && reader.Check(range.Revision) == StoreError.None)
+            else if (operations[i].RequestRange is { } range && reader.Check(range) == StoreError.None)
                 keys += CountKeys(range, exactly);
         }
         return keys;
@@ -204,7 +204,7 @@ readonly struct CostEstimator(RangeReader reader, long maxCost)
 
     CommandCost Estimate(RangeRequest request)
     {
-        var error = reader.Check(request.Revision);
+        var error = reader.Check(request);
         if (error == StoreError.Compacted)
             return default;
         // Count the key visits even if the requested revision does not exist yet, because it may exist by the time the

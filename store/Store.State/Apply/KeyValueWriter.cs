@@ -7,7 +7,13 @@ namespace Store.State;
 /// <summary>
 /// Applies Put, DeleteRange and Txn requests to the writer's state and keeps lease attachments up to date.
 /// </summary>
-sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLimit responseLimit) : ITxnOperations
+sealed class KeyValueWriter(
+    MvccStore store,
+    LeaseTable leases,
+    UsageTable usage,
+    TenantQuota quota,
+    ResponseMemoryLimit responseLimit
+) : ITxnOperations
 {
     public StoreError Check(in PutFields request)
     {
@@ -74,7 +80,8 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         }
     }
 
-    public StoreError Txn(TxnRequest request, out IMessage? response)
+    /// <summary>Applies a transaction, within the quota of the caller's tenant if it has one.</summary>
+    public StoreError Txn(TxnRequest request, Tenant? tenant, out IMessage? response)
     {
         response = null;
         if (CostEstimator.IsTooLong(store.Reader, request))
@@ -82,6 +89,8 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         var plan = TxnPlan.Create(store.Reader, request);
         Invariant.Require(plan is not null);
         var error = plan.Check(store.Reader, leases, request);
+        if (error == StoreError.None && tenant is not null)
+            error = quota.AdmitPuts(tenant, plan.Puts(request));
         if (error != StoreError.None)
             return error;
         var result = TxnExecutor.Run(plan, request, this);
@@ -90,12 +99,28 @@ sealed class KeyValueWriter(MvccStore store, LeaseTable leases, ResponseMemoryLi
         return StoreError.None;
     }
 
-    /// <summary>Deletes the keys of the lease in sorted order, all in one revision.</summary>
-    public void DeleteAll(IReadOnlyCollection<byte[]> keys)
+    /// <summary>Adds a lease. Can return <c>LeaseTtlTooLarge</c> or <c>LeaseExists</c>.</summary>
+    public StoreError Grant(LeaseGrantRequest request, uint tenant)
     {
-        foreach (var key in keys)
+        var error = RequestValidation.CheckLeaseGrant(request);
+        if (error == StoreError.None)
+            error = leases.Grant(new(request.ID), request.TTL, tenant);
+        if (error == StoreError.None)
+            usage.CountLeases(tenant, +1);
+        return error;
+    }
+
+    /// <summary>Removes a lease and deletes its keys in sorted order, all in one revision.</summary>
+    public StoreError Revoke(LeaseId id)
+    {
+        if (leases.Find(id) is not { } lease)
+            return StoreError.LeaseNotFound;
+        foreach (var key in lease.AttachedKeys)
             if (store.Find(key) is { } entry)
                 store.Delete(entry);
+        leases.Remove(id);
+        usage.CountLeases(lease.Tenant, -1);
+        return StoreError.None;
     }
 
     void Delete(in KeyEntry entry, bool withPrevious, DeleteRangeResponse response)

@@ -69,6 +69,7 @@ public static class LoggedCommand
             Username = command.Username,
             AuthRevision = command.AuthRevision,
             QuotaBytes = command.QuotaBytes,
+            RetainHistory = command.RetainHistory,
         };
         return command.CalculateSize() != known.CalculateSize();
     }
@@ -109,5 +110,5 @@ public static class LoggedCommand
             is >= Command.PutFieldNumber
                 and <= Command.ClusterVersionFieldNumber
                 or >= Command.DivergenceFieldNumber
-                and <= Command.IncarnationFieldNumber;
+                and <= Command.TrimFieldNumber;
 }

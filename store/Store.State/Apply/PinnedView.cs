@@ -39,6 +39,9 @@ public sealed class PinnedView : IDisposable
 
     internal RangeReader Reader { get; }
 
+    /// <summary>A reader that also sees the history that is retained below the compaction points.</summary>
+    internal RangeReader RetainedReader => Reader with { Compacted = View.HistoryFloors };
+
     /// <summary>The leases, ordered by ID as an unsigned number. Attached keys are not included.</summary>
     public IEnumerable<LeaseInfo> Leases =>
         LeaseTable.Read(snapshot.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases)));
@@ -119,7 +122,15 @@ public sealed class PinnedView : IDisposable
     /// </summary>
     public HashResult HashKvBefore(Compaction compaction) =>
         HashReader
-            .Hash(RowsUpTo, Reader with { Compacted = compaction.Before.Value }, compaction.At.Value, compacting: true)!
+            .Hash(
+                RowsUpTo,
+                Reader with
+                {
+                    Compacted = RevisionMap.Uniform(compaction.Before.Value),
+                },
+                compaction.At.Value,
+                compacting: true
+            )!
             .Value;
 
     /// <summary>

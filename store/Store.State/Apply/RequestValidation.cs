@@ -171,6 +171,8 @@ public static class RequestValidation
             Command.OperationOneofCase.Put => QuotaCost(command.Put),
             Command.OperationOneofCase.Txn => QuotaCost(command.Txn),
             Command.OperationOneofCase.LeaseGrant => LeaseTable.Cost,
+            Command.OperationOneofCase.Tenant when command.Tenant.Batch is { } batch => batch.Puts.Sum(QuotaCost)
+                + batch.Leases.Count * (long)LeaseTable.Cost,
             _ => 0,
         };
 }

@@ -27,7 +27,7 @@ static class ResidentCost
     const int OlderRevision = OlderRow.Bytes * 3 / 2;
 
     /// <summary>The cost of a lease, its node in the table, and the leader's expiry and checkpoint timers.</summary>
-    const int Lease = 384;
+    public const int Lease = 384;
 
     /// <summary>The memory cost of attaching a key to a lease, which requires a tree node and an array.</summary>
     const int Attachment = 80;

@@ -29,6 +29,11 @@ readonly struct StateGrowth(MvccStore store)
         {
             Operation.Put => Classify(command.Put),
             Operation.Txn => Classify(command.Txn),
+            Operation.Tenant when command.Tenant.Create is not null => Growth.Entries,
+            Operation.Tenant when command.Tenant.Batch is { } batch => batch
+                .Puts.Select(Classify)
+                .DefaultIfEmpty()
+                .Max(),
             Operation.Restore
             or Operation.LeaseGrant
             or Operation.UserAdd

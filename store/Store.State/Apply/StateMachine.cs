@@ -33,6 +33,12 @@ public sealed record StateOptions
 
     /// <summary>The minimum lease TTL in seconds, which is 1.5 election timeouts rounded up.</summary>
     public long MinLeaseTtlSeconds { get; init; } = 2;
+
+    /// <summary>
+    /// Whether the compactions that this member proposes retain their history. If so, the leader must propose
+    /// <see cref="TrimHistory"/> commands to remove it.
+    /// </summary>
+    public bool RetainsHistory { get; init; }
 }
 
 /// <summary>
@@ -58,6 +64,7 @@ public sealed partial class StateMachine
     readonly LeaseTable leases;
     readonly ClusterTable cluster;
     readonly AuthTable auth;
+    readonly UsageTable usage;
     readonly Quota quota;
     readonly RevisionTimeWriter times;
     readonly ResponseMemoryLimit responses;
@@ -69,15 +76,16 @@ public sealed partial class StateMachine
         this.engine = engine;
         this.options = options;
         published = new(engine, options.EventTailBytes, options.ValueCacheBytes);
-        store = new(published, batch, options.MaxBatchBytes);
+        auth = new(batch);
+        usage = new(batch, auth);
+        store = new(published, batch, usage, options.MaxBatchBytes);
         compactor = new(published, store);
         leases = new(batch);
         cluster = new(batch);
-        auth = new(batch);
         quota = new(store, leases, cluster);
         times = new(batch, engine);
         responses = new(options.MaxResponseBytes);
-        commands = new(store, leases, cluster, new(auth, leases), quota, times, responses);
+        commands = new(store, leases, cluster, auth, usage, quota, times, responses);
     }
 
     /// <summary>
@@ -131,6 +139,9 @@ public sealed partial class StateMachine
 
     public LeaseInfo? FindLease(LeaseId id) => leases.Find(id);
 
+    /// <inheritdoc cref="LeaseTable.OwnedBy"/>
+    public IReadOnlyCollection<LeaseId> LeasesOf(uint tenant) => leases.OwnedBy(tenant);
+
     /// <summary>
     /// Returns whether the encoded command would grow a state that has already reached its memory limit.
     /// </summary>
@@ -142,21 +153,33 @@ public sealed partial class StateMachine
     {
         var free = options.MaxResidentBytes + tolerance - View.ResidentBytes;
         var hasCapacity = View.ResidentBytes - tolerance < StatePressure.MaxEntriesBytes(options.MaxResidentBytes);
-        if (hasCapacity || LoggedCommand.TryRead(command) is not { } decoded)
+        // A tenant may not use more memory than remains free, so no tenant can fill the state for the others.
+        var used = View.ResidentBytes - View.HistoryBytes - tolerance;
+        var tenantLimit = StatePressure.MaxEntriesBytes(options.MaxResidentBytes) - used;
+        var limitsTenants = used > tenantLimit && !auth.View.Tenants.All.IsEmpty;
+        if ((hasCapacity && !limitsTenants) || LoggedCommand.TryRead(command) is not { } decoded)
+            return false;
+        if (
+            hasCapacity
+            && (auth.View.TenantOf(decoded.Username) is not { } tenant || usage[tenant.Id].ResidentBytes <= tenantLimit)
+        )
             return false;
         return new StateGrowth(store).Classify(decoded) is var growth
             && (growth == Growth.Entries || (growth == Growth.History && free <= 0));
     }
 
     /// <summary>
-    /// Fills in the fields of a command that depend on this member's options: the quota and the minimum lease TTL. Also
-    /// assigns a lease ID if the client did not provide one. The fields are set before the command is appended to the
-    /// Raft log, so that members with different options apply it identically.
+    /// Fills in the fields of a command that depend on this member's options: the quota, history retention and the
+    /// minimum lease TTL. Also assigns a lease ID if the client did not provide one. The fields are set before the
+    /// command is appended to the Raft log, so that members with different options apply it identically.
     /// </summary>
     /// <param name="leaseId">A random positive ID, which is used if a lease grant has no ID.</param>
     public void PrepareProposal(Command command, LeaseId leaseId)
     {
         command.QuotaBytes = Math.Max(0, options.QuotaBytes);
+        if (command.Compaction is not null)
+            command.RetainHistory =
+                options.RetainsHistory && StatePressure.CanRetainHistory(View, options.MaxResidentBytes);
         if (command.LeaseGrant is not { } grant)
             return;
         grant.TTL = Math.Max(grant.TTL, options.MinLeaseTtlSeconds);
@@ -241,12 +264,14 @@ public sealed partial class StateMachine
     {
         store.RefreshCache();
         var last = upTo?.Value ?? long.MaxValue;
-        if (compactor.IsIdle || compactor.Reached >= last)
+        if (!compactor.IsIdle && !compactor.CanStep(last))
             return false;
-        store.BeginDeleting();
+        store.ForgetCompactions();
+        if (compactor.IsIdle)
+            return false;
         compactor.Step(maxRows, last);
         Publish();
-        return !compactor.IsIdle && compactor.Reached < last;
+        return compactor.CanStep(last);
     }
 
     void Restore()
@@ -261,7 +286,8 @@ public sealed partial class StateMachine
         hashHistory.Add(Applied, state.Hash);
         times.Restore(new(state.Revision));
         quota.RejectedCost = state.RejectedCost;
-        store.Restore(state, compactor.Reached, leases);
+        store.Restore(state, compactor.DeletedUpTo, leases);
+        usage.Restore(engine, store.Reader.Root, leases);
         Publish();
     }
 
@@ -270,7 +296,7 @@ public sealed partial class StateMachine
             Applied.Value,
             AppliedTerm.Value,
             store.Revision,
-            store.Compacted,
+            store.Floors.Lowest,
             store.Space,
             quota.RejectedCost,
             batch.Hash
@@ -278,6 +304,7 @@ public sealed partial class StateMachine
 
     void Write()
     {
+        usage.Save();
         batch.Writes.Put(
             Table.Meta,
             MetaKeys.Applied,
@@ -290,8 +317,10 @@ public sealed partial class StateMachine
     }
 
     void Publish() =>
-        published.Latest = new(published, store.Freeze(), State, cluster.View, auth.View)
+        published.Latest = new(published, store.Freeze(), State, store.Points, cluster.View, auth.View)
         {
+            HistoryFloors = store.Floors,
+            Usage = usage.Saved,
             Compactions = store.Compactions,
             RowsIndexed = store.RowsIndexed,
             SavedIndexRevision = new(store.SavedIndexRevision),

@@ -7,7 +7,7 @@ namespace Store.State;
 /// The applied index, revisions, space usage and hash. They are stored in one row of <see cref="Table.Meta"/>, which is
 /// written with every batch.
 /// </summary>
-/// <param name="Compacted">The compacted revision, or -1 before the first compaction.</param>
+/// <param name="Compacted">The lowest history floor, or -1 if no history has been trimmed.</param>
 /// <param name="RejectedCost">
 /// The size of the rejected write that raised the NOSPACE alarm. See <see cref="Quota"/>.
 /// </param>

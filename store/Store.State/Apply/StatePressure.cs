@@ -13,6 +13,14 @@ public static class StatePressure
     public static long MaxEntriesBytes(long limit) => limit - limit / 8;
 
     /// <summary>
+    /// Returns whether memory and disks have room for compacted history. Otherwise, a compaction must free its space at
+    /// once, because retained history must never cause a write to be rejected.
+    /// </summary>
+    public static bool CanRetainHistory(StateView view, long limit) =>
+        view.HistoryBytes < (MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes)) / 2
+        && view.Cluster.Disks.Values.All(level => level == Protocol.Replicated.DiskLevel.Sufficient);
+
+    /// <summary>
     /// Returns the revision to compact to under memory pressure, or <c>null</c> if no compaction is needed. This
     /// compaction prevents old revisions from causing writes to be rejected. It removes the older half of the history
     /// once the history uses three quarters of the memory that is not used by live data.

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
 using Store.Raft;
@@ -13,12 +14,19 @@ public sealed partial class StateView
     readonly ViewSources published;
     readonly RangeReader reader;
 
-    internal StateView(ViewSources published, IndexNode root, StateMetadata applied, ClusterView cluster, AuthView auth)
+    internal StateView(
+        ViewSources published,
+        IndexNode root,
+        StateMetadata applied,
+        RevisionMap points,
+        ClusterView cluster,
+        AuthView auth
+    )
     {
         this.published = published;
-        reader = new(root, applied.Revision, applied.Compacted, published.Rows);
+        reader = new(root, applied.Revision, points, published.Rows);
         Revision = new(applied.Revision);
-        Compacted = new(applied.Compacted);
+
         Applied = new(applied.Index);
         StateHash = applied.Hash;
         Cluster = cluster;
@@ -28,9 +36,23 @@ public sealed partial class StateView
     public Revision Revision { get; }
 
     /// <summary>
-    /// The revision below which reads are rejected. As in etcd, it is -1 before the first compaction.
+    /// The lowest of the <see cref="CompactionPoints"/>, which is the only one without tenants. As in etcd, it is -1
+    /// before the first compaction.
     /// </summary>
-    public Revision Compacted { get; }
+    public Revision Compacted => new(CompactionPoints.Lowest);
+
+    /// <summary>For each key, the revision below which clients' reads and watches are rejected.</summary>
+    public RevisionMap CompactionPoints => reader.Compacted;
+
+    /// <summary>
+    /// For each key, the revision below which history is deleted. It never exceeds the key's compaction point.
+    /// </summary>
+    public RevisionMap HistoryFloors { get; internal init; } = null!;
+
+    internal ImmutableDictionary<uint, KeyspaceUsage> Usage { get; init; } = null!;
+
+    /// <summary>Returns the usage of a tenant, or of the keys outside all tenants for ID 0.</summary>
+    public KeyspaceUsage UsageOf(uint tenant) => Usage.GetValueOrDefault(tenant, KeyspaceUsage.Empty);
 
     /// <summary>The most recent compactions for which no rows have been physically deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; internal init; } = [];
@@ -227,7 +249,7 @@ public sealed partial class StateView
     StateView NewerCompactedView()
     {
         var latest = published.Latest;
-        Invariant.Require(latest.Compacted > Compacted);
+        Invariant.Require(latest.CompactionPoints != CompactionPoints);
         return latest;
     }
 }

@@ -52,7 +52,7 @@ static class TxnCompare
             CompareTarget.Version => (entry?.Change.Version ?? 0, compare.Version),
             CompareTarget.Create => (entry?.Change.Create ?? 0, compare.CreateRevision),
             CompareTarget.Mod => (entry?.Main ?? 0, compare.ModRevision),
-            CompareTarget.Lease => (entry?.Change.Lease ?? 0, compare.Lease),
+            CompareTarget.Lease => (Keyspace.Lease(entry?.Change.Lease ?? 0, compare.LeaseMask), compare.Lease),
             _ => (0, 0),
         };
         return Satisfies(compare.Result, actual.CompareTo(expected));

@@ -55,6 +55,19 @@ sealed class TxnPlan
             );
     }
 
+    /// <summary>Returns the puts of the selected branches.</summary>
+    public List<PutRequest> Puts(TxnRequest request)
+    {
+        List<PutRequest> puts = [];
+        CheckEach(request, operation =>
+        {
+            if (operation.RequestPut is { } put)
+                puts.Add(put);
+            return StoreError.None;
+        });
+        return puts;
+    }
+
     bool Choose(RangeReader reader, TxnRequest request)
     {
         var succeeded = true;
@@ -101,7 +114,9 @@ sealed class TxnPlan
     /// revision means the current revision. Inside a transaction, etcd treats a negative revision as compacted.
     /// </summary>
     static StoreError CheckRange(RangeReader reader, RangeRequest range) =>
-        range.Revision < 0 && range.Revision < reader.Compacted ? StoreError.Compacted : reader.Check(range.Revision);
+        range.Revision < 0 && range.Revision < reader.Compacted.At(range.Key.Span)
+            ? StoreError.Compacted
+            : reader.Check(range);
 
     /// <summary>Validates a put.</summary>
     /// <param name="deletions">

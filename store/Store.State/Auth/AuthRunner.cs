@@ -12,6 +12,8 @@ sealed class AuthRunner(AuthTable auth, LeaseTable leases)
     /// <summary>Whether authentication is enabled. If it is disabled, permissions are not checked.</summary>
     public bool Enabled => auth.View.Enabled;
 
+    public AuthView View => auth.View;
+
     /// <summary>
     /// Authorizes a command at apply time. The request was already authorized on arrival, but the user may have lost
     /// permissions since then.

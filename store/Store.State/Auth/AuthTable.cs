@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Google.Protobuf;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Replicated;
 using Store.Raft;
 
 namespace Store.State;
@@ -35,7 +36,36 @@ sealed class AuthTable(AppliedBatch batch)
             Rows(MetaKeys.Roles)
                 .Select(each => AuthRole.Decode(each.Value))
                 .ToImmutableDictionary(role => role.Name, StringComparer.Ordinal)
-        );
+        )
+        {
+            Tenants = Rows(MetaKeys.Tenants)
+                .Select(each => new Tenant(TenantRecord.Parser.ParseFrom(each.Value)))
+                .Aggregate(
+                    TenantDirectory.Empty with
+                    {
+                        Catalog = TenantCatalog.Parser.ParseFrom(engine.Get(Table.Meta, MetaKeys.TenantCatalog) ?? []),
+                    },
+                    (tenants, tenant) => tenants.With(tenant)
+                ),
+        };
+    }
+
+    public void SaveTenant(Tenant tenant)
+    {
+        batch.Put(Table.Meta, MetaKeys.Tenant(tenant.Id), tenant.Record.ToByteArray());
+        Advance(View with { Tenants = View.Tenants.With(tenant) });
+    }
+
+    public void RemoveTenant(Tenant tenant)
+    {
+        batch.Delete(Table.Meta, MetaKeys.Tenant(tenant.Id));
+        Advance(View with { Tenants = View.Tenants.Without(tenant) });
+    }
+
+    public void SaveCatalog(TenantCatalog catalog)
+    {
+        batch.Put(Table.Meta, MetaKeys.TenantCatalog, catalog.ToByteArray());
+        Advance(View with { Tenants = View.Tenants with { Catalog = catalog } });
     }
 
     /// <summary>

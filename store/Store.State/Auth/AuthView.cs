@@ -80,12 +80,42 @@ public sealed record AuthView(
             other.Users,
             other.Roles
         );
+        Tenants = other.Tenants;
         permissionCache = new(StringComparer.Ordinal);
     }
 
+    /// <summary>The tenants. They are part of this view because they determine which keys a user can reach.</summary>
+    public TenantDirectory Tenants { get; init; } = TenantDirectory.Empty;
+
+    /// <summary>Returns the tenant that a user belongs to, or <c>null</c>. Root never belongs to a tenant.</summary>
+    public Tenant? TenantOf(string? user) =>
+        !Tenants.All.IsEmpty && user is not null && Users.TryGetValue(user, out var known)
+            ? PermissionsOf(known).Tenant
+            : null;
+
+    /// <summary>Returns the keyspace in which a user's requests are interpreted.</summary>
+    public Keyspace KeyspaceOf(string? user) =>
+        !Enabled || !Tenants.IsInUse || (user is not null && Users.GetValueOrDefault(user)?.IsRoot == true)
+            ? Keyspace.Whole
+            : TenantOf(user)?.Keyspace ?? Keyspace.Shared;
+
+    /// <summary>
+    /// Returns whether the caller must be authenticated again. As in etcd, this is the case after any change to users
+    /// or roles. For a tenant's users, only changes that concern them count, so that managing one tenant cannot fail
+    /// the requests of another.
+    /// </summary>
+    public bool IsOutdated(Credentials caller) =>
+        caller.Revision < Revision
+        && (
+            TenantOf(caller.User) is not { } tenant
+            || caller.Revision < Math.Max(tenant.Since, Users[caller.User!].PasswordSince)
+        );
+
     /// <summary>The estimated memory usage of users and roles, in bytes. It is computed once per view.</summary>
     public long Bytes =>
-        field != 0 ? field : field = 1 + Users.Values.Sum(user => user.Bytes) + Roles.Values.Sum(role => role.Bytes);
+        field != 0
+            ? field
+            : field = 1 + Tenants.Bytes + Users.Values.Sum(user => user.Bytes) + Roles.Values.Sum(role => role.Bytes);
 
     public IEnumerable<AuthUser> UsersInOrder => Users.Values.OrderBy(user => user.Name, NameOrder);
 
@@ -112,8 +142,21 @@ public sealed record AuthView(
         return Users.TryGetValue(user, out var now)
             && earlier.Users.TryGetValue(user, out var previous)
             && now.PasswordSince == previous.PasswordSince
+            && RetainsKeyspace(earlier, now)
             && previous.Roles.All(role => now.Roles.Contains(role) && RoleRetainsPermissions(earlier, role));
     }
+
+    /// <summary>
+    /// Returns whether the user is in the same tenant, or no new tenant has taken keys from the user.
+    /// </summary>
+    bool RetainsKeyspace(AuthView earlier, AuthUser user) =>
+        TenantOf(user.Name)?.Id is var tenant
+        && tenant == earlier.TenantOf(user.Name)?.Id
+        && (tenant is not null || user.IsRoot || !HasTakenKeysSince(earlier.Tenants));
+
+    bool HasTakenKeysSince(TenantDirectory earlier) =>
+        Tenants.Catalog.LastId != earlier.Catalog.LastId
+        && (!earlier.IsInUse || Tenants.All.Any(tenant => tenant.IsRoleTenant && tenant.Id > earlier.Catalog.LastId));
 
     bool RoleRetainsPermissions(AuthView earlier, string role)
     {
@@ -132,16 +175,31 @@ public sealed record AuthView(
 
     KeyPermissions Merge(AuthUser user)
     {
+        if (!user.IsRoot && user.Roles.Select(Tenants.WithRole).OfType<Tenant>().FirstOrDefault() is { } tenant)
+        {
+            var own = KeyRanges.FromPermissions([
+                EveryKey with
+                {
+                    Key = tenant.Keys.From,
+                    RangeEnd = tenant.Keys.RangeEnd,
+                },
+            ]);
+            return new(own, own, tenant);
+        }
         var permissions = user
             .Roles.SelectMany(name => Roles.TryGetValue(name, out var role) ? role.Permissions : [])
             .ToList();
         if (user.Roles.Contains(ReadWrite))
             permissions.Add(EveryKey);
+        KeySpan[] foreign = Tenants.IsInUse
+            ? [.. Tenants.All.Where(each => each.IsRoleTenant).Select(each => each.Keys), Keyspace.Reserved]
+            : [];
         return new(
-            KeyRanges.FromPermissions(permissions.Where(each => each.Reads)),
-            KeyRanges.FromPermissions(permissions.Where(each => each.Writes))
+            KeyRanges.FromPermissions(permissions.Where(each => each.Reads)).Except(foreign),
+            KeyRanges.FromPermissions(permissions.Where(each => each.Writes)).Except(foreign),
+            null
         );
     }
 }
 
-sealed record KeyPermissions(KeyRanges Readable, KeyRanges Writable);
+sealed record KeyPermissions(KeyRanges Readable, KeyRanges Writable, Tenant? Tenant);

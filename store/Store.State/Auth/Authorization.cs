@@ -18,9 +18,9 @@ public readonly record struct Credentials(string? User, ulong Revision)
 public static class Authorization
 {
     /// <summary>
-    /// Authorizes a request. Can return <c>UserEmpty</c>, <c>AuthRevisionOld</c> or <c>PermissionDenied</c>. As in
-    /// etcd, a stale auth revision is an error only for requests that access keys. Otherwise, an administrator's
-    /// concurrent changes to users and roles would cause each other to fail.
+    /// Authorizes a request. Can return <c>UserEmpty</c>, <c>AuthRevisionOld</c>, <c>TenantUnavailable</c> or
+    /// <c>PermissionDenied</c>. As in etcd, a stale auth revision is an error only for requests that access keys.
+    /// Otherwise, an administrator's concurrent changes to users and roles would cause each other to fail.
     /// </summary>
     /// <param name="findLease">Returns the lease with the given ID, or <c>null</c> if it does not exist.</param>
     public static StoreError Check(
@@ -34,17 +34,23 @@ public static class Authorization
             return StoreError.None;
         if (caller.IsAnonymous || caller.Revision == 0)
             return StoreError.UserEmpty;
-        if (required.Kind == AccessKind.Keys && caller.Revision < auth.Revision)
+        var tenant = auth.TenantOf(caller.User);
+        if (tenant is { IsFenced: true })
+            return StoreError.TenantUnavailable;
+        if (required.Kind == AccessKind.Keys && auth.IsOutdated(caller))
             return StoreError.AuthRevisionOld;
         if (!auth.Users.TryGetValue(caller.User!, out var user))
             return StoreError.PermissionDenied;
         if (user.IsRoot)
             return StoreError.None;
+        // The credentials of a deleted tenant may still be valid, but they must not grant anything.
+        if (auth.Tenants.IsInUse && user.Roles is [] or [AuthView.History])
+            return StoreError.PermissionDenied;
         var allowed = required.Kind switch
         {
             AccessKind.Authenticated => true,
-            AccessKind.Backup => user.Roles.Contains(AuthView.Backup),
-            AccessKind.Compact => user.Roles.Contains(AuthView.ReadWrite),
+            AccessKind.Backup => tenant is null && user.Roles.Contains(AuthView.Backup),
+            AccessKind.Compact => tenant is not null || user.Roles.Contains(AuthView.ReadWrite),
             AccessKind.ReadCompacted => user.Roles.Contains(AuthView.History),
             AccessKind.ReadUser => user.Name == required.Name,
             AccessKind.ReadRole => user.Roles.Contains(required.Name),
@@ -61,7 +67,10 @@ public static class Authorization
             if (!Ranges(permissions, writes).Covers(key.Span, rangeEnd.Span))
                 return false;
         foreach (var (writes, id) in required.Leases)
-            if (findLease(id) is { } lease && !Ranges(permissions, writes).Covers(lease))
+            if (
+                findLease(id) is { } lease
+                && (lease.Tenant != (permissions.Tenant?.Id ?? 0) || !Ranges(permissions, writes).Covers(lease))
+            )
                 return false;
         return true;
     }

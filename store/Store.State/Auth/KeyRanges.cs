@@ -39,6 +39,27 @@ sealed class KeyRanges
 
     public bool IsEmpty => ranges.Length == 0;
 
+    /// <summary>Returns the keys that are not in any of the spans, which must be disjoint and in key order.</summary>
+    public KeyRanges Except(KeySpan[] spans)
+    {
+        var rest = new List<(byte[] From, byte[]? To)>();
+        foreach (var (start, to) in ranges)
+        {
+            byte[]? from = start;
+            foreach (var span in spans)
+            {
+                if (from is null || (to is not null && Compare(span.From.Span, to) >= 0))
+                    break;
+                if (Compare(from, span.From.Span) < 0)
+                    rest.Add((from, span.From.ToByteArray()));
+                from = MaxEnd(from, span.To?.ToByteArray());
+            }
+            if (from is not null && (to is null || Compare(from, to) < 0))
+                rest.Add((from, to));
+        }
+        return new([.. rest]);
+    }
+
     /// <summary>
     /// Returns whether the set contains every key of a range given in etcd API form. For an empty range, such as [b,a),
     /// the set must contain the start key.

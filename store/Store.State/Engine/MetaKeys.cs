@@ -37,6 +37,13 @@ public static class MetaKeys
     /// <summary>The key of the row that stores the auth revision and whether authentication is enabled.</summary>
     public static readonly byte[] Auth = [4];
 
+    /// <summary>The key of the tenant settings and the tenant ID counter.</summary>
+    public static readonly byte[] TenantCatalog = [11];
+
+    /// <summary>The key prefixes of the segments of the two <see cref="RevisionMap"/> instances.</summary>
+    public static readonly byte[] CompactionPoints = [26],
+        HistoryFloors = [27];
+
     const byte LeaseKind = 16,
         MemberKind = 17,
         RemovedKind = 18,
@@ -44,7 +51,9 @@ public static class MetaKeys
         UserKind = 20,
         RoleKind = 21,
         RevisionTimeKind = 22,
-        DiskKind = 23;
+        DiskKind = 23,
+        TenantKind = 24,
+        UsageKind = 25;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -53,6 +62,8 @@ public static class MetaKeys
     public static readonly byte[] Disks = [DiskKind];
     public static readonly byte[] Users = [UserKind];
     public static readonly byte[] Roles = [RoleKind];
+    public static readonly byte[] Tenants = [TenantKind];
+    public static readonly byte[] Usages = [UsageKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
     public static readonly byte[] RevisionTimes = [RevisionTimeKind];
@@ -71,6 +82,10 @@ public static class MetaKeys
     public static byte[] User(string name) => [UserKind, .. System.Text.Encoding.UTF8.GetBytes(name)];
 
     public static byte[] Role(string name) => [RoleKind, .. System.Text.Encoding.UTF8.GetBytes(name)];
+
+    public static byte[] Tenant(uint id) => CreateKey(TenantKind, id);
+
+    public static byte[] Usage(uint id) => CreateKey(UsageKind, id);
 
     public static byte[] RevisionTime(Revision revision) => CreateKey(RevisionTimeKind, (ulong)revision.Value);
 

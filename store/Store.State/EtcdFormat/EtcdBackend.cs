@@ -102,7 +102,7 @@ public static class EtcdBackend
         foreach (var (id, row) in view.Rows(after))
         {
             var tombstone = Row.IsTombstone(row.Span);
-            if (id.Main.Value <= reader.Compacted && !IsRetained(reader, id, tombstone, row.Span))
+            if (id.Main.Value <= reader.Compacted.Highest && !IsRetained(reader, id, tombstone, row.Span))
                 continue;
             var encoded = Row.KeyValue(row);
             yield return new(
@@ -114,11 +114,11 @@ public static class EtcdBackend
 
     static bool IsRetained(RangeReader reader, RowId id, bool tombstone, ReadOnlySpan<byte> row)
     {
-        if (tombstone && id.Main.Value < reader.Compacted)
+        if (tombstone && id.Main.Value < reader.Compacted.Highest)
             return false;
         if (IndexReader.Find(reader.Root, Row.Fields(row).Key) is not { } entry)
             return false;
-        _ = entry.TryAt(reader.Compacted, out var newest);
+        _ = entry.TryAt(reader.Compacted.Highest, out var newest);
         return newest == id;
     }
 

@@ -49,7 +49,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     {
         get
         {
-            var revision = Math.Max(Reader.Compacted, Revision.Initial.Value);
+            var revision = Math.Max(Reader.Compacted.Highest, Revision.Initial.Value);
             return new()
             {
                 Revision = revision,
@@ -248,7 +248,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             case PointInTime.PointOneofCase.Revision:
                 revision = new(point!.Revision);
                 return revision.Value > Reader.Current ? ResolveError.InTheFuture
-                    : revision.Value < Math.Max(Reader.Compacted, 0) ? ResolveError.TooOld
+                    : revision.Value < Math.Max(Reader.Compacted.Highest, 0) ? ResolveError.TooOld
                     : ResolveError.None;
             default:
                 if (Candidates(point!) is not [var only] || only.First != only.Last)
@@ -256,7 +256,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 if (only.First == RevisionTimeReader.Future)
                     return ResolveError.InTheFuture;
                 revision = new(only.First);
-                return revision.Value < Math.Max(Reader.Compacted, 1) ? ResolveError.TooOld : ResolveError.None;
+                return revision.Value < Math.Max(Reader.Compacted.Highest, 1) ? ResolveError.TooOld : ResolveError.None;
         }
     }
 
@@ -324,7 +324,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         var superseded = Row.Superseded(row.Span);
         // Compacted rows may still exist on this member but not on others, so they are never returned.
         var before =
-            found.Id.Main.Value > Reader.Compacted && !superseded.IsNone
+            found.Id.Main.Value > Reader.Compacted.Highest && !superseded.IsNone
                 ? knownBefore ?? Reader.Rows.Load(superseded)
                 : default(ReadOnlyMemory<byte>?);
         return new()

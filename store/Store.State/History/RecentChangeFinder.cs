@@ -23,7 +23,7 @@ struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
 
     public static (IReadOnlyList<FoundRow> Changes, bool More) Find(RangeReader reader, ChangeQuery query)
     {
-        var visitor = new RecentChangeFinder(query, reader.Compacted);
+        var visitor = new RecentChangeFinder(query, reader.Compacted.Highest);
         IndexReader.WalkChanged(reader.Root, new(query.Key.Span, query.RangeEnd.Span), query.After.Value, ref visitor);
         var changes = new FoundRow[visitor.newest.Count];
         for (var i = changes.Length - 1; i >= 0; i--)

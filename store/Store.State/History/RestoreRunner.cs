@@ -5,7 +5,7 @@ using Store.Protocol.Replicated;
 namespace Store.State;
 
 /// <summary>Applies a restore atomically in a single revision.</summary>
-sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
+sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota, TenantQuota tenantQuota)
 {
     const int PageKeys = 1_000;
 
@@ -17,10 +17,19 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
     {
         response = null;
         var restore = command.Restore;
-        var error = RestoreRules.Check(new(store.Revision), new(store.Compacted), restore);
+        var mayReadRetained =
+            Authorization.Check(
+                auth.View,
+                new(command.Username, command.AuthRevision),
+                RequiredAccess.ReadCompacted,
+                _ => null
+            ) == StoreError.None;
+        var reader = mayReadRetained ? store.Reader with { Compacted = store.Floors } : store.Reader;
+        var oldest = reader.Compacted.HighestIn(restore.Key.Span, restore.RangeEnd.Span);
+        var error = RestoreRules.Check(new(store.Revision), new(oldest), restore);
         if (error != StoreError.None)
             return error;
-        var plan = new RestorePlan(store.Reader, restore);
+        var plan = new RestorePlan(reader, restore);
         var keys = new List<RestoredKey>();
         while (plan.Next(PageKeys) is { } page)
             keys.AddRange(page);
@@ -28,7 +37,10 @@ sealed class RestoreRunner(MvccStore store, AuthRunner auth, Quota quota)
             return StoreError.PermissionDenied;
         if (plan.IsOutdated)
             return StoreError.PlanOutdated;
-        error = quota.Admit(plan.Cost, command.QuotaBytes);
+        if (auth.View.TenantOf(command.Username) is { } tenant)
+            error = tenantQuota.Admit(tenant, plan.Cost, addsKeys: plan.Totals.Recreated > 0);
+        if (error == StoreError.None)
+            error = quota.Admit(plan.Cost, command.QuotaBytes);
         if (error != StoreError.None)
             return error;
         foreach (var key in keys)

@@ -11,6 +11,9 @@ public sealed class LeaseInfo(LeaseId id, long grantedSeconds, long remainingSec
 
     public long GrantedSeconds => grantedSeconds;
 
+    /// <summary>The ID of the tenant whose user granted the lease, or 0.</summary>
+    public uint Tenant { get; init; }
+
     /// <summary>
     /// The remaining TTL at the leader's last checkpoint. It is zero if there has been no checkpoint since the lease
     /// was granted or renewed, in which case the full TTL applies.

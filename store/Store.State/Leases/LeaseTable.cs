@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Store.Raft;
 
 namespace Store.State;
@@ -12,7 +13,7 @@ sealed class LeaseTable(AppliedBatch batch)
     /// <summary>The quota cost of one lease, which equals the overhead of one key without a value.</summary>
     public static readonly int Cost = SpaceUsage.CostOf(0, 0);
 
-    const int RowBytes = 17;
+    const int RowBytes = 21;
     const byte Format = 1;
 
     static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (a, b) => a.Id.CompareTo(b.Id));
@@ -21,6 +22,7 @@ sealed class LeaseTable(AppliedBatch batch)
     /// The leases. A SortedSet is used because a SortedDictionary cannot be enumerated from a given ID.
     /// </summary>
     readonly SortedSet<Slot> leases = new(ById);
+    readonly Dictionary<uint, SortedSet<LeaseId>> byTenant = [];
 
     public int Count => leases.Count;
 
@@ -46,7 +48,20 @@ sealed class LeaseTable(AppliedBatch batch)
     public void Restore(IKeyValueEngine engine)
     {
         foreach (var lease in Read(engine.Scan(Table.Meta, MetaKeys.Leases, MetaKeys.EndOf(MetaKeys.Leases))))
-            leases.Add(new(lease.Id, lease));
+            Add(lease);
+    }
+
+    /// <summary>Returns the IDs of a tenant's leases in order. The collection is not copied.</summary>
+    public IReadOnlyCollection<LeaseId> OwnedBy(uint tenant) =>
+        byTenant.TryGetValue(tenant, out var owned) ? owned : [];
+
+    bool Add(LeaseInfo lease)
+    {
+        if (!leases.Add(new(lease.Id, lease)))
+            return false;
+        if (lease.Tenant != 0)
+            (CollectionsMarshal.GetValueRefOrAddDefault(byTenant, lease.Tenant, out _) ??= []).Add(lease.Id);
+        return true;
     }
 
     /// <summary>Decodes lease rows. The returned leases have no attached keys.</summary>
@@ -61,15 +76,18 @@ sealed class LeaseTable(AppliedBatch batch)
                 new((long)MetaKeys.ReadNumber(key)),
                 BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(1)),
                 BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(9))
-            );
+            )
+            {
+                Tenant = BinaryPrimitives.ReadUInt32BigEndian(value.AsSpan(17)),
+            };
         }
     }
 
     /// <summary>Adds a lease. Returns <c>LeaseExists</c> if the ID is already in use.</summary>
-    public StoreError Grant(LeaseId id, long grantedSeconds)
+    public StoreError Grant(LeaseId id, long grantedSeconds, uint tenant)
     {
-        var lease = new LeaseInfo(id, grantedSeconds, remainingSeconds: 0);
-        if (!leases.Add(new(id, lease)))
+        var lease = new LeaseInfo(id, grantedSeconds, remainingSeconds: 0) { Tenant = tenant };
+        if (!Add(lease))
             return StoreError.LeaseExists;
         Save(batch, lease);
         return StoreError.None;
@@ -80,6 +98,8 @@ sealed class LeaseTable(AppliedBatch batch)
         if (Find(id) is { } lease)
         {
             leases.Remove(new(id));
+            if (byTenant.TryGetValue(lease.Tenant, out var owned) && owned.Remove(id) && owned.Count == 0)
+                byTenant.Remove(lease.Tenant);
             LargeLeases = LargeLeases.Without(lease);
         }
         batch.Delete(Table.Meta, MetaKeys.Lease(id));
@@ -114,6 +134,7 @@ sealed class LeaseTable(AppliedBatch batch)
         row[0] = Format;
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), lease.GrantedSeconds);
         BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(9), lease.RemainingSeconds);
+        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(17), lease.Tenant);
         batch.Put(Table.Meta, MetaKeys.Lease(lease.Id), row);
     }
 

@@ -5,9 +5,9 @@ namespace Store.State;
 
 /// <summary>
 /// Performs physical compaction in bounded steps. The compactor scans the changes between the previous and the new
-/// compacted revision and deletes the row that each change superseded. Each step writes its deletions and its progress
-/// in one batch, so compaction resumes after a crash. Progress can differ between members and never affects the applied
-/// state.
+/// lowest history floor and deletes the row that each change superseded. Each step writes its deletions and its
+/// progress in one batch, so compaction resumes after a crash. Progress can differ between members and never affects
+/// the applied state.
 /// </summary>
 /// <remarks>
 /// A tombstone below the target revision is deleted together with the row that it superseded. A tombstone exactly at
@@ -23,7 +23,8 @@ sealed class Compactor(ViewSources published, MvccStore store)
     const int MaxStepBytes = 256 << 10;
 
     readonly EngineBatch batch = new();
-    Progress progress = new(-1, -1, RowId.None);
+    readonly SpanCompactor spans = new(store);
+    Progress progress = new(-1, -1, RowId.None, -1);
 
     public void Restore() =>
         progress = published.Engine.Get(Table.Meta, MetaKeys.CompactionProgress) is { } bytes
@@ -37,36 +38,63 @@ sealed class Compactor(ViewSources published, MvccStore store)
     public long Visited { get; private set; }
 
     /// <summary>
-    /// The highest revision that physical compaction has reached. No row of a later revision has been deleted.
+    /// The highest revision that the log scan has reached.
     /// </summary>
     public long Reached => progress.Reached;
+
+    /// <summary>The revision after which no row has been deleted.</summary>
+    public long DeletedUpTo => Math.Max(Reached, progress.SpanFloor);
 
     /// <summary>Decodes <see cref="Reached"/> from a <see cref="MetaKeys.CompactionProgress"/> row.</summary>
     public static long DecodeReached(byte[] row) => Progress.Decode(row).Reached;
 
     /// <summary>Whether all compacted rows have been deleted.</summary>
-    public bool IsIdle => progress.IsDone && progress.Finished == store.Compacted;
+    public bool IsIdle => IsScanIdle && spans.IsIdle;
+
+    bool IsScanIdle => progress.IsDone && progress.Finished == store.Floors.Lowest;
+
+    /// <summary>Returns whether there are rows to delete without going beyond the given revision.</summary>
+    public bool CanStep(long upTo) => IsScanIdle ? !spans.IsIdle && spans.NextFloor <= upTo : Reached < upTo;
 
     /// <summary>
     /// Runs one step, which visits up to <paramref name="maxRows"/> rows, or fewer if they are large.
     /// </summary>
-    /// <param name="upTo">The last revision to visit. It must be greater than <see cref="Reached"/>.</param>
+    /// <param name="upTo">The last revision to visit. See <see cref="CanStep"/>.</param>
     public void Step(int maxRows, long upTo)
     {
-        Invariant.Require(maxRows > 0 && !IsIdle && upTo > Reached);
-        if (progress.IsDone)
-            progress = new(progress.Finished, store.Compacted, new(new(Math.Max(progress.Finished, 0)), 0));
-        var next = Walk(maxRows, Math.Min(upTo, progress.Target));
+        Invariant.Require(maxRows > 0 && CanStep(upTo));
+        if (IsScanIdle)
+        {
+            progress = progress with { SpanFloor = Math.Max(progress.SpanFloor, spans.NextFloor) };
+            Visited += spans.Step(maxRows, batch);
+        }
+        else
+            Scan(maxRows, upTo);
         Deleted += batch.Operations.Count;
+        batch.Put(Table.Meta, MetaKeys.CompactionProgress, progress.Encode());
+        published.Engine.Write(batch);
+        batch.Clear();
+    }
+
+    void Scan(int maxRows, long upTo)
+    {
+        if (progress.IsDone)
+            progress = progress with
+            {
+                Target = store.Floors.Lowest,
+                Position = new(new(Math.Max(progress.Finished, 0)), 0),
+            };
+        var next = Walk(maxRows, Math.Min(upTo, progress.Target));
         progress = next is { } position
             ? progress with
             {
                 Position = position,
             }
-            : new(progress.Target, progress.Target, RowId.None);
-        batch.Put(Table.Meta, MetaKeys.CompactionProgress, progress.Encode());
-        published.Engine.Write(batch);
-        batch.Clear();
+            : progress with
+            {
+                Finished = progress.Target,
+                Position = RowId.None,
+            };
     }
 
     /// <summary>
@@ -112,7 +140,8 @@ sealed class Compactor(ViewSources published, MvccStore store)
     /// The revision of the compaction in progress. It equals <paramref name="Finished"/> if no compaction is running.
     /// </param>
     /// <param name="Position">The row at which the scan resumes.</param>
-    readonly record struct Progress(long Finished, long Target, RowId Position)
+    /// <param name="SpanFloor">The highest floor below which <see cref="SpanCompactor"/> may have deleted rows.</param>
+    readonly record struct Progress(long Finished, long Target, RowId Position, long SpanFloor)
     {
         const byte Format = 1;
 
@@ -121,7 +150,13 @@ sealed class Compactor(ViewSources published, MvccStore store)
         public long Reached => Math.Max(Finished, Position.Main.Value - (Position.Sub == 0 ? 1 : 0));
 
         public byte[] Encode() =>
-            [Format, .. BigEndian.GetBytes(Finished), .. BigEndian.GetBytes(Target), .. Row.EngineKey(Position)];
+            [
+                Format,
+                .. BigEndian.GetBytes(Finished),
+                .. BigEndian.GetBytes(Target),
+                .. Row.EngineKey(Position),
+                .. BigEndian.GetBytes(SpanFloor),
+            ];
 
         public static Progress Decode(byte[] bytes)
         {
@@ -130,7 +165,8 @@ sealed class Compactor(ViewSources published, MvccStore store)
             return new(
                 BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(1)),
                 BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(9)),
-                Row.ReadKey(bytes.AsSpan(17))
+                Row.ReadKey(bytes.AsSpan(17, Row.KeyBytes)),
+                BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(17 + Row.KeyBytes))
             );
         }
     }

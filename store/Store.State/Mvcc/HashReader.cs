@@ -5,7 +5,8 @@ namespace Store.State;
 /// <summary>
 /// Computes HashKV in the same way as etcd. The hash is a CRC-32C of the bucket name followed by the key and value of
 /// each row up to a given revision. Rows are hashed in etcd's layout. Compacted rows are included only if they are
-/// still visible at that revision, so the hash does not depend on a member's physical compaction progress.
+/// still visible at that revision, so the hash does not depend on a member's physical compaction progress. With
+/// tenants, all keys are hashed as if they had the highest compaction point.
 /// </summary>
 static class HashReader
 {
@@ -22,9 +23,9 @@ static class HashReader
         Func<bool>? isCanceled = null
     )
     {
-        var error = reader.Check(revision);
+        var error = reader.Check(revision, KeySpan.All.Range);
         if (error != StoreError.None)
-            return new(error, 0, new(reader.Compacted), new(revision), new(reader.Current));
+            return new(error, 0, new(reader.Compacted.Highest), new(revision), new(reader.Current));
         if (revision <= 0)
             revision = reader.Current;
         // These are the rows at or below the compacted revision that the hash includes, in ascending order.
@@ -36,7 +37,7 @@ static class HashReader
             if (isCanceled?.Invoke() == true)
                 throw new OperationCanceledException();
             var (id, value) = (Row.ReadKey(key), Row.Checked(row));
-            if (id.Main.Value <= reader.Compacted)
+            if (id.Main.Value <= reader.Compacted.Highest)
             {
                 if (nextKept == kept.Count || kept[nextKept] != id)
                     continue;
@@ -46,7 +47,13 @@ static class HashReader
         }
         if (nextKept < kept.Count)
             return null;
-        return new(StoreError.None, Crc32C.Finish(crc), new(reader.Compacted), new(revision), new(reader.Current));
+        return new(
+            StoreError.None,
+            Crc32C.Finish(crc),
+            new(reader.Compacted.Highest),
+            new(revision),
+            new(reader.Current)
+        );
     }
 
     /// <summary>
@@ -63,10 +70,10 @@ static class HashReader
         IndexReader.Walk(reader.Root, new([], [0]), seen, descending: false, ref visitor);
         if (visitor.Found.Count == 0 && !(compacting && visitor.Deleted))
         {
-            visitor = new(reader.Compacted, []);
+            visitor = new(reader.Compacted.Highest, []);
             IndexReader.Walk(reader.Root, new([], [0]), revision: long.MinValue, descending: false, ref visitor);
         }
-        visitor.Found.RemoveAll(id => id.Main.Value > reader.Compacted);
+        visitor.Found.RemoveAll(id => id.Main.Value > reader.Compacted.Highest);
         visitor.Found.Sort();
         return visitor.Found;
     }

@@ -8,7 +8,7 @@ namespace Store.State;
 /// are added to the current engine batch.
 /// </summary>
 /// <param name="maxBatchBytes">See <see cref="StateOptions.MaxBatchBytes"/>.</param>
-sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchBytes)
+sealed class MvccStore(ViewSources published, AppliedBatch batch, UsageTable usage, long maxBatchBytes)
 {
     /// <summary>
     /// The size above which the change list is discarded instead of being reused for the next batch of entries.
@@ -30,7 +30,11 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
     /// <summary>The latest revision, excluding the changes of the current command.</summary>
     public long Revision { get; private set; } = StateMetadata.New.Revision;
 
-    public long Compacted { get; private set; } = StateMetadata.New.Compacted;
+    /// <inheritdoc cref="StateView.CompactionPoints"/>
+    public RevisionMap Points { get; private set; } = RevisionMap.Uniform(RevisionMap.Never);
+
+    /// <inheritdoc cref="StateView.HistoryFloors"/>
+    public RevisionMap Floors { get; private set; } = RevisionMap.Uniform(RevisionMap.Never);
 
     /// <summary>The compactions for which no rows have been physically deleted yet.</summary>
     public IReadOnlyList<Compaction> Compactions { get; private set; } = [];
@@ -68,7 +72,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
     ValueCache Cache => published.Cache;
 
     /// <summary>A reader for the current command, which sees the command's own changes.</summary>
-    public RangeReader Reader => new(index.Root, Changes > 0 ? Revision + 1 : Revision, Compacted, rows);
+    public RangeReader Reader => new(index.Root, Changes > 0 ? Revision + 1 : Revision, Points, rows);
 
     public KeyEntry? Find(ReadOnlySpan<byte> key) => index.Find(key) is { Tombstone: false } entry ? entry : null;
 
@@ -96,11 +100,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
         };
         var row = Cache.Reserve(id, Row.Size(fields));
         Row.Write(row.Bytes.Span, fields, tombstone: false, previous?.Id ?? RowId.None, Space.SupersededBytes);
-        Space = Space with
-        {
-            PutBytes = Space.PutBytes + SpaceUsage.CostOf(key.Length, value.Length),
-            SupersededBytes = Space.SupersededBytes + (previous?.Cost ?? 0),
-        };
+        Account(key, previous, ChangeOf(id, fields, tombstone: false));
         TotalPutBytes += key.Length + value.Length;
         Record(id, row.Bytes, previous);
         IndexChange(old, key, id, fields, tombstone: false);
@@ -114,7 +114,7 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
         var key = old.Key;
         var fields = new KeyValueFields { Key = key, Mod = id.Main.Value };
         var row = Row.Encode(fields, tombstone: true, old.Id, Space.SupersededBytes);
-        Space = Space with { SupersededBytes = Space.SupersededBytes + old.Cost };
+        Account(key, old, ChangeOf(id, fields, tombstone: true));
         Record(id, row, old);
         IndexChange(index.Find(key), key, id, fields, tombstone: true);
     }
@@ -155,24 +155,40 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
     /// </summary>
     public void RefreshCache() => published.Missed.MoveTo(Cache, index);
 
-    /// <summary>
-    /// Performs logical compaction, which takes effect immediately and identically on all members. Can return
-    /// <c>Compacted</c> or <c>FutureRevision</c>.
-    /// </summary>
-    public StoreError Compact(long revision)
+    /// <summary>Performs logical compaction, which takes effect immediately and identically on all members.</summary>
+    public void RaisePoints(RevisionMap target)
     {
-        if (revision <= Compacted)
-            return StoreError.Compacted;
-        if (revision > Revision)
-            return StoreError.FutureRevision;
-        Space = Space with { CompactedBytes = SupersededUpTo(revision) };
-        Compactions = [.. Compactions.TakeLast(MaxRetainedCompactions - 1), new(new(Compacted), new(revision))];
-        Compacted = revision;
-        return StoreError.None;
+        var (before, after) = (Points, Points.Max(target));
+        if (after == before)
+            return;
+        // The empty key never belongs to a tenant.
+        if (after.At([]) > before.At([]))
+            Space = Space with { CompactedBytes = Math.Max(Space.CompactedBytes, SupersededUpTo(after.At([]))) };
+        if (before.IsUniform && after.IsUniform)
+            Compactions =
+            [
+                .. Compactions.TakeLast(MaxRetainedCompactions - 1),
+                new(new(before.Lowest), new(after.Lowest)),
+            ];
+        (Points = after).Save(before, batch, MetaKeys.CompactionPoints);
     }
 
-    /// <summary>Clears <see cref="Compactions"/> because their rows are about to be deleted.</summary>
-    public void BeginDeleting() => Compactions = [];
+    /// <summary>Allows the history below the target to be deleted, as far as it has been compacted.</summary>
+    public void RaiseFloors(RevisionMap target)
+    {
+        var before = Floors;
+        Floors = Floors.Max(target.Min(Points));
+        Floors.Save(before, batch, MetaKeys.HistoryFloors);
+    }
+
+    /// <summary>
+    /// Stops counting the existing history toward the quota. A new tenant may take over keys with history and trim it,
+    /// after which <see cref="SupersededUpTo"/> would depend on each member's progress for these revisions.
+    /// </summary>
+    public void DiscountHistory() => Space = Space with { CompactedBytes = Space.SupersededBytes };
+
+    /// <summary>Clears <see cref="Compactions"/> because their rows may be deleted from now on.</summary>
+    public void ForgetCompactions() => Compactions = [];
 
     /// <summary>
     /// Removes the revisions of a key from the index that a compaction to the given revision discards.
@@ -197,10 +213,12 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
     /// Rebuilds the index from the engine. Loads the saved index if it is usable, and then indexes the later rows in
     /// revision order.
     /// </summary>
-    /// <param name="deletedUpTo">See <see cref="Compactor.Reached"/>.</param>
+    /// <param name="deletedUpTo">See <see cref="Compactor.DeletedUpTo"/>.</param>
     public void Restore(in StateMetadata state, long deletedUpTo, LeaseTable leases)
     {
-        (Revision, Compacted, Space) = (state.Revision, state.Compacted, state.Space);
+        (Revision, Space) = (state.Revision, state.Space);
+        Points = RevisionMap.Load(published.Engine, MetaKeys.CompactionPoints, state.Compacted);
+        Floors = RevisionMap.Load(published.Engine, MetaKeys.HistoryFloors, state.Compacted);
         var from = Array.Empty<byte>();
         if (SavedIndex.Read(published.Engine.ReadSaved(), (deletedUpTo, Revision)) is { } saved)
         {
@@ -219,11 +237,11 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
             var fields = Row.Fields(row);
             IndexChange(index.Find(fields.Key), fields.Key, id, fields, Row.IsTombstone(row));
         }
-        var restored = new RestoredKeys(leases, Compacted, []);
+        var restored = new RestoredKeys(leases, Floors.Lowest, []);
         IndexReader.Walk(index.Root, new([], [0]), long.MinValue, descending: false, ref restored);
         (ResidentBytes, HistoryBytes) = (restored.ResidentBytes, restored.HistoryBytes);
         foreach (var key in restored.Compacted)
-            Trim(key, Compacted);
+            Trim(key, Floors.Lowest);
     }
 
     /// <summary>
@@ -249,14 +267,30 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
             Row.EngineKey(new(new(long.MaxValue), 0))
         );
 
+    /// <summary>
+    /// Reads the superseded total from the first row after a revision. Tenants' rows may already have been deleted, but
+    /// they do not change the total, so the first remaining row gives the same result on every member.
+    /// </summary>
     long SupersededUpTo(long revision)
     {
+        // Revision 1 has no changes. The first change has revision 2.
+        if (revision < StateMetadata.New.Revision)
+            return 0;
         if (revision == Revision)
             return Space.SupersededBytes;
-        // Revision 1 has no changes. The first change has revision 2.
-        return revision < StateMetadata.New.Revision
-            ? 0
-            : Row.SupersededBytes(rows.Load(new(new(revision + 1), 0))!.Value.Span);
+        var next = new RowId(new(revision + 1), 0);
+        var written = changes.Count > 0 ? changes[0].Id.Main.Value : Revision + 1;
+        if (Floors.Highest <= revision || next.Main.Value >= written)
+            return Row.SupersededBytes(rows.Load(next)!.Value.Span);
+        foreach (
+            var (_, row) in published.Engine.Scan(
+                Table.Revisions,
+                Row.EngineKey(next),
+                Row.EngineKey(new(new(written), 0))
+            )
+        )
+            return Row.SupersededBytes(row);
+        return changes.Count > 0 ? Row.SupersededBytes(changes[0].Row.Span) : Space.SupersededBytes;
     }
 
     RowId NextId() => new(new(Revision + 1), Changes);
@@ -268,11 +302,34 @@ sealed class MvccStore(ViewSources published, AppliedBatch batch, long maxBatchB
     void IndexChange(KeyEntry? old, ReadOnlySpan<byte> key, RowId id, in KeyValueFields fields, bool tombstone)
     {
         var older =
-            old is { } entry && !entry.IsRemovedByCompaction(Compacted)
+            old is { } entry && !entry.IsRemovedByCompaction(Floors.Lowest)
                 ? entry.Older.With(new(entry.Id, entry.Tombstone))
                 : default;
         RowsIndexed++;
-        Set(old, key, new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone), older);
+        Set(old, key, ChangeOf(id, fields, tombstone), older);
+    }
+
+    static KeyChange ChangeOf(RowId id, in KeyValueFields fields, bool tombstone) =>
+        new(id, fields.Create, fields.Version, fields.Lease, fields.Value.Length, tombstone);
+
+    /// <summary>
+    /// Updates the space usage. A tenant's superseded values stop counting toward the cluster's quota immediately, so
+    /// that one tenant's history cannot raise the NOSPACE alarm for all. History retention bounds them instead.
+    /// </summary>
+    void Account(ReadOnlySpan<byte> key, in KeyEntry? previous, in KeyChange change)
+    {
+        var put = Space.PutBytes + (change.Tombstone ? 0 : SpaceUsage.CostOf(key.Length, change.ValueBytes));
+        var superseded = previous?.Cost ?? 0;
+        Space = usage.Record(key, previous, change)
+            ? Space with
+            {
+                PutBytes = put - superseded,
+            }
+            : Space with
+            {
+                PutBytes = put,
+                SupersededBytes = Space.SupersededBytes + superseded,
+            };
     }
 
     void Set(in KeyEntry? old, ReadOnlySpan<byte> key, in KeyChange change, OlderRows older)

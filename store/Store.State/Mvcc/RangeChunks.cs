@@ -82,7 +82,7 @@ public sealed class RangeChunks
     )
     {
         chunks = null;
-        var error = view.Reader.Check(request.Revision);
+        var error = view.Reader.Check(request);
         if (error != StoreError.None)
             return error;
         RangePages pages = new PagesByKey(view.Reader, request);

@@ -9,12 +9,15 @@ namespace Store.State;
 /// Serves range reads from one index root, which belongs either to a view or to the writer during a transaction.
 /// </summary>
 /// <param name="Current">The latest revision in the index.</param>
-/// <param name="Compacted">The revision below which reads are rejected.</param>
-readonly record struct RangeReader(IndexNode Root, long Current, long Compacted, RowSource Rows)
+/// <param name="Compacted">For each key, the revision below which reads are rejected.</param>
+readonly record struct RangeReader(IndexNode Root, long Current, RevisionMap Compacted, RowSource Rows)
 {
-    public StoreError Check(long revision) =>
+    public StoreError Check(RangeRequest request) =>
+        Check(request.Revision, new(request.Key.Span, request.RangeEnd.Span));
+
+    public StoreError Check(long revision, KeyRange range) =>
         revision > Current ? StoreError.FutureRevision
-        : revision > 0 && revision < Compacted ? StoreError.Compacted
+        : revision > 0 && revision < Compacted.HighestIn(range.From, range.To) ? StoreError.Compacted
         : StoreError.None;
 
     /// <summary>
@@ -28,7 +31,7 @@ readonly record struct RangeReader(IndexNode Root, long Current, long Compacted,
     {
         var error = RequestValidation.CheckSort(request);
         if (error == StoreError.None)
-            error = Check(request.Revision);
+            error = Check(request);
         if (error != StoreError.None)
             return Failed(error);
         var revision = request.Revision <= 0 ? Current : request.Revision;

@@ -56,26 +56,34 @@ public sealed class RangeRows
     /// <c>FutureRevision</c>, or <see cref="StoreError.ResponseTooLarge"/> if sorting needs more than
     /// <paramref name="maxCost"/> bytes.
     /// </summary>
-    public static StoreError Begin(PinnedView view, RangeRequest request, long maxCost, out RangeRows? rows)
+    /// <param name="keyspace">The keyspace for which <see cref="KeyValueBytes"/> is computed.</param>
+    public static StoreError Begin(
+        PinnedView view,
+        RangeRequest request,
+        long maxCost,
+        out RangeRows? rows,
+        Keyspace? keyspace = null
+    )
     {
+        keyspace ??= Keyspace.Whole;
         rows = null;
-        var error = view.Reader.Check(request.Revision);
+        var error = view.Reader.Check(request);
         if (error != StoreError.None)
             return error;
         if (!RangeReader.IsPlain(request))
-            return BeginSorted(view.Reader, request, maxCost, out rows);
-        rows = BeginPlain(view.Reader, request);
+            return BeginSorted(view.Reader, request, keyspace, maxCost, out rows);
+        rows = BeginPlain(view.Reader, request, keyspace);
         return StoreError.None;
     }
 
     /// <summary>Starts reading a range in key order. Rows are looked up as they are read.</summary>
-    static RangeRows BeginPlain(RangeReader reader, RangeRequest request)
+    static RangeRows BeginPlain(RangeReader reader, RangeRequest request, Keyspace keyspace)
     {
         var revision = request.Revision <= 0 ? reader.Current : request.Revision;
         var keys = new KeyRange(request.Key.Span, request.RangeEnd.Span);
         var count = IndexReader.Count(reader.Root, keys, revision);
         var rows = request.Limit > 0 ? Math.Min(count, request.Limit) : count;
-        var sizes = new Sizes(reader, revision, request.KeysOnly, rows);
+        var sizes = new Sizes(reader, keyspace, revision, request.KeysOnly, rows);
         IndexReader.Walk(reader.Root, keys, revision, descending: false, ref sizes);
         return new(new PagesByKey(reader, request), rows)
         {
@@ -89,7 +97,13 @@ public sealed class RangeRows
     /// <summary>
     /// Starts reading a sorted or filtered range. All rows and their order are determined before any row is returned.
     /// </summary>
-    static StoreError BeginSorted(RangeReader reader, RangeRequest request, long maxCost, out RangeRows? rows)
+    static StoreError BeginSorted(
+        RangeReader reader,
+        RangeRequest request,
+        Keyspace keyspace,
+        long maxCost,
+        out RangeRows? rows
+    )
     {
         rows = null;
         var error = reader.Find(request, maxCost, out var found);
@@ -98,7 +112,7 @@ public sealed class RangeRows
             return error;
         var bytes = 0L;
         foreach (var row in found.Rows)
-            bytes += KeyValueCodec.FieldSize(reader.EncodedSize(row.Entry, row.Id, request.KeysOnly)!.Value);
+            bytes += KeyValueCodec.FieldSize(SizeOf(reader, keyspace, row.Entry, row.Id, request.KeysOnly));
         rows = new(new FoundPages(reader, found, request.KeysOnly), found.Rows.Count)
         {
             Revision = new(reader.Current),
@@ -109,7 +123,12 @@ public sealed class RangeRows
         return StoreError.None;
     }
 
-    struct Sizes(RangeReader reader, long revision, bool keysOnly, long rows) : IEntryVisitor
+    static int SizeOf(RangeReader reader, Keyspace keyspace, in KeyEntry entry, RowId id, bool keysOnly) =>
+        id == entry.Id
+            ? keyspace.LatestClientSize(entry, keysOnly)
+            : keyspace.ClientSize(reader.Encoded(entry.Found(id), keysOnly)!.Value.Span);
+
+    struct Sizes(RangeReader reader, Keyspace keyspace, long revision, bool keysOnly, long rows) : IEntryVisitor
     {
         long rowsLeft = rows;
 
@@ -122,7 +141,7 @@ public sealed class RangeRows
             if (!entry.TryAt(revision, out var id))
                 return true;
             rowsLeft--;
-            Bytes += KeyValueCodec.FieldSize(reader.EncodedSize(entry, id, keysOnly)!.Value);
+            Bytes += KeyValueCodec.FieldSize(SizeOf(reader, keyspace, entry, id, keysOnly));
             return true;
         }
     }

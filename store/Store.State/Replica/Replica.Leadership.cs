@@ -146,6 +146,8 @@ public sealed partial class Replica
         {
             if (results[i] is { Error: StoreError.None, Response: LeaseGrantResponse granted })
                 leases.Track(new(granted.ID), granted.TTL, granted.TTL, now, 0);
+            foreach (var lease in results[i].Imported ?? [])
+                leases.Track(lease.Id, lease.GrantedSeconds, lease.GrantedSeconds, now, 0);
             if (results[i].Revoked is not { IsNone: false } revoked)
                 continue;
             leases.Remove(revoked);

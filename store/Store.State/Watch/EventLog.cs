@@ -107,6 +107,9 @@ public sealed partial class EventLog : IEventHistory
     /// <summary>The latest compaction revision, which determines what <see cref="Read"/> can return.</summary>
     public Revision Compacted => published.InUse.Latest.Compacted;
 
+    public Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+        new(published.InUse.Latest.CompactionPoints.HighestIn(key, rangeEnd));
+
     /// <summary>
     /// Returns whether <see cref="Read"/> can start at the given revision without accessing the disk.
     /// </summary>

@@ -12,6 +12,12 @@ public interface IEventHistory
     Revision Compacted { get; }
 
     /// <summary>
+    /// Returns the compaction point of a range in etcd API form. With tenants, it can exceed <see cref="Compacted"/>,
+    /// and <see cref="Read"/> may omit the range's earlier changes unless they are in memory.
+    /// </summary>
+    Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Compacted;
+
+    /// <summary>
     /// Returns the revisions in [from, to] that contain changes, in order. Returns <c>null</c> if
     /// <paramref name="from"/> is below <see cref="Compacted"/> and is no longer in memory. Only existing watchers can
     /// read below the compaction revision. A new watcher with a compacted start revision is canceled before it reads

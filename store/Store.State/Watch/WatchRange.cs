@@ -35,6 +35,9 @@ public sealed class WatchRange : IEquatable<WatchRange>, IComparable<WatchRange>
 
     public ReadOnlySpan<byte> Key => key;
 
+    /// <summary>The end of the range in etcd API form.</summary>
+    internal ReadOnlySpan<byte> RangeEnd => end is [] ? LowestKey : end;
+
     internal byte[] KeyBytes => key;
 
     internal int Bytes => key.Length + (end?.Length ?? 0);

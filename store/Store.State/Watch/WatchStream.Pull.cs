@@ -68,8 +68,7 @@ public sealed partial class WatchStream
     public bool Pull(IEventHistory history, List<WatchReply> replies, long maxBytes = long.MaxValue)
     {
         (maxPullBytes, PulledBytes, PostponedBytes, matchBytes, loadedBytes) = (maxBytes, 0, 0, 0, 0);
-        replies.AddRange(controlReplies);
-        controlReplies.Clear();
+        PullControlReplies(replies);
         if (next <= position)
             PullLive(history, replies);
         if (catchingUp.Count > 0)
@@ -78,6 +77,13 @@ public sealed partial class WatchStream
         if (progressDue)
             NotifyProgress(replies);
         return next <= position || catchingUp.Count > 0;
+    }
+
+    /// <summary>Appends the responses to create and cancel requests, without reading any events.</summary>
+    public void PullControlReplies(List<WatchReply> replies)
+    {
+        replies.AddRange(controlReplies);
+        controlReplies.Clear();
     }
 
     void PullLive(IEventHistory history, List<WatchReply> replies)
@@ -93,10 +99,7 @@ public sealed partial class WatchStream
         Invariant.Require(next < compacted);
         // Either the client fell behind the compaction revision, or this member installed a snapshot with a later
         // compaction revision. It is no longer possible to determine which watchers missed events.
-        foreach (
-            var watcher in watchers.Values.Where(watcher => !watcher.CatchingUp && watcher.Next < compacted).ToArray()
-        )
-            CancelCompacted(watcher, compacted, replies);
+        CancelCompacted(history, next, forCatchingUp: false, replies);
         next = compacted;
     }
 
@@ -106,9 +109,7 @@ public sealed partial class WatchStream
     /// </summary>
     void PullHistorical(IEventHistory history, List<WatchReply> replies)
     {
-        var compacted = history.Compacted;
-        foreach (var watcher in catchingUp.Where(watcher => watcher.Next < compacted).ToArray())
-            CancelCompacted(watcher, compacted, replies);
+        CancelCompacted(history, Revision.None, forCatchingUp: true, replies);
         if (catchingUp.Count == 0)
             return;
         reportedRevision = Max(reportedRevision, position);
@@ -142,6 +143,9 @@ public sealed partial class WatchStream
         var last = new Revision(Math.Min(position.Value, from.Value + limits.MaxBatchRevisions - 1));
         if (history.Read(from, last) is not { } changes)
             return null;
+        // The read has pinned the rows on disk, so this check detects any tenant whose rows were deleted before that.
+        if (!history.InMemory(from))
+            CancelCompacted(history, from, forCatchingUp, replies);
         var (bytes, largest, scanned, matchBytesBefore) = (0L, 0L, 0, matchBytes);
         foreach (var change in changes)
         {
@@ -212,7 +216,7 @@ public sealed partial class WatchStream
     /// </summary>
     WatchEvent WithPrevious(StoredEvent stored, IEventHistory history, bool forCatchingUp)
     {
-        if (stored.IsCreate || forCatchingUp && stored.Id.Main <= history.Compacted)
+        if (stored.IsCreate || forCatchingUp && stored.Id.Main <= history.CompactedIn(stored.Key.Span, []))
             return new(stored, null);
         if (stored.Previous is not null || !matched.Exists(static group => group.Watchers.Exists(w => w.PrevKv)))
             return new(stored, stored.Previous);
@@ -248,6 +252,19 @@ public sealed partial class WatchStream
                     MayFragment = watcher.Fragment,
                 }
             );
+        }
+    }
+
+    /// <summary>Cancels the watchers that still need a revision below the compaction point of their range.</summary>
+    /// <param name="from">The revision before which all events have been delivered.</param>
+    void CancelCompacted(IEventHistory history, Revision from, bool forCatchingUp, List<WatchReply> replies)
+    {
+        Watcher[] candidates = forCatchingUp ? [.. catchingUp] : [.. watchers.Values.Where(each => !each.CatchingUp)];
+        foreach (var watcher in candidates)
+        {
+            var compacted = history.CompactedIn(watcher.Group.Range.Key, watcher.Group.Range.RangeEnd);
+            if (Max(from, watcher.Next) < compacted)
+                CancelCompacted(watcher, compacted, replies);
         }
     }
 

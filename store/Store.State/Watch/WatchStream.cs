@@ -247,13 +247,19 @@ public sealed partial class WatchStream
     /// the reported compact_revision is never below the watcher's position, so a client that resumes from that revision
     /// does not receive an event twice.
     /// </summary>
-    void CancelAllAfterRollback()
+    void CancelAllAfterRollback() => CancelAll(watcher => Max(watcher.Next, position.Next));
+
+    /// <summary>
+    /// Cancels all watchers with a compaction error, so that their clients list again. Requires the hub's lock.
+    /// </summary>
+    public void CancelAll(Revision compacted) => CancelAll(_ => compacted);
+
+    void CancelAll(Func<Watcher, Revision> compacted)
     {
         foreach (var watcher in watchers.Values)
-        {
-            var resume = Max(watcher.Next, position.Next);
-            controlReplies.Add(new(WatchReplyKind.Compacted, watcher.Id, hub.Published) { CompactRevision = resume });
-        }
+            controlReplies.Add(
+                new(WatchReplyKind.Compacted, watcher.Id, hub.Published) { CompactRevision = compacted(watcher) }
+            );
         DropAll();
         progressRequests.Clear();
         Reset();

@@ -1,0 +1,66 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>
+/// Applies the commands that raise compaction points and history floors. Clients cannot read below the compaction
+/// point. The history between the floor and the point is retained for undo, and rows below the floor are deleted.
+/// </summary>
+sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage, RevisionTimeWriter times)
+{
+    TenantDirectory Tenants => auth.View.Tenants;
+
+    /// <summary>
+    /// Compacts the caller's keyspace, or all keyspaces for root and for the member itself. Can return <c>Compacted</c>
+    /// or <c>FutureRevision</c>.
+    /// </summary>
+    public StoreError Compact(Command command)
+    {
+        var revision = command.Compaction.Revision;
+        var isRoot = !auth.View.Enabled || auth.View.Users.GetValueOrDefault(command.Username)?.IsRoot != false;
+        var tenant = auth.View.TenantOf(command.Username);
+        if (revision <= (isRoot ? store.Points.Lowest : store.Points.At(tenant is null ? [] : tenant.Keys.From.Span)))
+            return StoreError.Compacted;
+        if (revision > store.Revision)
+            return StoreError.FutureRevision;
+        var target = isRoot ? RevisionMap.Uniform(revision) : Tenants.MapOf(tenant, revision);
+        store.RaisePoints(target);
+        if (!command.RetainHistory || (isRoot && command.Compaction.Physical))
+            RaiseFloors(target);
+        return StoreError.None;
+    }
+
+    public void Trim(TrimHistory trim)
+    {
+        var (revision, tenant) = (Math.Min(trim.Revision, store.Revision), Tenants.Find(trim.Keyspace));
+        if (trim.Keyspace != 0 && tenant is null)
+            return;
+        var target = trim.HasKeyspace ? Tenants.MapOf(tenant, revision) : RevisionMap.Uniform(revision);
+        if (trim.Compact)
+            store.RaisePoints(target);
+        RaiseFloors(target);
+    }
+
+    void RaiseFloors(RevisionMap target)
+    {
+        var before = store.Floors;
+        store.RaiseFloors(target.Min(Holds()));
+        if (store.Floors != before)
+            usage.Trim(store.Floors);
+        if (store.Floors.Lowest > before.Lowest)
+            times.Compact(new(store.Floors.Lowest));
+    }
+
+    /// <summary>Returns the revisions that running restores read, or need in order to roll back.</summary>
+    RevisionMap Holds() =>
+        RevisionMap.Of(
+            Tenants
+                .All.Where(tenant => tenant.State == TenantState.Restoring)
+                .Select(tenant => (tenant.Keys, HoldOf(tenant.Record.Operation))),
+            elsewhere: long.MaxValue
+        );
+
+    static long HoldOf(TenantOperation restore) =>
+        restore.To?.Source == Protocol.History.Source.Store ? restore.To.Revision : restore.StartRevision;
+}

@@ -1,0 +1,55 @@
+using System.Buffers.Binary;
+
+namespace Store.State;
+
+/// <summary>
+/// What a tenant currently stores. For the keys outside all tenants, only <paramref name="History"/> is tracked.
+/// </summary>
+/// <param name="KeyValueBytes">The size of the current keys and values. See <see cref="SpaceUsage"/>.</param>
+/// <param name="IndexBytes">The memory that the current keys use in the index.</param>
+public readonly record struct KeyspaceUsage(
+    long Keys,
+    long KeyValueBytes,
+    long IndexBytes,
+    long Leases,
+    HistoryLedger History
+)
+{
+    const int Numbers = 5;
+
+    public static KeyspaceUsage Empty { get; } = new(0, 0, 0, 0, HistoryLedger.Empty);
+
+    /// <summary>The bytes that count toward the tenant's quota.</summary>
+    public long Bytes => KeyValueBytes + Leases * LeaseTable.Cost;
+
+    /// <summary>The number of keys that the running or most recent operation has changed.</summary>
+    public long OperationChanges { get; init; }
+
+    /// <summary>The memory that trimming history cannot free, in bytes.</summary>
+    public long ResidentBytes => IndexBytes + Leases * ResidentCost.Lease;
+
+    /// <summary>Adds or subtracts a live key.</summary>
+    internal KeyspaceUsage Count(int sign, int keyBytes, in KeyChange change) =>
+        this with
+        {
+            Keys = Keys + sign,
+            KeyValueBytes = KeyValueBytes + sign * SpaceUsage.CostOf(keyBytes, change.ValueBytes),
+            IndexBytes = IndexBytes + sign * ResidentCost.ForKey(keyBytes, 0, change),
+        };
+
+    internal byte[] Encode()
+    {
+        Span<byte> bytes = stackalloc byte[Numbers * sizeof(long)];
+        ReadOnlySpan<long> numbers = [Keys, KeyValueBytes, IndexBytes, Leases, OperationChanges];
+        for (var i = 0; i < Numbers; i++)
+            BinaryPrimitives.WriteInt64BigEndian(bytes[(i * sizeof(long))..], numbers[i]);
+        return [.. bytes, .. History.Encode()];
+    }
+
+    internal static KeyspaceUsage Decode(byte[] row)
+    {
+        long Number(int i) => BinaryPrimitives.ReadInt64BigEndian(row.AsSpan(i * sizeof(long)));
+        var history = HistoryLedger.Decode(row.AsSpan(Numbers * sizeof(long)));
+        return new(Number(0), Number(1), Number(2), Number(3), history) { OperationChanges = Number(4) };
+    }
+}

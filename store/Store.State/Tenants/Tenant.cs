@@ -1,0 +1,60 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>
+/// An immutable tenant definition. A tenant owns the keys under one prefix, and its users are those that hold its role.
+/// </summary>
+/// <param name="record">The replicated form, which must not be modified afterward.</param>
+public sealed class Tenant(TenantRecord record)
+{
+    /// <summary>The prefix of the roles that are created together with a tenant.</summary>
+    public const string RolePrefix = "store:tenant:";
+
+    /// <summary>The maximum name length, which fits a Kubernetes namespace, a dot, and a resource name.</summary>
+    public const int MaxNameLength = 320;
+
+    public TenantRecord Record => record;
+
+    /// <summary>The ID, which is positive and never reused. ID 0 denotes the keys outside all tenants.</summary>
+    public uint Id => record.Id;
+
+    public string Name => record.Name;
+
+    /// <summary>Whether the tenant was derived from a role, in which case its keys are not rewritten.</summary>
+    public bool IsRoleTenant => !record.RolePrefix.IsEmpty;
+
+    public string Role { get; } = record.RolePrefix.IsEmpty ? RolePrefix + record.Name : record.Name;
+
+    /// <summary>The tenant's keys, as root sees them.</summary>
+    public KeySpan Keys { get; } =
+        KeySpan.OfPrefix(record.RolePrefix.IsEmpty ? Keyspace.PrefixOf(record.Id) : record.RolePrefix);
+
+    public Keyspace Keyspace { get; } =
+        new(record.RolePrefix.IsEmpty ? Keyspace.PrefixOf(record.Id) : ByteString.Empty, record.LeaseMask);
+
+    public TenantState State => record.Operation is { EndRevision: 0 } running ? running.State : TenantState.Active;
+
+    /// <summary>Whether a restore, import or deletion is running, during which the tenant is not served.</summary>
+    public bool IsFenced => State != TenantState.Active;
+
+    /// <summary>The auth revision at which the tenant was created, or its fence was last set or lifted.</summary>
+    public ulong Since => record.Since;
+
+    /// <summary>The approximate memory usage, in bytes.</summary>
+    public long Bytes { get; } = 1_500 + 2L * record.CalculateSize();
+
+    public static bool IsValidName(string name) =>
+        name.Length is > 0 and <= MaxNameLength
+        && char.IsAsciiLetterOrDigit(name[0])
+        && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
+
+    internal Tenant With(Action<TenantRecord> change)
+    {
+        var changed = record.Clone();
+        change(changed);
+        return new(changed);
+    }
+}

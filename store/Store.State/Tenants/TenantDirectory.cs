@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using Store.Protocol.Replicated;
+
+namespace Store.State;
+
+/// <summary>An immutable set of tenants, with the cluster's tenant settings.</summary>
+public sealed record TenantDirectory
+{
+    public static readonly TenantDirectory Empty = new();
+
+    TenantDirectory() { }
+
+    /// <summary>The settings and the ID counter. The message must not be modified.</summary>
+    public TenantCatalog Catalog { get; internal init; } = new();
+
+    /// <summary>The tenants in key order.</summary>
+    public ImmutableArray<Tenant> All { get; private init; } = [];
+
+    /// <summary>
+    /// Whether the cluster has ever had a tenant. Isolation outlasts the last tenant, because its history and its
+    /// credentials may still exist.
+    /// </summary>
+    public bool IsInUse => Catalog.LastId > 0;
+
+    /// <summary>The approximate memory usage, in bytes.</summary>
+    public long Bytes { get; private init; }
+
+    ImmutableDictionary<uint, Tenant> ById { get; init; } = ImmutableDictionary<uint, Tenant>.Empty;
+
+    ImmutableDictionary<string, Tenant> ByName { get; init; } = ImmutableDictionary<string, Tenant>.Empty;
+
+    ImmutableDictionary<string, Tenant> ByRole { get; init; } = ImmutableDictionary<string, Tenant>.Empty;
+
+    ImmutableDictionary<string, Tenant> ByServerName { get; init; } =
+        ImmutableDictionary.Create<string, Tenant>(StringComparer.OrdinalIgnoreCase);
+
+    public Tenant? Find(uint id) => ById.GetValueOrDefault(id);
+
+    public Tenant? Find(string name) => ByName.GetValueOrDefault(name);
+
+    public Tenant? WithRole(string role) => ByRole.GetValueOrDefault(role);
+
+    /// <summary>Returns the tenant whose endpoint has the given TLS server name.</summary>
+    public Tenant? WithServerName(string name) => ByServerName.GetValueOrDefault(name);
+
+    public Tenant? OwnerOf(ReadOnlySpan<byte> key) =>
+        CountUpTo(key) is > 0 and var count && All[count - 1].Keys.Contains(key) ? All[count - 1] : null;
+
+    public bool Overlaps(KeySpan keys) =>
+        OwnerOf(keys.From.Span) is not null
+        || (CountUpTo(keys.From.Span) is var next && next < All.Length && keys.Overlaps(All[next].Keys));
+
+    public EffectiveLimits LimitsOf(Tenant tenant) =>
+        EffectiveLimits.Of(tenant.Record.Limits, Catalog.Settings?.DefaultLimits);
+
+    /// <summary>
+    /// Returns a map with the revision for the keys of one keyspace, and <see cref="RevisionMap.Never"/> elsewhere.
+    /// </summary>
+    /// <param name="tenant">The tenant, or <c>null</c> for the keys outside all tenants.</param>
+    internal RevisionMap MapOf(Tenant? tenant, long revision) =>
+        tenant is null
+            ? RevisionMap.Of(All.Select(each => (each.Keys, RevisionMap.Never)), revision)
+            : RevisionMap.Of([(tenant.Keys, revision)], RevisionMap.Never);
+
+    /// <summary>Adds or replaces a tenant.</summary>
+    internal TenantDirectory With(Tenant tenant)
+    {
+        var others = Find(tenant.Id) is { } previous ? Without(previous) : this;
+        return others with
+        {
+            All = others.All.Insert(others.CountUpTo(tenant.Keys.From.Span), tenant),
+            ById = others.ById.Add(tenant.Id, tenant),
+            ByName = others.ByName.Add(tenant.Name, tenant),
+            ByRole = others.ByRole.Add(tenant.Role, tenant),
+            ByServerName = others.ByServerName.SetItems(
+                ServerNames(tenant).Select(name => KeyValuePair.Create(name, tenant))
+            ),
+            Bytes = others.Bytes + tenant.Bytes,
+        };
+    }
+
+    internal TenantDirectory Without(Tenant tenant) =>
+        this with
+        {
+            All = All.RemoveAt(CountUpTo(tenant.Keys.From.Span) - 1),
+            ById = ById.Remove(tenant.Id),
+            ByName = ByName.Remove(tenant.Name),
+            ByRole = ByRole.Remove(tenant.Role),
+            ByServerName = ByServerName.RemoveRange(ServerNames(tenant)),
+            Bytes = Bytes - tenant.Bytes,
+        };
+
+    static IEnumerable<string> ServerNames(Tenant tenant) => tenant.Record.Endpoint?.ServerNames ?? [];
+
+    /// <summary>Returns the number of tenants whose prefix sorts at or before the key.</summary>
+    int CountUpTo(ReadOnlySpan<byte> key)
+    {
+        var (low, high) = (0, All.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = All[middle].Keys.From.Span.SequenceCompareTo(key) <= 0 ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
+}

@@ -1,0 +1,138 @@
+using Store.Protocol.History;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+using Store.Raft;
+
+namespace Store.State;
+
+/// <summary>
+/// Applies the steps of a restore, import or deletion. The first step fences the tenant, bounded batches change its
+/// keys, and the last step lifts the fence. Every step names its operation, so any member can resume an operation and a
+/// delayed step from an earlier operation has no effect.
+/// </summary>
+sealed class TenantOperationRunner(
+    MvccStore store,
+    KeyValueWriter writer,
+    AuthTable auth,
+    LeaseTable leases,
+    UsageTable usage,
+    TenantRunner tenants
+)
+{
+    /// <summary>The maximum number of keys or leases that one batch purges.</summary>
+    const int MaxPurged = 10_000;
+
+    /// <summary>Starts an operation. It replaces a running restore or import, but not a deletion.</summary>
+    public StoreError Begin(BeginTenantOperation begin, LogIndex index)
+    {
+        if (tenants.Tenants.Find(begin.Name) is not { } tenant)
+            return StoreError.TenantNotFound;
+        if (begin.Token.Length > 0 && begin.Token == tenant.Record.Operation?.Token)
+            return StoreError.None;
+        if (tenant.State == TenantState.Deleting)
+            return begin.State == TenantState.Deleting ? StoreError.None : StoreError.TenantBusy;
+        if (Check(begin, tenant) is not StoreError.None and var error)
+            return error;
+        var operation = new TenantOperation
+        {
+            State = begin.State,
+            Id = index.Value,
+            Token = begin.Token,
+            To = begin.To,
+            // If the tenant is already fenced, its last consistent state is the one before the first operation.
+            StartRevision = tenant.IsFenced ? tenant.Record.Operation!.StartRevision : store.Revision,
+        };
+        auth.SaveTenant(tenant.With(record => (record.Operation, record.Since) = (operation, auth.View.Revision + 1)));
+        usage.SetOperationChanges(tenant.Id, 0);
+        return StoreError.None;
+    }
+
+    /// <summary>Applies a batch in one revision. Puts whose lease no longer exists are skipped.</summary>
+    public StoreError Write(TenantBatch batch)
+    {
+        if (Running(batch.Tenant, batch.Operation) is not { } tenant)
+            return StoreError.TenantOperationEnded;
+        var keys = batch.Puts.Select(put => put.Key).Concat(batch.Deletes).ToList();
+        if (!keys.TrueForAll(key => tenant.Keys.Contains(key.Span)))
+            return StoreError.PermissionDenied;
+        if (keys.Distinct().Count() < keys.Count)
+            return StoreError.DuplicateKey;
+        if (batch.Purge > 0)
+            Purge(tenant, (int)Math.Min(batch.Purge, MaxPurged));
+        else
+            Change(tenant, batch);
+        usage.SetOperationChanges(tenant.Id, usage[tenant.Id].OperationChanges + store.Changes);
+        return StoreError.None;
+    }
+
+    void Change(Tenant tenant, TenantBatch batch)
+    {
+        foreach (var grant in batch.Leases.Where(grant => grant is { ID: not 0, TTL: > 0 }))
+            writer.Grant(grant, tenant.Id);
+        foreach (var key in batch.Deletes)
+            writer.DeleteRange(new() { Key = key });
+        foreach (var put in batch.Puts.Where(put => put.Lease == 0 || leases.Find(new(put.Lease))?.Tenant == tenant.Id))
+            writer.Put(
+                new Protocol.Etcdserverpb.PutRequest
+                {
+                    Key = put.Key,
+                    Value = put.Value,
+                    Lease = put.Lease,
+                }
+            );
+    }
+
+    /// <summary>
+    /// Ends an operation. The tenant's compaction point is raised, so that no client can read the intermediate
+    /// revisions and every watcher has to list again.
+    /// </summary>
+    public StoreError End(EndTenantOperation end)
+    {
+        if (Running(end.Tenant, end.Operation) is not { } tenant)
+            return StoreError.TenantOperationEnded;
+        if (tenant.State == TenantState.Deleting)
+        {
+            if (usage[tenant.Id] is not { Keys: 0, Leases: 0 })
+                return StoreError.TenantNotEmpty;
+            tenants.Remove(tenant);
+            return auth.DeleteRole(tenant.Role);
+        }
+        store.RaisePoints(tenants.Tenants.MapOf(tenant, store.Revision));
+        auth.SaveTenant(
+            tenant.With(record =>
+            {
+                (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, end.Failure);
+                record.Operation.ChangedKeys = usage[tenant.Id].OperationChanges;
+                record.Since = auth.View.Revision + 1;
+            })
+        );
+        return StoreError.None;
+    }
+
+    StoreError Check(BeginTenantOperation begin, Tenant tenant) =>
+        begin.State switch
+        {
+            TenantState.Deleting or TenantState.Importing => begin.WithData || usage[tenant.Id].Keys == 0
+                ? StoreError.None
+                : StoreError.TenantNotEmpty,
+            TenantState.Restoring when begin.To is { } to => to.Revision > store.Revision ? StoreError.FutureRevision
+            : to.Source == Source.Store && to.Revision < store.Floors.HighestIn(tenant.Keys) ? StoreError.Compacted
+            : StoreError.None,
+            _ => StoreError.UnknownMethod,
+        };
+
+    Tenant? Running(uint id, ulong operation) =>
+        tenants.Tenants.Find(id) is { IsFenced: true } tenant && tenant.Record.Operation.Id == operation
+            ? tenant
+            : null;
+
+    /// <summary>Deletes the tenant's first keys or, once it has no keys left, its first leases.</summary>
+    void Purge(Tenant tenant, int count)
+    {
+        var keys = store.Reader.Page(tenant.Keys.Range, store.Revision, count).ConvertAll(row => row.Entry.Key);
+        foreach (var key in keys)
+            writer.DeleteRange(new() { Key = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(key) });
+        foreach (var id in leases.OwnedBy(tenant.Id).Take(count - keys.Count).ToList())
+            writer.Revoke(id);
+    }
+}

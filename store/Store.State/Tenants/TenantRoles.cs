@@ -1,0 +1,141 @@
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
+
+namespace Store.State;
+
+/// <summary>
+/// Keeps tenants consistent with etcd's user and role commands. If role tenants are enabled, a role is a tenant for as
+/// long as its only permission is read and write access to one prefix.
+/// </summary>
+sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
+{
+    TenantDirectory Tenants => auth.View.Tenants;
+
+    bool IsEnabled => Tenants.Catalog.Settings?.RoleTenants == true;
+
+    public StoreError Configure(TenantSettings change, ByteString seed)
+    {
+        var settings = Tenants.Catalog.Settings?.Clone() ?? new();
+        settings.MergeFrom(change);
+        if (settings.Equals(Tenants.Catalog.Settings))
+            return StoreError.None;
+        var error = settings.RoleTenants ? CheckAllRoles() : StoreError.None;
+        if (!settings.RoleTenants && Tenants.All.Any(tenant => tenant is { IsRoleTenant: true, IsFenced: true }))
+            error = StoreError.TenantBusy;
+        if (error != StoreError.None)
+            return error;
+        tenants.Seed(seed);
+        auth.SaveCatalog(new(Tenants.Catalog) { Settings = settings });
+        foreach (var role in auth.View.RolesInOrder.ToList())
+            Synchronize(role.Name);
+        return StoreError.None;
+    }
+
+    /// <summary>Checks that a user or role command keeps every tenant isolated.</summary>
+    public StoreError Check(Command command) =>
+        command.OperationCase switch
+        {
+            Operation.AuthDisable when !Tenants.All.IsEmpty || IsEnabled => StoreError.TenantsRequireAuth,
+            Operation.UserGrantRole => CheckGrant(command.UserGrantRole.User, command.UserGrantRole.Role),
+            _ when RoleOf(command) is { } name && auth.View.Roles.TryGetValue(name, out var role) => CheckChange(
+                command,
+                role
+            ),
+            _ => StoreError.None,
+        };
+
+    /// <summary>Creates or removes the tenant of the role that a successful command has changed.</summary>
+    public void OnApplied(Command command)
+    {
+        if (RoleOf(command) is { } role)
+            Synchronize(role);
+    }
+
+    static string? RoleOf(Command command) =>
+        command.RoleGrantPermission?.Name ?? command.RoleRevokePermission?.Role ?? command.RoleDelete?.Role;
+
+    void Synchronize(string role)
+    {
+        var prefix = IsEnabled && auth.View.Roles.TryGetValue(role, out var found) ? PrefixOf(found) : null;
+        var tenant = Tenants.WithRole(role);
+        if (tenant is null && prefix is not null)
+            tenants.Add(new() { Name = role, RolePrefix = prefix });
+        else if (tenant is { IsRoleTenant: true } && prefix is null)
+            tenants.Remove(tenant);
+    }
+
+    StoreError CheckGrant(string user, string role) =>
+        role == AuthView.Root && auth.View.TenantOf(user) is not null ? StoreError.TenantUserIsRoot
+        : Tenants.WithRole(role) is { } tenant ? tenants.CheckUser(user, tenant)
+        : StoreError.None;
+
+    StoreError CheckChange(Command command, AuthRole role)
+    {
+        var prefix = command.RoleDelete is null ? PrefixOf(Changed(role, command)) : null;
+        return Tenants.WithRole(role.Name) switch
+        {
+            null => IsEnabled && prefix is not null ? CheckNew(role.Name, prefix) : StoreError.None,
+            { IsRoleTenant: false } => StoreError.TenantRoleManaged,
+            { IsFenced: true } => StoreError.TenantBusy,
+            // Another permission would silently turn the tenant back into an ordinary role without limits.
+            _ when command.RoleGrantPermission is not null && prefix is null => StoreError.TenantRoleManaged,
+            _ => StoreError.None,
+        };
+    }
+
+    StoreError CheckNew(string role, ByteString prefix) =>
+        Tenants.Find(role) is not null ? StoreError.TenantExists
+        : Tenants.Overlaps(KeySpan.OfPrefix(prefix)) ? StoreError.TenantPrefixOverlap
+        : HoldersOf(role).Any(user => auth.View.TenantOf(user.Name) is not null) ? StoreError.TenantUserTaken
+        : tenants.CheckReservedKeys();
+
+    /// <summary>Checks the roles that are about to become tenants against the tenants and against each other.</summary>
+    StoreError CheckAllRoles()
+    {
+        var (spans, users) = (new List<KeySpan>(), new HashSet<string>(StringComparer.Ordinal));
+        foreach (var role in auth.View.RolesInOrder)
+        {
+            if (Tenants.WithRole(role.Name) is not null || PrefixOf(role) is not { } prefix)
+                continue;
+            if (CheckNew(role.Name, prefix) is not StoreError.None and var error)
+                return error;
+            if (spans.Exists(KeySpan.OfPrefix(prefix).Overlaps))
+                return StoreError.TenantPrefixOverlap;
+            if (!HoldersOf(role.Name).All(user => users.Add(user.Name)))
+                return StoreError.TenantUserTaken;
+            spans.Add(KeySpan.OfPrefix(prefix));
+        }
+        return StoreError.None;
+    }
+
+    IEnumerable<AuthUser> HoldersOf(string role) =>
+        auth.View.Users.Values.Where(user => !user.IsRoot && user.Roles.Contains(role));
+
+    /// <summary>Returns the role as it would be after a permission is granted or revoked.</summary>
+    static AuthRole Changed(AuthRole role, Command command)
+    {
+        var granted = command.RoleGrantPermission?.Perm;
+        var range = (
+            granted?.Key ?? command.RoleRevokePermission?.Key,
+            granted?.RangeEnd ?? command.RoleRevokePermission?.RangeEnd
+        );
+        var others = role.Permissions.RemoveAll(each => (each.Key, each.RangeEnd) == range);
+        return role with
+        {
+            Permissions = granted is null ? others : others.Add(new(granted.PermType, granted.Key, granted.RangeEnd)),
+        };
+    }
+
+    /// <summary>Returns the prefix of a role that qualifies as a tenant, or <c>null</c> for any other role.</summary>
+    static ByteString? PrefixOf(AuthRole role) =>
+        role.Name != AuthView.Root
+        && !role.Name.StartsWith("store:", StringComparison.Ordinal)
+        && role.Permissions is [{ Reads: true, Writes: true } only]
+        && KeySpan.OfPrefix(only.Key) is var keys
+        && keys.To == only.RangeEnd
+        && !keys.Overlaps(Keyspace.Reserved)
+            ? only.Key
+            : null;
+}

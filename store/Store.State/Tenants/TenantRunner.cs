@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>
+/// Applies the commands that create and change tenants. Each command is validated completely before it changes
+/// anything.
+/// </summary>
+sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, UsageTable usage)
+{
+    public TenantDirectory Tenants => auth.View.Tenants;
+
+    public StoreError Create(TenantCreateRequest request, ByteString seed)
+    {
+        if (!Tenant.IsValidName(request.Name))
+            return StoreError.TenantNameInvalid;
+        var role = Tenant.RolePrefix + request.Name;
+        if (Tenants.Find(request.Name) is not null || auth.View.Roles.ContainsKey(role))
+            return StoreError.TenantExists;
+        if (CheckReservedKeys() is not StoreError.None and var occupied)
+            return occupied;
+        if (Check(null, request.Users, request.Endpoint) is not StoreError.None and var error)
+            return error;
+        Seed(seed);
+        auth.AddRole(role);
+        var tenant = Add(
+            new()
+            {
+                Name = request.Name,
+                Limits = request.Limits,
+                Endpoint = request.Endpoint,
+                Owner = request.Owner,
+            }
+        );
+        AddUsers(tenant, request.Users);
+        return StoreError.None;
+    }
+
+    public StoreError Update(TenantUpdateRequest request)
+    {
+        if (Tenants.Find(request.Name) is not { } tenant)
+            return StoreError.TenantNotFound;
+        if (tenant.State == TenantState.Deleting)
+            return StoreError.TenantBusy;
+        if (Check(tenant, request.AddUsers, request.Endpoint) is not StoreError.None and var error)
+            return error;
+        if (request.RemoveUsers.Any(user => auth.View.TenantOf(user) != tenant))
+            return StoreError.RoleNotGranted;
+        var updated = tenant.With(record =>
+        {
+            if (request.Limits is { } limits)
+                (record.Limits ??= new()).MergeFrom(limits);
+            record.Endpoint = request.Endpoint ?? record.Endpoint;
+            record.Owner = request.HasOwner ? request.Owner : record.Owner;
+        });
+        if (!updated.Record.Equals(tenant.Record))
+            auth.SaveTenant(updated);
+        foreach (var user in request.RemoveUsers)
+            auth.RevokeRole(user, tenant.Role);
+        AddUsers(tenant, request.AddUsers);
+        return StoreError.None;
+    }
+
+    /// <summary>Stores the random seed for lease masks, unless the cluster already has one.</summary>
+    public void Seed(ByteString seed)
+    {
+        if (Tenants.Catalog.Seed.IsEmpty)
+            auth.SaveCatalog(new(Tenants.Catalog) { Seed = seed });
+    }
+
+    /// <summary>Checks that the first tenant does not hide keys that a client stored in the reserved range.</summary>
+    public StoreError CheckReservedKeys() =>
+        !Tenants.IsInUse && IndexReader.Count(store.Reader.Root, Keyspace.Reserved.Range, store.Revision) > 0
+            ? StoreError.TenantKeysReserved
+            : StoreError.None;
+
+    /// <summary>
+    /// Assigns an ID to a new tenant and adds it, together with any keys that its prefix already has.
+    /// </summary>
+    public Tenant Add(TenantRecord record)
+    {
+        record.Id = checked(Tenants.Catalog.LastId + 1);
+        auth.SaveCatalog(new(Tenants.Catalog) { LastId = record.Id });
+        var digest = SHA256.HashData([.. Tenants.Catalog.Seed.Span, .. BigEndian.GetBytes((long)record.Id)]);
+        // The mask preserves the sign, because generated lease IDs must be positive.
+        record.LeaseMask = (BinaryPrimitives.ReadInt64BigEndian(digest) & long.MaxValue) | 1;
+        (record.CreatedRevision, record.Since) = (store.Revision, auth.View.Revision + 1);
+        var tenant = new Tenant(record);
+        auth.SaveTenant(tenant);
+        usage.Measure(tenant, store.Reader.Root, leases);
+        store.DiscountHistory();
+        // A role's prefix may have had another owner, whose history the new tenant must not read.
+        if (tenant.IsRoleTenant)
+            store.RaisePoints(Tenants.MapOf(tenant, store.Revision));
+        return tenant;
+    }
+
+    /// <summary>Removes a tenant's definition. Its history is compacted, so that it expires like any other.</summary>
+    public void Remove(Tenant tenant)
+    {
+        store.RaisePoints(Tenants.MapOf(tenant, store.Revision));
+        auth.RemoveTenant(tenant);
+        usage.Remove(tenant.Id);
+    }
+
+    /// <summary>Checks that a user may join a tenant.</summary>
+    /// <param name="tenant">The tenant, or <c>null</c> if it is about to be created.</param>
+    public StoreError CheckUser(string name, Tenant? tenant) =>
+        name.Length == 0 ? StoreError.UserEmpty
+        : auth.View.Users.GetValueOrDefault(name)?.IsRoot == true ? StoreError.TenantUserIsRoot
+        : auth.View.TenantOf(name) is { } current && current != tenant ? StoreError.TenantUserTaken
+        : RequestValidation.CheckName(name);
+
+    StoreError Check(Tenant? tenant, IEnumerable<string> users, TenantEndpoint? endpoint) =>
+        endpoint?.ServerNames.Any(name => (Tenants.WithServerName(name) ?? tenant) != tenant) == true
+            ? StoreError.TenantServerNameTaken
+            : users.Select(user => CheckUser(user, tenant)).FirstOrDefault(error => error != StoreError.None);
+
+    void AddUsers(Tenant tenant, IEnumerable<string> users)
+    {
+        foreach (var user in users)
+        {
+            if (!auth.View.Users.ContainsKey(user))
+                auth.AddUser(user, default, noPassword: true);
+            auth.GrantRole(user, tenant.Role);
+        }
+    }
+}
