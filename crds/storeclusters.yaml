@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: f1cad77647623ade
+    storecluster.io/schema-hash: "36c46999be9c5bde"
 spec:
   group: storecluster.io
   names:
@@ -1043,7 +1043,7 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)"
                                     message: the operators In and NotIn require values, and Exists and DoesNotExist must not have values
-                              description: Requirements that a namespace's labels must meet.
+                              description: "Requirements that a namespace's labels must meet, such as {key: plan, operator: Exists}."
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               nullable: true
@@ -1084,19 +1084,19 @@ spec:
                         leases:
                           type: integer
                           format: int32
-                          description: Maximum number of leases.
+                          description: Maximum number of leases, such as 10000.
                           minimum: 1
                           maximum: 1000000000
                         watches:
                           type: integer
                           format: int32
-                          description: Maximum number of watches on each member.
+                          description: Maximum number of watches on each member, such as 10000.
                           minimum: 1
                           maximum: 1000000000
                         connections:
                           type: integer
                           format: int32
-                          description: Maximum number of connections to each member.
+                          description: Maximum number of connections to each member, such as 1000.
                           minimum: 1
                           maximum: 1000000000
                         writeBytesPerSecond:
@@ -1120,19 +1120,19 @@ spec:
                         leases:
                           type: integer
                           format: int32
-                          description: Maximum number of leases.
+                          description: Maximum number of leases, such as 10000.
                           minimum: 1
                           maximum: 1000000000
                         watches:
                           type: integer
                           format: int32
-                          description: Maximum number of watches on each member.
+                          description: Maximum number of watches on each member, such as 10000.
                           minimum: 1
                           maximum: 1000000000
                         connections:
                           type: integer
                           format: int32
-                          description: Maximum number of connections to each member.
+                          description: Maximum number of connections to each member, such as 1000.
                           minimum: 1
                           maximum: 1000000000
                         writeBytesPerSecond:
@@ -2076,7 +2076,7 @@ spec:
                             maxLength: 63
                         required:
                           - name
-                      description: "Additional namespaces whose pods can reach the client port, such as name: payments."
+                      description: "Additional namespaces whose pods can reach the client port, such as name: payments. The namespaces in spec.tenants.allowedNamespaces can always reach it."
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name

@@ -112,6 +112,8 @@ admissionPolicies:
     enabled: false
     # Namespaces in which all writes by the operator are denied.
     deniedNamespaces: [kube-system]
+    # The cluster's DNS domain. The Service of a StoreTenant may point only to a Service in this domain.
+    clusterDomain: cluster.local
 
 podAnnotations: {}
 podLabels: {}

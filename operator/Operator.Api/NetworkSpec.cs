@@ -28,7 +28,10 @@ public sealed record NetworkSpec
     [OneOf(Auto, Namespace, Everywhere)]
     public string Clients { get; init; } = Auto;
 
-    [Doc("Additional namespaces whose pods can reach the client port, such as name: payments.")]
+    [Doc(
+        "Additional namespaces whose pods can reach the client port, such as name: payments. The namespaces in"
+            + " spec.tenants.allowedNamespaces can always reach it."
+    )]
     [ListMap("name")]
     public IReadOnlyList<NamespaceReference>? ClientNamespaces { get; init; }
 }

@@ -52,5 +52,6 @@ public static class Troubleshooting
         Quorum = $"{Page}#members-and-quorum",
         Storage = $"{Page}#storage",
         Security = $"{Page}#secrets-certificates-and-authentication",
+        Tenants = $"{Page}#tenants",
         Backups = $"{Page}#backups-restores-and-migration";
 }

@@ -55,7 +55,7 @@ public sealed record NamespaceSelectorSpec
     [Doc("Labels that a namespace must have, such as example.com/hosted: 'true'.")]
     public IReadOnlyDictionary<string, string>? MatchLabels { get; init; }
 
-    [Doc("Requirements that a namespace's labels must meet.")]
+    [Doc("Requirements that a namespace's labels must meet, such as {key: plan, operator: Exists}.")]
     public IReadOnlyList<LabelRequirementSpec>? MatchExpressions { get; init; }
 }
 
@@ -85,15 +85,15 @@ public sealed record LabelRequirementSpec
 
 public sealed record TenantLimitsSpec
 {
-    [Doc("Maximum number of leases.")]
+    [Doc("Maximum number of leases, such as 10000.")]
     [Range(1, 1_000_000_000)]
     public int? Leases { get; init; }
 
-    [Doc("Maximum number of watches on each member.")]
+    [Doc("Maximum number of watches on each member, such as 10000.")]
     [Range(1, 1_000_000_000)]
     public int? Watches { get; init; }
 
-    [Doc("Maximum number of connections to each member.")]
+    [Doc("Maximum number of connections to each member, such as 1000.")]
     [Range(1, 1_000_000_000)]
     public int? Connections { get; init; }
 

@@ -10,6 +10,7 @@ using Operator.Core.Network;
 using Operator.Core.Restore;
 using Operator.Core.Rollout;
 using Operator.Core.Storage;
+using Operator.Core.Tenants;
 using Operator.Core.Tls;
 using Operator.Core.Workload;
 
@@ -31,6 +32,7 @@ public static class Planner
         new NetworkFeature(),
         new TlsFeature(),
         new AuthFeature(),
+        new TenantsFeature(),
         new BackupFeature(),
         new MonitoringFeature(),
         new BootstrapFeature(),

@@ -1,6 +1,6 @@
 -- Argo CD health check for all storecluster.io resources. In the argocd-cm ConfigMap, set this script as the value of
 -- resource.customizations.health.storecluster.io_StoreCluster, and of the corresponding keys for StoreBackup,
--- StoreBackupSchedule and StoreRestore. The script evaluates the same conditions as Helm and Flux.
+-- StoreBackupSchedule, StoreRestore and StoreTenant. The script evaluates the same conditions as Helm and Flux.
 local status = obj.status or {}
 if status.conditions == nil or status.observedGeneration ~= obj.metadata.generation then
   return { status = "Progressing", message = "waiting for the operator to observe the spec" }

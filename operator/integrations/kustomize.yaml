@@ -53,6 +53,7 @@ nameReference:
       - { kind: StoreBackup, path: spec/clusterRef/name }
       - { kind: StoreBackupSchedule, path: spec/clusterRef/name }
       - { kind: StoreRestore, path: spec/clusterRef/name }
+      - { kind: StoreTenant, path: spec/clusterRef/name }
   - kind: StoreBackup
     fieldSpecs:
       - { kind: StoreCluster, path: spec/bootstrap/restore/backupRef/name }

@@ -5,7 +5,7 @@ metadata:
   name: storetenants.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: d565dac9bf05ab3f
+    storecluster.io/schema-hash: "1cca3b0dd032b4b3"
 spec:
   group: storecluster.io
   names:
@@ -121,19 +121,19 @@ spec:
                     leases:
                       type: integer
                       format: int32
-                      description: Maximum number of leases.
+                      description: Maximum number of leases, such as 10000.
                       minimum: 1
                       maximum: 1000000000
                     watches:
                       type: integer
                       format: int32
-                      description: Maximum number of watches on each member.
+                      description: Maximum number of watches on each member, such as 10000.
                       minimum: 1
                       maximum: 1000000000
                     connections:
                       type: integer
                       format: int32
-                      description: Maximum number of connections to each member.
+                      description: Maximum number of connections to each member, such as 1000.
                       minimum: 1
                       maximum: 1000000000
                     writeBytesPerSecond:

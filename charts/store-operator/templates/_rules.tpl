@@ -36,6 +36,10 @@ them with the operator's API calls. Access to Secrets is defined separately belo
 - apiGroups: [""]
   resources: [resourcequotas, limitranges]
   verbs: [list]
+# Used to match the namespace of a StoreTenant against spec.tenants.allowedNamespaces.selector.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
 # Used to detect whether another running installation of the operator manages a namespace.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
@@ -61,11 +65,16 @@ watchNamespaces is set.
   resources: [storebackups]
   verbs: [create, delete]
 - apiGroups: [storecluster.io]
-  resources: [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status]
+  resources:
+    [storeclusters/status, storebackups/status, storebackupschedules/status, storerestores/status, storetenants/status]
+  verbs: [patch]
+# Used to add and remove the finalizer of a StoreTenant whose deletionPolicy is Delete.
+- apiGroups: [storecluster.io]
+  resources: [storetenants]
   verbs: [patch]
 # Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is enabled.
 - apiGroups: [storecluster.io]
-  resources: [storeclusters/finalizers, storebackupschedules/finalizers]
+  resources: [storeclusters/finalizers, storebackupschedules/finalizers, storetenants/finalizers]
   verbs: [update]
 - apiGroups: [apps]
   resources: [statefulsets, controllerrevisions]

@@ -1,6 +1,7 @@
 {{- $policy := (.Values.admissionPolicies).operator | default dict }}
 {{- if $policy.enabled }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "store-operator.serviceAccountName" .) }}
+{{- $domain := $policy.clusterDomain | default "cluster.local" | replace "." "[.]" }}
 {{ include "store-operator.admissionPolicy" (dict "root" . "name" "objects") }}
 # Limits what an attacker can write with a stolen operator token. See operator/docs/threat-model.md.
 spec:
@@ -21,6 +22,10 @@ spec:
       expression: "dyn(object)"
     - name: metadata
       expression: "dyn(request.operation == 'CREATE' ? object : oldObject).metadata"
+    # The Service of a StoreTenant, which is a DNS alias for the Service of its cluster.
+    - name: isAlias
+      expression: >-
+        variables.kind == 'Service' && variables.written.spec.?type.orValue('') == 'ExternalName'
     # The labels by which a Service, NetworkPolicy or PodDisruptionBudget selects pods.
     - name: selector
       expression: >-
@@ -48,10 +53,15 @@ spec:
       message: the operator must not write Secrets of this type (for example, ServiceAccount or bootstrap tokens)
     - expression: >-
         variables.kind != 'Service' || (size(variables.written.spec.?externalIPs.orValue([])) == 0
-        && variables.written.spec.?type.orValue('') != 'ExternalName' && !has(variables.written.spec.loadBalancerIP))
-      message: the operator's Services must not have externalIPs, externalName or loadBalancerIP
+        && !has(variables.written.spec.loadBalancerIP))
+      message: the operator's Services must not have externalIPs or loadBalancerIP
     - expression: >-
-        !(variables.kind in ['Service', 'NetworkPolicy', 'PodDisruptionBudget', 'StatefulSet'])
+        !variables.isAlias || (variables.metadata.name.endsWith('-tenant')
+        && variables.written.spec.externalName.matches('^[-a-z0-9]+[.][-a-z0-9]+[.]svc[.]{{ $domain }}$')
+        && (oldObject == null || dyn(oldObject).spec.?externalName == variables.written.spec.?externalName))
+      message: the operator may use externalName only to point a new Service NAME-tenant to a Service in this cluster
+    - expression: >-
+        variables.isAlias || !(variables.kind in ['Service', 'NetworkPolicy', 'PodDisruptionBudget', 'StatefulSet'])
         || variables.selector.exists(key, key.startsWith('storecluster.io/'))
       message: the operator's objects may only select members and must use a storecluster.io label in the selector
     - expression: "variables.kind != 'Certificate' || !variables.written.spec.?isCA.orValue(false)"

@@ -207,5 +207,18 @@ rules:
   - apiGroups: [storecluster.io]
     resources: [storeclusters, storeclusters/scale, storebackups, storebackupschedules, storerestores, storetenants]
     verbs: [create, update, patch, delete, deletecollection]
+---
+# For users who manage tenants but must not create pods. Bind it only in namespaces without a StoreCluster, because a
+# StoreRestore can also replace the data of a cluster in its namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-tenant
+  labels:
+    {{- include "store-operator.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [storecluster.io]
+    resources: [storetenants, storerestores]
+    verbs: [get, list, watch, create, update, patch, delete]
 {{- end }}
 {{- end }}

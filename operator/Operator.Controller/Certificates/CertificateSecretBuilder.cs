@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using k8s.Models;
 using Operator.Core.Model;
+using Operator.Core.Tenants;
 using Operator.Core.Tls;
 
 namespace Operator.Controller.Certificates;
@@ -34,5 +36,25 @@ static class CertificateSecretBuilder
             view.ObservedAt
         );
         return CertificateSecret.ForLeaf(view.Cluster, desired.Secret, pem, key, issue.Bundle, view.ObservedAt);
+    }
+
+    public static V1Secret BuildDataStore(ClusterView view, IssueDataStoreSecret issue)
+    {
+        var validity = Lifetime.ForLeaf(view.Spec, TlsSide.Client);
+        var (pem, key) = CertificateSigner.CreateLeaf(
+            issue.Signer,
+            DataStoreSecret.User,
+            [],
+            validity,
+            view.ObservedAt
+        );
+        return DataStoreSecret.Build(view.Cluster, issue.Bundle, ToSec1(issue.Signer.KeyPem!), new(pem, ToSec1(key)));
+    }
+
+    static string ToSec1(string keyPem)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(keyPem);
+        return key.ExportECPrivateKeyPem() + "\n";
     }
 }

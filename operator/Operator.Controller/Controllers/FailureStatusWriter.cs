@@ -85,7 +85,7 @@ sealed class FailureStatusWriter(KubeApi api, Fence fence, TimeProvider time)
     /// displays for the given kind.
     /// </summary>
     static string[] TypesOf(Type kind) =>
-        kind == typeof(StoreCluster) ? [ConditionTypes.Ready, ConditionTypes.Stalled]
+        kind == typeof(StoreCluster) || kind == typeof(StoreTenant) ? [ConditionTypes.Ready, ConditionTypes.Stalled]
         : kind == typeof(StoreBackupSchedule) ? [ScheduleRun.ScheduledCondition, ConditionTypes.Stalled]
         : [ConditionTypes.Stalled];
 

@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Operator.Api;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.LeaderElection;
 
@@ -14,7 +15,9 @@ sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership 
 
     public async Task<Result> ReconcileAsync(T entity, CancellationToken cancellation)
     {
-        if (await leadership.FindConflictAsync(entity.Metadata.NamespaceProperty, cancellation) is not { } conflict)
+        // A StoreTenant belongs to the installation that manages its cluster.
+        var @namespace = entity is StoreTenant tenant ? tenant.ClusterNamespace : entity.Metadata.NamespaceProperty;
+        if (await leadership.FindConflictAsync(@namespace, cancellation) is not { } conflict)
             return await inner.ReconcileAsync(entity, cancellation);
         events.Warning(entity, "ManagedByAnotherOperator", conflict);
         return Result.After(RecheckInterval);

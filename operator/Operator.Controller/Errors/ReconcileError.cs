@@ -35,3 +35,11 @@ sealed record ForeignBackupError()
 /// <summary>Wraps an error with the operation that failed and an optional remedy.</summary>
 sealed record WrappedError(string Context, ReconcileError Cause, string? Remedy = null)
     : ReconcileError(Remedy is null ? $"{Context}: {Cause}" : $"{Context}: {Cause}; {Remedy}");
+
+sealed record TenantUnobservedError(string Detail) : ReconcileError(Detail);
+
+sealed record TenantRevertedError()
+    : ReconcileError(
+        "a controller or webhook reverts the operator's changes to the tenant's Service or Secrets; configure that"
+            + " component to exclude them"
+    );

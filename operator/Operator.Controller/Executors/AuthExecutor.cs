@@ -35,7 +35,7 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
                 : null;
         }
 
-        if (AddressOf(view) is not { } address)
+        if (members.TrustedVoterOf(view) is not { } address)
             return new NoMemberAvailableError();
         var users = members.Users(address, step is EnableAuth ? null : observer.TokenOf(view.Cluster), cancellation);
         return step switch
@@ -92,18 +92,4 @@ sealed class AuthExecutor(MemberClient members, AuthObserver observer, LoginToke
         (await writer.GetAsync<StoreCluster>(writer.View.Name)).Value is not { Status.Auth: not null } live
         || live.Uid() != writer.View.Cluster.Uid()
         || live.Generation() != writer.View.Cluster.Generation();
-
-    /// <summary>
-    /// Returns the endpoint of a voter that knows the current leader. Passwords are sent to this member, so it must
-    /// agree with the majority on whether authentication is enabled.
-    /// </summary>
-    MemberEndpoint? AddressOf(ClusterView view) =>
-        view
-            .Reports.Where(report =>
-                report.Value is { Leader: not 0, Learner: false } && view.Auth?.Agrees(report.Key) == true
-            )
-            .OrderByDescending(report => report.Value.Leader == report.Value.MemberId)
-            .ThenBy(report => report.Key.Number)
-            .Select(report => members.EndpointOf(view, report.Key))
-            .FirstOrDefault(address => address is not null);
 }

@@ -3,6 +3,7 @@ using Operator.Controller.Certificates;
 using Operator.Controller.Errors;
 using Operator.Controller.KubernetesApi;
 using Operator.Core.Model;
+using Operator.Core.Tenants;
 using Operator.Core.Tls;
 
 namespace Operator.Controller.Executors;
@@ -18,6 +19,7 @@ sealed class CertificateExecutor(ObjectWriter writer)
             CreateCA { Version: null } ca => CreateCAAsync(CertificateSecretBuilder.BuildCA(view, ca)),
             CreateCA ca => ApplyAsync(CertificateSecretBuilder.BuildCA(view, ca)),
             IssueCertificate issue => ApplyAsync(CertificateSecretBuilder.BuildLeaf(view, issue)),
+            IssueDataStoreSecret issue => ApplyAsync(CertificateSecretBuilder.BuildDataStore(view, issue)),
             RefreshPod refresh => writer.PatchAsync<V1Pod>(
                 refresh.Pod,
                 Fields.Annotation(refresh.Uid, Annotations.CertificatesHash, refresh.Contents)
@@ -71,9 +73,7 @@ sealed class CertificateExecutor(ObjectWriter writer)
     Task<ReconcileError?> ReplaceDataAsync(V1Secret rendered)
     {
         var live = view.Secrets.FirstOrDefault(secret => secret.Name() == rendered.Name());
-        var data = new Fields(live?.Data?.Keys.Select(entry => KeyValuePair.Create(entry, (object?)null)));
-        foreach (var (entry, value) in rendered.Data)
-            data[entry] = value;
+        var data = Fields.Data(live, rendered);
         var metadata = new Fields { ["resourceVersion"] = rendered.ResourceVersion() };
         return writer.PatchAsync<V1Secret>(rendered.Name(), new Fields { ["metadata"] = metadata, ["data"] = data });
     }

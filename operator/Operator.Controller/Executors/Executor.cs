@@ -9,6 +9,7 @@ using Operator.Core.Auth;
 using Operator.Core.Membership;
 using Operator.Core.Model;
 using Operator.Core.Restore;
+using Operator.Core.Tenants;
 using Operator.Core.Workload;
 
 namespace Operator.Controller.Executors;
@@ -20,6 +21,7 @@ sealed class Executor(
     MemberClient members,
     AuthObserver authentication,
     LoginTokens tokens,
+    TenantHosts tenants,
     EventRecorder events,
     Fence fence
 )
@@ -36,6 +38,7 @@ sealed class Executor(
         {
             MemberChange change => membership.ExecuteAsync(view, change, cancellation),
             AuthChange change => auth.ExecuteAsync(writer, change, cancellation),
+            TenantsChange change => ChangeTenantsAsync(tenants.Connect(view.Cluster, cancellation), change),
             Step.ClaimChange change => new ClaimExecutor(writer).ExecuteAsync(change),
             Step.CertificateChange change => new CertificateExecutor(writer).ExecuteAsync(change),
             Step.Apply { Object: V1Secret secret } => new CertificateExecutor(writer).ApplyAsync(secret),
@@ -44,4 +47,13 @@ sealed class Executor(
             _ => new ObjectExecutor(writer, caches, drift).ExecuteAsync(step),
         };
     }
+
+    static async Task<ReconcileError?> ChangeTenantsAsync(TenantClient? client, TenantsChange step) =>
+        (client, step) switch
+        {
+            (null, _) => new NoMemberAvailableError(),
+            (_, ConfigureTenants configure) => await client.ConfigureAsync(configure.Settings),
+            (_, RevokeTenantUser revoke) => await client.Users.DeleteAsync(revoke.User),
+            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
+        };
 }

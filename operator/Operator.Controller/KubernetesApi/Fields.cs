@@ -17,6 +17,15 @@ sealed class Fields(IEnumerable<KeyValuePair<string, object?>>? fields = null)
     public static Fields Labels(IMetadata<V1ObjectMeta> live, IMetadata<V1ObjectMeta> rendered) =>
         Metadata(live.Uid(), "labels", rendered.Labels());
 
+    /// <summary>Returns the patch for a Secret's data, which also removes the entries that are not rendered.</summary>
+    public static Fields Data(V1Secret? live, V1Secret rendered)
+    {
+        var data = new Fields(live?.Data?.Keys.Select(entry => KeyValuePair.Create(entry, (object?)null)));
+        foreach (var (entry, value) in rendered.Data)
+            data[entry] = value;
+        return data;
+    }
+
     public static Fields Annotation(string uid, string name, string value) =>
         Metadata(uid, "annotations", new Fields { [name] = value });
 }

@@ -46,6 +46,20 @@ sealed class MemberClient(TimeProvider time, MemberDialer dial, bool deadlines =
     public MemberEndpoint? AgentEndpointOf(ClusterView view, MemberName member) =>
         EndpointOf(view, member, Ports.AgentControl);
 
+    /// <summary>
+    /// Returns the endpoint of a voter that knows the current leader. Passwords and keys are sent to this member, so it
+    /// must agree with the majority on whether authentication is enabled.
+    /// </summary>
+    public MemberEndpoint? TrustedVoterOf(ClusterView view) =>
+        view
+            .Reports.Where(report =>
+                report.Value is { Leader: not 0, Learner: false } && view.Auth?.Agrees(report.Key) == true
+            )
+            .OrderByDescending(report => report.Value.Leader == report.Value.MemberId)
+            .ThenBy(report => report.Key.Number)
+            .Select(report => EndpointOf(view, report.Key))
+            .FirstOrDefault(address => address is not null);
+
     MemberEndpoint? EndpointOf(ClusterView view, MemberName member, int port)
     {
         var pod = view.Pods.FirstOrDefault(pod => pod.Metadata.Name == member.Pod);

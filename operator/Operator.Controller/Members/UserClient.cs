@@ -85,6 +85,16 @@ sealed class UserClient(MemberSession member)
                 await IgnoringAsync(NotGranted, client.UserRevokeRoleAsync(RevokeRootRequest(user), options));
         });
 
+    /// <summary>
+    /// Creates a user without roles. An existing user is deleted first, so that its password is lost.
+    /// </summary>
+    /// <param name="password">The password, or <c>null</c> for a user that authenticates only by certificate.</param>
+    public async Task<ReconcileError?> RecreateAsync(string user, string? password) =>
+        await DeleteAsync(user)
+        ?? await member.ChangeAsync(async () =>
+            await member.Auth.UserAddAsync(AddRequest(new(user, password, Role: "")), member.LongTimeout)
+        );
+
     public Task<ReconcileError?> SetPasswordAsync(string user, string password) =>
         member.ChangeAsync(async () =>
             await member.Auth.UserChangePasswordAsync(new() { Name = user, Password = password }, member.LongTimeout)

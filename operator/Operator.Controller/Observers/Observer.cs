@@ -24,6 +24,7 @@ sealed class Observer(
     MemberClient members,
     AgentClient agents,
     AuthObserver authentication,
+    TenantHosts hosts,
     HandshakeProbe handshakes,
     string defaultImage,
     TimeProvider time,
@@ -36,6 +37,7 @@ sealed class Observer(
     readonly PodMonitorObserver monitors = new(api);
     readonly ReferencedSecretObserver referencedSecrets = new(api);
     readonly VolumeAffinityObserver volumeAffinity = new(api);
+    readonly TenantsObserver tenants = new(api, caches, members, hosts);
 
     public async Task<ClusterView> ObserveAsync(StoreCluster cluster, CancellationToken cancellation)
     {
@@ -118,12 +120,12 @@ sealed class Observer(
         };
         var responding = Responding(responses).Select(response => (response.Name, response.Address));
         var current = pods.Where(pod => !view.IsRetired(MemberName.FromPodName(key.Name, pod.Metadata.Name)));
+        if (passwords is not null)
+            observed = observed.With(
+                await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
+            );
+        observed = await tenants.AddToAsync(observed, cancellation);
         return observed
-            .With(
-                passwords is null
-                    ? null
-                    : await authentication.ObserveAsync(observed, passwords, [.. responding], cancellation)
-            )
             .With(view.Tls with { Handshakes = await handshakes.ProbeAsync(view, cancellation) })
             .With(view.IsBootstrapped ? null : await agents.GetMigrationProgressAsync(pods, cancellation))
             .With(view.Backup with { Agents = await agents.GetReportsAsync(key, [.. current], cancellation) });
@@ -221,6 +223,7 @@ sealed class Observer(
     public void Forget(ObjectKey key)
     {
         secrets.Forget(key);
+        tenants.Forget(key);
         members.Forget(key);
         warnings.Forget(key);
         referencedSecrets.Forget(key);

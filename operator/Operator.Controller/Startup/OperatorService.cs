@@ -123,6 +123,11 @@ sealed partial class OperatorService(
     {
         using var members = new MemberClient(time, MemberConnection.Open);
         var tokens = new LoginTokens(time);
+        var hosts = new TenantHosts(members, tokens, cluster =>
+        {
+            foreach (var tenant in caches.TenantsOf(cluster))
+                queues.Tenants.Add(ObjectKey.Of(tenant));
+        });
         var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(MemberConnection.Open));
         var backupRequester = new FullBackupRequester(api, members, agents, authentication, fence, time);
@@ -141,6 +146,7 @@ sealed partial class OperatorService(
                 members,
                 agents,
                 authentication,
+                hosts,
                 new HandshakeProbe(MemberConnection.Open),
                 options.DefaultImage,
                 time,
@@ -149,7 +155,7 @@ sealed partial class OperatorService(
                     ? new NetworkPolicyPeers(options.OwnNamespace, options.MonitoringNamespaces)
                     : null
             ),
-            new Executor(api, caches, members, authentication, tokens, events, fence),
+            new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
@@ -167,6 +173,15 @@ sealed partial class OperatorService(
                 workers,
                 fence.Lost
             );
+        var tenantObserver = new StoreTenantObserver(api, caches, hosts, options.Platform.ClusterDomain, time);
+        var tenants = new StoreTenantController(
+            tenantObserver,
+            new TenantExecutor(api, caches, hosts, fence),
+            statuses,
+            caches,
+            events,
+            log
+        );
         var restores = new StoreRestoreController(
             statuses,
             caches,
@@ -188,7 +203,8 @@ sealed partial class OperatorService(
                 caches.Schedules,
                 new StoreBackupScheduleController(api, caches, fence, events, time)
             ),
-            Run(queues.Restores, caches.Restores, restores)
+            Run(queues.Restores, caches.Restores, restores),
+            Run(queues.Tenants, caches.Tenants, tenants, options.Workers)
         );
     }
 

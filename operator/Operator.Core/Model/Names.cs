@@ -188,6 +188,7 @@ public static class ReservedNames
         || name == SecretNames.AgentLogin(cluster)
         || name == SecretNames.Operator(cluster)
         || name == SecretNames.Applications(cluster)
+        || name == SecretNames.DataStore(cluster)
         || TlsSides.All.Any(side => name == SecretNames.CA(cluster, side))
         || SecretNames.OwnerOf(cluster, name) is not null
         || MemberName.Parse(cluster, name) is not null

@@ -40,6 +40,9 @@ public static class SecretNames
         return null;
     }
 
+    /// <summary>Returns the name of the Secret that a Kamaji DataStore references.</summary>
+    public static string DataStore(string cluster) => $"{cluster}-datastore";
+
     public static string OperatorLogin(string cluster) => $"{cluster}-operator-login";
 
     public static string AgentLogin(string cluster) => $"{cluster}-agent-login";

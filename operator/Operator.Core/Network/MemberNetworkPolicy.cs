@@ -77,7 +77,31 @@ public static class MemberNetworkPolicy
         [
             new V1NetworkPolicyPeer { PodSelector = new V1LabelSelector() },
             .. (spec.Network.ClientNamespaces ?? []).Select(one => NamespacePeer(one.Name)),
+            .. Tenants(spec.Tenants?.AllowedNamespaces),
         ];
+    }
+
+    static IEnumerable<V1NetworkPolicyPeer> Tenants(AllowedNamespacesSpec? allowed)
+    {
+        foreach (var name in allowed?.Names ?? [])
+            yield return NamespacePeer(name);
+        if (allowed?.Selector is not { } selector)
+            yield break;
+        yield return new V1NetworkPolicyPeer
+        {
+            NamespaceSelector = new V1LabelSelector
+            {
+                MatchLabels = selector.MatchLabels?.ToDictionary(),
+                MatchExpressions = selector
+                    .MatchExpressions?.Select(requirement => new V1LabelSelectorRequirement
+                    {
+                        Key = requirement.Key,
+                        OperatorProperty = requirement.Operator,
+                        Values = requirement.Values?.ToList(),
+                    })
+                    .ToList(),
+            },
+        };
     }
 
     static List<V1NetworkPolicyPeer> Monitoring(NetworkPolicyPeers peers) =>

@@ -25,6 +25,9 @@ public sealed record Certificate(
     IReadOnlyList<string> Names
 )
 {
+    /// <summary>The common name of the subject, which is a client's user name.</summary>
+    public string CommonName { get; init; } = "";
+
     /// <summary>
     /// The time at which the certificate is due for renewal, which is after two thirds of its lifetime. The remaining
     /// third leaves time to respond to a failed renewal, even over a weekend.
@@ -113,6 +116,9 @@ public sealed record Certificate(
                             .Concat(names.EnumerateIPAddresses().Select(address => address.ToString()))
                     ),
             ]
-        );
+        )
+        {
+            CommonName = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false),
+        };
 #pragma warning restore RS0030
 }

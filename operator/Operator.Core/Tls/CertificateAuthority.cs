@@ -61,18 +61,16 @@ public sealed record CertificateAuthority(Certificate Current, Certificate? Next
     /// <c>null</c> to create the Secret.
     /// </param>
     public V1Secret Secret(StoreCluster cluster, TlsSide side, string? version) =>
-        OwnedSecret.Build(
-            cluster,
-            SecretNames.CA(cluster.Metadata.Name, side),
-            "Opaque",
-            version,
-            new()
-            {
-                [CertificateEntry] = Current.Pem,
-                [KeyEntry] = Current.KeyPem,
-                [NextCertificateEntry] = Next?.Pem,
-                [NextKeyEntry] = Next?.KeyPem,
-                [PreviousCertificateEntry] = Previous?.Pem,
-            }
-        );
+        OwnedSecret.Build(cluster, SecretNames.CA(cluster.Metadata.Name, side), "Opaque", version, Entries());
+
+    /// <summary>Returns the entries that <see cref="Read"/> expects. Absent entries are <c>null</c>.</summary>
+    internal Dictionary<string, string?> Entries() =>
+        new()
+        {
+            [CertificateEntry] = Current.Pem,
+            [KeyEntry] = Current.KeyPem,
+            [NextCertificateEntry] = Next?.Pem,
+            [NextKeyEntry] = Next?.KeyPem,
+            [PreviousCertificateEntry] = Previous?.Pem,
+        };
 }

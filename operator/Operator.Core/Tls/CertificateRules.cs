@@ -108,7 +108,7 @@ static class CertificateRules
             return left.Metadata.DeletionTimestamp is null ? new DeleteSecret(desired.Secret, left.Metadata.Uid) : null;
         var leaf = CertificateSecret.Leaf(secret);
         var signer = Signer(diagnosis, desired, leaf, ca);
-        if (FindProblem(view, desired, leaf, signer) is { } problem && signer.KeyPem is not null)
+        if (FindProblem(leaf, signer, desired.Names, view.ObservedAt) is { } problem && signer.KeyPem is not null)
             return new IssueCertificate(desired, signer, ca.Bundle, problem) { IsRenewal = leaf is not null };
         return leaf is null || OwnedSecret.Text(secret!, CertificateSecret.CAEntry) == ca.Bundle
             ? null
@@ -183,18 +183,18 @@ static class CertificateRules
             );
 
     /// <summary>Returns why the certificate must be reissued, or <c>null</c> if it is up to date.</summary>
-    static string? FindProblem(ClusterView view, DesiredCertificate desired, Certificate? leaf, Certificate signer)
+    public static string? FindProblem(Certificate? leaf, Certificate signer, IReadOnlyList<string> names, DateTime now)
     {
         if (leaf?.KeyPem is null)
             return "it is missing";
         if (leaf.IssuerKeyId != signer.KeyId)
             return "its CA is being rotated";
-        if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(desired.Names.Order(StringComparer.Ordinal)))
+        if (!leaf.Names.Order(StringComparer.Ordinal).SequenceEqual(names.Order(StringComparer.Ordinal)))
             return "its subject alternative names have changed";
         // A certificate is never valid before its CA, so reissuing helps only once the CA is valid.
-        if (view.ObservedAt < leaf.NotBefore && view.ObservedAt >= signer.NotBefore)
+        if (now < leaf.NotBefore && now >= signer.NotBefore)
             return "it is not valid yet, because the clock was ahead when it was issued";
-        return view.ObservedAt >= leaf.RenewAt ? "two thirds of its lifetime have passed" : null;
+        return now >= leaf.RenewAt ? "two thirds of its lifetime have passed" : null;
     }
 
     /// <summary>

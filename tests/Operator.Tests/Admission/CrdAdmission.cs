@@ -18,6 +18,7 @@ static class CrdAdmission
         typeof(StoreBackup),
         typeof(StoreBackupSchedule),
         typeof(StoreRestore),
+        typeof(StoreTenant),
     }.ToDictionary(
         kind => kind.Name,
         kind => (JsonObject)CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!

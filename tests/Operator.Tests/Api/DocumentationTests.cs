@@ -21,6 +21,7 @@ public sealed partial class DocumentationTests
         typeof(StoreBackup),
         typeof(StoreBackupSchedule),
         typeof(StoreRestore),
+        typeof(StoreTenant),
     }.ToDictionary(
         kind => kind.Name,
         kind =>

@@ -19,6 +19,12 @@ namespace Operator.Tests;
 public sealed class FieldTests
 {
     const string MemberServices = "Each_member_has_a_Service_and_advertises_its_external_address";
+    const string TenantSettings = nameof(
+        TenantClusterTests.Settings_follow_the_spec_and_manual_settings_are_left_alone
+    );
+    const string TenantNamespaces = nameof(TenantPolicyTests.The_NetworkPolicy_admits_the_allowed_namespaces);
+    const string TenantSetup = nameof(TenantTests.A_tenant_gets_its_endpoint_and_credentials_and_then_causes_no_writes);
+    const string TenantMaximums = nameof(TenantPolicyTests.A_request_must_not_exceed_the_maximum);
 
     /// <summary>
     /// The fields that do not change a generated object on their own, each mapped to the test that covers its effect.
@@ -56,6 +62,25 @@ public sealed class FieldTests
             "The_condition_becomes_False_when_the_recovery_point_is_older_than_the_objective",
         ["spec.services.allowUnauthenticated"] = nameof(
             ExposureTests.An_unauthenticated_cluster_is_exposed_when_the_spec_allows_it
+        ),
+        ["spec.tenants.allowedNamespaces.names"] = TenantNamespaces,
+        ["spec.tenants.allowedNamespaces.selector.matchLabels"] = TenantNamespaces,
+        ["spec.tenants.allowedNamespaces.selector.matchExpressions"] = nameof(
+            TenantPolicyTests.A_selector_works_as_in_Kubernetes
+        ),
+        ["spec.tenants.defaultQuota"] = TenantSettings,
+        ["spec.tenants.maxQuota"] = TenantMaximums,
+        ["spec.tenants.defaultLimits.leases"] = TenantSettings,
+        ["spec.tenants.defaultLimits.watches"] = TenantSettings,
+        ["spec.tenants.defaultLimits.connections"] = TenantSettings,
+        ["spec.tenants.defaultLimits.writeBytesPerSecond"] = TenantSettings,
+        ["spec.tenants.maxLimits.leases"] = TenantMaximums,
+        ["spec.tenants.maxLimits.watches"] = TenantMaximums,
+        ["spec.tenants.maxLimits.connections"] = TenantMaximums,
+        ["spec.tenants.maxLimits.writeBytesPerSecond"] = TenantMaximums,
+        ["spec.tenants.roleTenants"] = TenantSettings,
+        ["spec.tenants.dataStoreSecret"] = nameof(
+            TenantClusterTests.The_DataStore_Secret_has_what_Kamaji_needs_and_is_removed_on_request
         ),
         ["spec.disruption.budget"] = "A_PodDisruptionBudget_is_deleted_when_the_spec_disables_it",
         ["spec.update.order"] = "ByNumber_restarts_the_oldest_member_first_and_transfers_leadership_if_needed",
@@ -110,6 +135,13 @@ public sealed class FieldTests
         ["StoreRestore.member"] = "A_single_StoreRestore_rebuilds_the_cluster_from_the_surviving_member",
         ["StoreRestore.safetyBackup"] = "A_confirmed_restore_takes_the_safety_backup_before_it_changes_the_cluster",
         ["StoreRestore.confirm"] = "A_restore_describes_the_data_loss_and_accepts_only_the_exact_confirmation",
+        ["StoreTenant.clusterRef"] = TenantSetup,
+        ["StoreTenant.quota"] = TenantSetup,
+        ["StoreTenant.limits"] = TenantSetup,
+        ["StoreTenant.secret"] = nameof(TenantCertificateTests.The_Secrets_have_exactly_the_entries_of_their_format),
+        ["StoreTenant.deletionPolicy"] = nameof(
+            TenantTests.The_Delete_policy_keeps_the_resource_until_the_data_is_gone
+        ),
     };
 
     public static TheoryData<string> RenderedFields =>
@@ -151,6 +183,7 @@ public sealed class FieldTests
     [InlineData(typeof(StoreBackup))]
     [InlineData(typeof(StoreBackupSchedule))]
     [InlineData(typeof(StoreRestore))]
+    [InlineData(typeof(StoreTenant))]
     public void Every_field_of_the_other_resource_kinds_has_a_test(Type kind)
     {
         var spec = (JsonObject)

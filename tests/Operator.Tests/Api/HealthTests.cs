@@ -96,6 +96,7 @@ public sealed class HealthTests
     [InlineData(typeof(StoreBackup))]
     [InlineData(typeof(StoreBackupSchedule))]
     [InlineData(typeof(StoreRestore))]
+    [InlineData(typeof(StoreTenant))]
     public void An_object_that_has_not_been_reconciled_is_reported_as_in_progress(Type kind)
     {
         var schema = CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;

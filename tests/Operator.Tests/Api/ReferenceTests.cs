@@ -26,7 +26,14 @@ public sealed class ReferenceTests
                 + " [metrics](#metrics). To see the field descriptions for the installed version, run `kubectl explain"
                 + " storecluster.spec --recursive`."
         );
-        Type[] kinds = [typeof(StoreCluster), typeof(StoreBackup), typeof(StoreBackupSchedule), typeof(StoreRestore)];
+        Type[] kinds =
+        [
+            typeof(StoreCluster),
+            typeof(StoreBackup),
+            typeof(StoreBackupSchedule),
+            typeof(StoreRestore),
+            typeof(StoreTenant),
+        ];
         foreach (var kind in kinds)
         {
             var schema = CrdBuilder.Build(kind)["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!;

@@ -25,6 +25,7 @@ public sealed partial class RoleTests
     [
         "update storecluster.io/storeclusters/finalizers",
         "update storecluster.io/storebackupschedules/finalizers",
+        "update storecluster.io/storetenants/finalizers",
     ];
 
     [Fact]
@@ -64,6 +65,7 @@ public sealed partial class RoleTests
         yield return () => RunScenario(CertManager);
         yield return () => RunScenario(Changes);
         yield return () => RunScenario(Monitors);
+        yield return Tenants;
         yield return () => RunScenario(UserActionTests.TakeOver);
     }
 
@@ -97,6 +99,13 @@ public sealed partial class RoleTests
         simulation.ApplyBackedUp("orders", Scenario.Spec(1));
         simulation.Schedule("often", "orders", "* * * * *", succeeded: 1);
         simulation.Run(TimeSpan.FromMinutes(4));
+    }
+
+    static void Tenants()
+    {
+        using var world = new TenantWorld(new() { AllowedNamespaces = new() { Selector = new() } });
+        world.Apply(TenantWorld.Spec with { DeletionPolicy = StoreTenantSpec.Delete });
+        world.RunUntilReady();
     }
 
     static void CertManager(Simulation simulation)

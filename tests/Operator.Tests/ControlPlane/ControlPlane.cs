@@ -52,6 +52,7 @@ public sealed class ControlPlane : IAsyncLifetime
             && (await Api.ListAsync<StoreBackup>(Namespace, null, null, CancellationToken.None)).Error is null
             && (await Api.ListAsync<StoreBackupSchedule>(Namespace, null, null, CancellationToken.None)).Error is null
             && (await Api.ListAsync<StoreRestore>(Namespace, null, null, CancellationToken.None)).Error is null
+            && (await Api.ListAsync<StoreTenant>(Namespace, null, null, CancellationToken.None)).Error is null
         );
     }
 

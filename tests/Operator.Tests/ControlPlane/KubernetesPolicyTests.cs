@@ -90,6 +90,11 @@ public sealed class KubernetesPolicyTests(ControlPlane plane)
         await AssertAsync(api, Service("type: ClusterIP"), rejected: null);
         await AssertAsync(api, Service("externalIPs: [192.0.2.1]"), "externalIPs");
         await AssertAsync(api, Service("type: ExternalName, externalName: a.example"), "externalName");
+        const string alias = "type: ExternalName, externalName: shared.stores.svc.cluster.local";
+        await AssertAsync(api, Service(alias), "externalName");
+        var tenant = Service(alias);
+        tenant.Metadata.Name = "shop-tenant";
+        await AssertAsync(api, tenant, rejected: null);
         await AssertAsync(api, Service("type: NodePort", selector: "app"), "only select members");
         await AssertAsync(
             api,

@@ -103,6 +103,7 @@ public sealed class ExecutorTests
             members,
             new AuthObserver(api, members, tokens),
             tokens,
+            new TenantHosts(members, tokens, _ => { }),
             new EventRecorder(api, "test", time, NullLogger.Instance),
             fence
         );

@@ -17,7 +17,7 @@ static class RecordedCalls
         // The path is api/v1/namespaces/NS/PLURAL/NAME/SUBRESOURCE or apis/GROUP/VERSION/...
         var parts = request.RequestUri!.AbsolutePath.Trim('/').Split('/');
         var (group, rest) = parts[0] == "api" ? ("", parts[2..]) : (parts[1], parts[3..]);
-        if (rest is ["namespaces", _, ..])
+        if (rest is ["namespaces", _, _, ..])
             rest = rest[2..];
         var resource = rest.Length > 2 ? $"{rest[0]}/{rest[2]}" : rest[0];
         var query = request.RequestUri.Query;

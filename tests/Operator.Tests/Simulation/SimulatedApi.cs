@@ -268,7 +268,10 @@ sealed class SimulatedApi(ObjectTable table, WriteLog writes) : HttpMessageHandl
         var merged = (JsonObject)existing.DeepClone();
         Patch(merged, patch);
         table.Webhook?.Invoke(route.Plural, merged);
-        return table.Put(route.Plural, WithUpdateTime(existing, Defaults.Fill(route.Plural, merged)));
+        var stored = table.Put(route.Plural, WithUpdateTime(existing, Defaults.Fill(route.Plural, merged)));
+        if (existing["metadata"]!["finalizers"] is not null && merged["metadata"]!["deletionTimestamp"] is not null)
+            table.Delete(route.Plural, route.Key);
+        return stored;
     }
 
     /// <summary>

@@ -170,6 +170,7 @@ static class SimulatedAuth
             .. user.Root ? ["root"] : Array.Empty<string>(),
             .. user.HasBackupRole ? [SystemUser.BackupRole] : Array.Empty<string>(),
             .. user.HasReadWriteRole ? [SystemUser.ReadWriteRole] : Array.Empty<string>(),
+            .. user.Tenant is { } tenant ? [$"store:tenant:{tenant}"] : Array.Empty<string>(),
         ];
 }
 

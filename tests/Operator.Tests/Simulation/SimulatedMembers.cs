@@ -100,6 +100,11 @@ sealed class SimulatedMembers(
                 method,
                 body
             ),
+            _ when method.StartsWith(SimulatedTenants.Service, StringComparison.Ordinal) => HandleTenants(
+                process,
+                method[SimulatedTenants.Service.Length..],
+                body
+            ),
             _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
 
@@ -109,6 +114,15 @@ sealed class SimulatedMembers(
         return SimulatedAuth.IsWrite(method)
             ? writes.Write(method[SimulatedAuth.Service.Length..], () => SimulatedAuth.Reply(process, method, body))
             : SimulatedAuth.Reply(process, method, body);
+    }
+
+    IMessage HandleTenants(StoreProcess process, string method, byte[] body)
+    {
+        RequireLeader(process);
+        var tenants = process.Group.Users.Tenants;
+        return method is "Get" or "List"
+            ? tenants.Reply(method, body)
+            : writes.Write($"Tenant{method}", () => tenants.Reply(method, body));
     }
 
     static StatusResponse Status(StoreProcess process)

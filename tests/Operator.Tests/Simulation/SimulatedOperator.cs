@@ -62,6 +62,8 @@ sealed class SimulatedOperator : IDisposable
     readonly StoreBackupController backups;
     readonly StoreBackupScheduleController schedules;
     readonly StoreRestoreController restores;
+    readonly StoreTenantController tenants;
+    readonly Dictionary<ObjectKey, DateTimeOffset> dueTenants = [];
     readonly Dictionary<ObjectKey, DateTimeOffset> dueBackups = [];
     readonly Dictionary<ObjectKey, DateTimeOffset> dueSchedules = [];
     readonly Dictionary<ObjectKey, DateTimeOffset> dueRestores = [];
@@ -114,11 +116,25 @@ sealed class SimulatedOperator : IDisposable
         events = new EventRecorder(api, "simulated", time, log);
         failureWriter = new FailureStatusWriter(api, fence, time);
         var tokens = new LoginTokens(time);
+        var hosts = new TenantHosts(members, tokens, cluster =>
+        {
+            foreach (var tenant in caches.TenantsOf(cluster))
+                Schedule(dueTenants, ObjectKey.Of(tenant), time.GetUtcNow());
+        });
         var statuses = new StatusClient(api, caches, fence);
         var (authentication, agents) = (new AuthObserver(api, members, tokens), new AgentClient(Dial));
         var fullBackups = new FullBackupRequester(api, members, agents, authentication, fence, time);
         backups = new StoreBackupController(statuses, caches, agents, fullBackups, time);
         schedules = new StoreBackupScheduleController(api, caches, fence, events, time);
+        var tenantObserver = new StoreTenantObserver(api, caches, hosts, "cluster.local", time);
+        tenants = new StoreTenantController(
+            tenantObserver,
+            new TenantExecutor(api, caches, hosts, fence),
+            statuses,
+            caches,
+            events,
+            log
+        );
         restores = new StoreRestoreController(
             statuses,
             caches,
@@ -136,13 +152,14 @@ sealed class SimulatedOperator : IDisposable
                 members,
                 agents,
                 authentication,
+                hosts,
                 new HandshakeProbe(Dial),
                 image,
                 time,
                 platform ?? new PlatformPolicy(),
                 neighbors
             ),
-            new Executor(api, caches, members, authentication, tokens, events, fence),
+            new Executor(api, caches, members, authentication, tokens, hosts, events, fence),
             new StatusWriter(statuses, events, log),
             new RevisionWriter(api, caches.Revisions, fence, events),
             tokens,
@@ -164,6 +181,7 @@ sealed class SimulatedOperator : IDisposable
         Watch("storebackups", caches.Backups, dueBackups);
         Watch("storebackupschedules", caches.Schedules, dueSchedules);
         Watch("storerestores", caches.Restores, dueRestores);
+        Watch("storetenants", caches.Tenants, dueTenants);
         foreach (var feed in feeds)
             ListInitial(feed);
     }
@@ -199,6 +217,7 @@ sealed class SimulatedOperator : IDisposable
         ReconcileKind(caches.Backups, backups, dueBackups, now);
         ReconcileKind(caches.Schedules, schedules, dueSchedules, now);
         ReconcileKind(caches.Restores, restores, dueRestores, now);
+        ReconcileKind(caches.Tenants, tenants, dueTenants, now);
     }
 
     /// <summary>
@@ -352,7 +371,12 @@ sealed class SimulatedOperator : IDisposable
     }
 
     static bool IsSelected(Change change) =>
-        change.Plural is "storeclusters" or "storebackups" or "storebackupschedules" or "storerestores"
+        change.Plural
+            is "storeclusters"
+                or "storebackups"
+                or "storebackupschedules"
+                or "storerestores"
+                or "storetenants"
         || (string?)(change.Object["metadata"]!["labels"] as JsonObject)?[Labels.ManagedBy] == "store-operator";
 
     static void Schedule(Dictionary<ObjectKey, DateTimeOffset> due, ObjectKey key, DateTimeOffset at)

@@ -16,7 +16,11 @@ sealed class SimulatedUsers(TimeProvider time)
     /// <param name="HasReadWriteRole">
     /// Whether the user has the read-write role that is granted to the client certificate user.
     /// </param>
-    internal sealed record User(string Password, bool Root, bool HasBackupRole = false, bool HasReadWriteRole = false);
+    internal sealed record User(string Password, bool Root, bool HasBackupRole = false, bool HasReadWriteRole = false)
+    {
+        /// <summary>The tenant that the user belongs to, or <c>null</c> if there is none.</summary>
+        public string? Tenant { get; init; }
+    }
 
     readonly Dictionary<string, Dictionary<string, (string User, DateTimeOffset Seen)>> tokensByProcess = new(
         StringComparer.Ordinal
@@ -29,6 +33,8 @@ sealed class SimulatedUsers(TimeProvider time)
     public ulong Revision { get; set; } = 1;
 
     public SortedDictionary<string, User> Users { get; } = new(StringComparer.Ordinal);
+
+    public SimulatedTenants Tenants => field ??= new(this);
 
     /// <summary>Enables authentication.</summary>
     /// <returns>The error message, or <c>null</c> on success.</returns>

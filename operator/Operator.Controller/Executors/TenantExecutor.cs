@@ -1,0 +1,126 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using k8s;
+using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Certificates;
+using Operator.Controller.Errors;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.LeaderElection;
+using Operator.Controller.Members;
+using Operator.Core.Tenants;
+
+namespace Operator.Controller.Executors;
+
+/// <summary>Executes one step for a StoreTenant. Errors that only show that the view is outdated are ignored.</summary>
+sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence fence)
+{
+    public async Task<ReconcileError?> ExecuteAsync(TenantView view, TenantStep step, CancellationToken cancellation)
+    {
+        fence.Require();
+        return step switch
+        {
+            TenantStep.SetFinalizer set => await SetFinalizerAsync(view.Tenant, set.IsPresent, cancellation),
+            TenantStep.Delete { Object: V1Service service } => await DeleteAsync(service, cancellation),
+            TenantStep.Delete { Object: V1Secret secret } => await DeleteAsync(secret, cancellation),
+            TenantStep.Write { Object: V1Service service } => await WriteAsync(service, new(), cancellation),
+            _ when BuildSecret(step, view.ObservedAt) is { } secret => await WriteAsync(view, secret, cancellation),
+            _ => hosts.Connect(view.Cluster!, cancellation) is { } client
+                ? await ChangeStoreAsync(client, view.Tenant, step, cancellation)
+                : new NoMemberAvailableError(),
+        };
+    }
+
+    static V1Secret? BuildSecret(TenantStep step, DateTime now) =>
+        step switch
+        {
+            TenantStep.Write { Object: V1Secret secret } => secret,
+            TenantStep.CreateCA ca => ca.Store(CertificateSigner.CreateCA(ca.Name, ca.Validity, now)),
+            TenantStep.CreatePassword create => create.Store(RandomNumberGenerator.GetHexString(32, lowercase: true)),
+            TenantStep.Issue issue
+                when CertificateSigner.CreateLeaf(issue.Signer, issue.CommonName, issue.Names, issue.Validity, now)
+                    is var (pem, key) => issue.Store(new(pem, key)),
+            _ => null,
+        };
+
+    async Task<ReconcileError?> ChangeStoreAsync(
+        TenantClient client,
+        StoreTenant tenant,
+        TenantStep step,
+        CancellationToken cancellation
+    ) =>
+        step switch
+        {
+            TenantStep.Save save => await client.SaveAsync(tenant.StoreName, save),
+            TenantStep.SaveUser { IsNew: false } save => await client.Users.SetPasswordAsync(save.User, save.Password!),
+            TenantStep.SaveUser save => await client.Users.RecreateAsync(save.User, save.Password)
+                ?? await client.AssignAsync(tenant.StoreName, save.User),
+            TenantStep.DeleteUser delete => await client.Users.DeleteAsync(delete.User),
+            TenantStep.DeleteData => await DeleteDataAsync(client, tenant, cancellation),
+            _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
+        };
+
+    /// <summary>
+    /// Deletes the data only if the StoreTenant is unchanged. A stale cache could miss that deletionPolicy was set to
+    /// Retain, and even that a new StoreTenant already uses the data.
+    /// </summary>
+    async Task<ReconcileError?> DeleteDataAsync(TenantClient client, StoreTenant tenant, CancellationToken cancellation)
+    {
+        var (live, error) = caches.Update(await api.GetAsync<StoreTenant>(ObjectKey.Of(tenant), cancellation));
+        return live?.Uid() == tenant.Uid() && live.Generation() == tenant.Generation()
+            ? await client.DeleteAsync(tenant.StoreName)
+            : ObjectWriter.IgnoreOutdated(error);
+    }
+
+    /// <summary>Reads the finalizers from the API server, because the cache omits those of other controllers.</summary>
+    async Task<ReconcileError?> SetFinalizerAsync(StoreTenant tenant, bool isPresent, CancellationToken cancellation)
+    {
+        var key = ObjectKey.Of(tenant);
+        var (document, error) = await api.GetJsonAsync<StoreTenant>(key, cancellation);
+        using var live = document;
+        if (live is null)
+            return ObjectWriter.IgnoreOutdated(error);
+        var all = ObjectReader.Field(ObjectReader.Field(live.RootElement, "metadata"), "finalizers");
+        var finalizers = all.ValueKind == JsonValueKind.Array ? all.Deserialize<List<string>>()! : [];
+        finalizers.Remove(StoreTenant.Finalizer);
+        if (isPresent)
+            finalizers.Add(StoreTenant.Finalizer);
+        var metadata = new Fields
+        {
+            ["resourceVersion"] = tenant.ResourceVersion(),
+            ["finalizers"] = finalizers.Count == 0 ? null : finalizers,
+        };
+        var response = await api.MergePatchAsync<StoreTenant>(key, new() { ["metadata"] = metadata }, cancellation);
+        // If the last finalizer was removed, the response describes an object that no longer exists.
+        return ObjectWriter.IgnoreOutdated((isPresent ? caches.Update(response) : response).Error);
+    }
+
+    Task<ReconcileError?> WriteAsync(TenantView view, V1Secret rendered, CancellationToken cancellation)
+    {
+        var live = view
+            .Secrets.Append(view.CASecret)
+            .FirstOrDefault(secret => secret is not null && ObjectKey.Of(secret) == ObjectKey.Of(rendered));
+        return WriteAsync(rendered, new() { ["data"] = Fields.Data(live, rendered) }, cancellation);
+    }
+
+    /// <param name="patch">The changes outside the metadata, which apply if the object already exists.</param>
+    async Task<ReconcileError?> WriteAsync<T>(T rendered, Fields patch, CancellationToken cancellation)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        patch["metadata"] = new Fields
+        {
+            ["resourceVersion"] = rendered.ResourceVersion(),
+            ["labels"] = rendered.Labels(),
+            ["ownerReferences"] = rendered.OwnerReferences(),
+        };
+        var response = rendered.ResourceVersion() is null
+            ? await api.CreateAsync(rendered, cancellation)
+            : await api.MergePatchAsync<T>(ObjectKey.Of(rendered), patch, cancellation);
+        return ObjectWriter.IgnoreOutdated(caches.Update(response).Error);
+    }
+
+    async Task<ReconcileError?> DeleteAsync<T>(T live, CancellationToken cancellation)
+        where T : IKubernetesObject<V1ObjectMeta> =>
+        ObjectWriter.IgnoreOutdated(await api.DeleteAsync<T>(ObjectKey.Of(live), live.Uid(), cancellation));
+}

@@ -1,0 +1,118 @@
+using k8s.Models;
+using Operator.Api;
+using Operator.Controller.Informers;
+using Operator.Controller.KubernetesApi;
+using Operator.Controller.Members;
+using Operator.Core.Model;
+using Operator.Core.Tenants;
+
+namespace Operator.Controller.Observers;
+
+/// <summary>Builds the <see cref="TenantView"/> of a StoreTenant.</summary>
+sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, string clusterDomain, TimeProvider time)
+{
+    public async Task<TenantView> ObserveAsync(StoreTenant tenant, CancellationToken cancellation)
+    {
+        var view = await LocateAsync(tenant, cancellation);
+        if (view is not { IsAllowed: true, Failure: null, Cluster: { } cluster })
+            return view;
+        if (view.Stored?.Users.Contains(view.User) != true && cluster.Spec.IsAuthRequested)
+        {
+            if (
+                hosts.Connect(cluster, cancellation) is not { } client
+                || await client.Users.RolesAsync(view.User) is not { } roles
+            )
+                return Unavailable(view);
+            view = view with { UserRoles = roles };
+        }
+
+        return await AddObjectsAsync(view, cancellation);
+    }
+
+    /// <summary>
+    /// Finds the cluster, checks the namespace and reads the tenant from the store. The view has no Kubernetes objects.
+    /// Use <see cref="TenantHosts"/> to connect to the view's cluster.
+    /// </summary>
+    public async Task<TenantView> LocateAsync(StoreTenant tenant, CancellationToken cancellation)
+    {
+        var now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
+        var (view, key) = (new TenantView(tenant, now, clusterDomain), ObjectKey.ClusterOf(tenant));
+        if (caches.Clusters.Get(key) is not { } cached)
+        {
+            // Only the API server can confirm that the cluster does not exist.
+            return (await api.GetAsync<StoreCluster>(key, cancellation)).Error is { NotFound: true }
+                ? view
+                : Unavailable(view, "the operator does not manage it");
+        }
+
+        if (cached.Metadata.DeletionTimestamp is not null)
+            return view;
+        if (hosts.Find(cached) is not { Cluster: var cluster } host)
+            return Unavailable(view, "the operator has not observed it yet");
+        view = await AddPermissionAsync(view with { Cluster = cluster, Defaults = host.Defaults }, cancellation);
+        if (view.Failure is not null || !cluster.Spec.IsAuthRequested)
+            return view;
+        if (hosts.Connect(cluster, cancellation) is not { } client)
+            return Unavailable(view);
+        var (stored, error) = await client.GetAsync(tenant.StoreName);
+        return error is null ? view with { Stored = stored } : Unavailable(view);
+    }
+
+    async Task<TenantView> AddPermissionAsync(TenantView view, CancellationToken cancellation)
+    {
+        var (cluster, name) = (view.Cluster!, view.Tenant.Namespace());
+        if (TenantPolicy.Allows(cluster, name, labels: null) is { } isAllowed)
+            return view with { IsAllowed = isAllowed };
+        var (live, error) = await api.GetClusterWideAsync<V1Namespace>(name, cancellation);
+        return live is null
+            ? Unreadable(view, $"namespace {name} cannot be read: {error}")
+            : view with
+            {
+                IsAllowed = TenantPolicy.Allows(cluster, name, live.Metadata.EnsureLabels()),
+            };
+    }
+
+    async Task<TenantView> AddObjectsAsync(TenantView view, CancellationToken cancellation)
+    {
+        var tenant = view.Tenant;
+        string? failure = null;
+        async Task<T?> ReadAsync<T>(ObjectKey key)
+            where T : class
+        {
+            var (live, error) = await api.GetAsync<T>(key, cancellation);
+            if (error is { NotFound: false })
+                failure ??= $"{ResourceKind.Of<T>().Kind} {key} cannot be read: {error}";
+            return live;
+        }
+
+        var service = new ObjectKey(tenant.Namespace(), TenantNames.Service(tenant));
+        var secrets = new List<V1Secret?>();
+        foreach (var name in TenantSecrets.NamesOf(tenant.Spec.Secret))
+            secrets.Add(await ReadAsync<V1Secret>(new(tenant.Namespace(), name)));
+        view = view with
+        {
+            Service = caches.Services.Get(service) ?? await ReadAsync<V1Service>(service),
+            CASecret = await ReadAsync<V1Secret>(new(tenant.ClusterNamespace, TenantNames.CASecret(tenant))),
+            Secrets = [.. secrets.OfType<V1Secret>()],
+        };
+        return failure is null ? view : Unreadable(view, failure);
+    }
+
+    /// <summary>
+    /// The message has no changing details, because each change would rewrite the status of every tenant.
+    /// </summary>
+    static TenantView Unavailable(TenantView view, string cause = "the operator cannot read its tenants") =>
+        view with
+        {
+            Failure = ConditionValue.False(
+                TenantReasons.ClusterUnavailable,
+                $"StoreCluster {ObjectKey.ClusterOf(view.Tenant)} is not available, because {cause}"
+            ),
+        };
+
+    static TenantView Unreadable(TenantView view, string message) =>
+        view with
+        {
+            Failure = ConditionValue.False(Reason.ObjectUnreadable, message),
+        };
+}

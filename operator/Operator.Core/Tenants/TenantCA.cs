@@ -1,0 +1,88 @@
+using k8s.Models;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>
+/// Maintains a tenant's CA and server certificate. Their Secret is in the cluster's namespace, so the tenant cannot
+/// read the keys. The Secret is kept for as long as the data, because most clients read their CA file only once.
+/// </summary>
+/// <remarks>
+/// A rotation depends only on time, so it needs no journal. With the default lifetime of 60 months:
+/// 1. After 40 months, the next CA is created and added to every trust bundle.
+/// 2. After 50 months, the next CA takes over. Clients that have restarted since step 1 trust it.
+/// 3. After 60 months, the previous CA expires and is removed.
+/// </remarks>
+static class TenantCA
+{
+    public static bool IsOwn(TenantView view, V1Secret secret) =>
+        secret.GetAnnotation(TenantNames.CAAnnotation) == view.Tenant.StoreName;
+
+    /// <summary>Returns the next change to the Secret, or <c>null</c> if it is up to date.</summary>
+    public static TenantStep? Reconcile(TenantView view)
+    {
+        var now = view.ObservedAt;
+        var server = CertificateSecret.Leaf(view.CASecret);
+        var pair = server?.KeyPem is { } key ? new KeyPair(server.Pem, key) : (KeyPair?)null;
+        if (
+            CertificateAuthority.Read(view.CASecret) is not { Current.KeyPem: not null } ca
+            || now < ca.Current.NotBefore
+        )
+            return Create(view, created => Secret(view, new(created, Next: null, Previous: null), server: null));
+        if (ca.Next is null && now >= ca.Current.RenewAt)
+            return Create(view, created => Secret(view, ca with { Next = created }, pair));
+        if (ca.Next is { } next && now >= next.IssuedAt + (ca.Current.NotAfter - next.IssuedAt) / 2)
+            return new TenantStep.Write(Secret(view, new(next, Next: null, Previous: ca.Current), pair));
+        if (now >= ca.Previous?.NotAfter)
+            ca = ca with { Previous = null };
+        var names = TenantNames.ServerNames(view.Tenant, view.ClusterDomain);
+        return Issue(view, ca, server, "store", names, issued => Secret(view, ca, issued))
+            ?? TenantObjects.Ensure(Secret(view, ca, pair), view.CASecret);
+    }
+
+    /// <summary>
+    /// Returns the step that issues a certificate, or <c>null</c> if <paramref name="leaf"/> is current.
+    /// </summary>
+    public static TenantStep? Issue(
+        TenantView view,
+        CertificateAuthority ca,
+        Certificate? leaf,
+        string commonName,
+        IReadOnlyList<string> names,
+        Func<KeyPair, V1Secret> store
+    ) =>
+        leaf?.CommonName == commonName && CertificateRules.FindProblem(leaf, ca.Current, names, view.ObservedAt) is null
+            ? null
+            : new TenantStep.Issue(
+                ca.Current,
+                commonName,
+                names,
+                Lifetime.ForLeaf(view.Cluster!.Spec, TlsSide.Client),
+                store
+            );
+
+    static TenantStep.CreateCA Create(TenantView view, Func<Certificate, V1Secret> store) =>
+        new("StoreTenant CA", Lifetime.ForCA(view.Cluster!.Spec, TlsSide.Client), store);
+
+    static V1Secret Secret(TenantView view, CertificateAuthority ca, KeyPair? server)
+    {
+        var cluster = view.Cluster!;
+        var metadata = new V1ObjectMeta
+        {
+            Name = TenantNames.CASecret(view.Tenant),
+            NamespaceProperty = cluster.Namespace(),
+            ResourceVersion = view.CASecret?.ResourceVersion(),
+            // The cluster's label is omitted, because the cluster's reconcile lists all Secrets with that label.
+            Labels = new Dictionary<string, string> { [Labels.ManagedBy] = Labels.Operator },
+            Annotations = new Dictionary<string, string> { [TenantNames.CAAnnotation] = view.Tenant.StoreName },
+            OwnerReferences = [.. TenantObjects.OtherOwners(view.CASecret)],
+        };
+        if (cluster.Spec.DeletesData)
+            metadata.OwnerReferences.Add(Labels.Owner(cluster));
+        var entries = ca.Entries();
+        entries[CertificateSecret.CertificateEntry] = server?.Pem;
+        entries[CertificateSecret.KeyEntry] = server?.KeyPem;
+        return TenantObjects.Secret(metadata, "Opaque", entries);
+    }
+}

@@ -1,0 +1,144 @@
+using k8s;
+using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>Decides the next step for a StoreTenant.</summary>
+public static class TenantPlanner
+{
+    public static TenantPlan Decide(TenantView view)
+    {
+        var tenant = view.Tenant;
+        var hasFinalizer = tenant.HasFinalizer(StoreTenant.Finalizer);
+        var deletesData = tenant.Spec.DeletionPolicy == StoreTenantSpec.Delete;
+        if (hasFinalizer && !deletesData)
+            return new TenantStep.SetFinalizer(false);
+        if (tenant.Metadata.DeletionTimestamp is not null)
+            return Finalize(view);
+        if (view.IsAllowed == false)
+            return Revoke(view, keep: null) ?? (TenantPlan)NotAllowed(view);
+        if (CheckPreconditions(view) is { } unmet)
+            return unmet;
+
+        // A value above the maximum must not stop certificate renewal, so an existing tenant keeps its limits.
+        var requested = LimitValues.Of(tenant.Spec.Quota, tenant.Spec.Limits);
+        var excess = TenantPolicy.CheckLimits(requested, view.Cluster!.Spec.Tenants, view.Defaults);
+        if (excess is { } rejected && view.Stored is null)
+            return rejected;
+        if (deletesData && !hasFinalizer)
+            return new TenantStep.SetFinalizer(true);
+        if (Provision(view, excess is null ? requested : view.Stored!.Limits) is { } step)
+            return step;
+        return excess ?? Readiness(view.Stored!);
+    }
+
+    static ConditionValue? CheckPreconditions(TenantView view)
+    {
+        if (view.Cluster is null)
+            return view.Failure
+                ?? ConditionValue.False(
+                    TenantReasons.ClusterNotFound,
+                    $"StoreCluster {ClusterOf(view)} does not exist; create it, or recreate this StoreTenant with the"
+                        + " correct spec.clusterRef"
+                );
+        // The cluster's configuration is not disclosed unless the namespace is known to be allowed.
+        return (view.IsAllowed == true ? TenantPolicy.CheckCluster(view.Cluster) : null)
+            ?? view.Failure
+            ?? FindConflict(view)
+            ?? (view.Stored is { Phase: TenantPhase.Deleting } deleting ? Readiness(deleting) : null);
+    }
+
+    static ConditionValue? FindConflict(TenantView view)
+    {
+        var tenant = view.Tenant;
+        if (view.Stored is { IsManaged: false })
+            return ConditionValue.False(
+                TenantReasons.TenantConflict,
+                $"the store has a tenant {tenant.StoreName} that the operator does not manage; use another name for"
+                    + " this StoreTenant"
+            );
+        if (view.UserRoles.Count > 0)
+            return ConditionValue.False(
+                TenantReasons.TenantConflict,
+                $"user {view.User} has roles outside this tenant; have the cluster's administrator delete the user"
+            );
+        IKubernetesObject<V1ObjectMeta>?[] objects = [view.Service, .. view.Secrets];
+        var foreign = objects.FirstOrDefault(live => live is not null && !TenantObjects.BelongsTo(tenant, live))
+            ?? (view.CASecret is { } ca && !TenantCA.IsOwn(view, ca) ? ca : null);
+        return foreign is null
+            ? null
+            : ConditionValue.False(
+                Reason.ResourceConflict,
+                $"{foreign.Kind} {foreign.Namespace()}/{foreign.Name()} exists, but the operator did not create it for"
+                    + " this StoreTenant; delete it, or recreate the StoreTenant with another name"
+            );
+    }
+
+    /// <summary>
+    /// Returns the next step toward a usable tenant. The store gets a CA before the Secrets do, so that members already
+    /// trust every certificate that a client can read.
+    /// </summary>
+    static TenantStep? Provision(TenantView view, LimitValues limits)
+    {
+        if ((Revoke(view, view.User) ?? TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step)
+            return step;
+        var (ca, server) = (CertificateAuthority.Read(view.CASecret)!, CertificateSecret.Leaf(view.CASecret)!);
+        var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle);
+        if (view.Stored is not { } stored || stored.Limits != limits || stored.Tls != tls)
+            return new TenantStep.Save(IsNew: view.Stored is null, limits, tls, server.KeyPem!);
+        if (TenantSecrets.Reconcile(view, ca) is { } write)
+            return write;
+        var (isNew, version) = (!stored.Users.Contains(view.User), TenantSecrets.PasswordVersion(view));
+        return isNew || (view.UsesPassword && version != view.Tenant.Status?.PasswordVersion)
+            ? new TenantStep.SaveUser(isNew, view.User, TenantSecrets.PasswordOf(view), version)
+            : null;
+    }
+
+    /// <summary>
+    /// Deletes the data and the CA, and then releases the resource. If the cluster is gone or no longer allows the
+    /// namespace, the resource is released at once and any data is retained.
+    /// </summary>
+    static TenantPlan Finalize(TenantView view)
+    {
+        if (view.IsAllowed == false || view.Tenant.Spec.DeletionPolicy != StoreTenantSpec.Delete)
+            return new TenantStep.SetFinalizer(false);
+        if (view.Failure is { } failure)
+            return failure with
+            {
+                Message = $"{failure.Message}. To finish without deleting the data, set spec.deletionPolicy to Retain",
+            };
+        if (view.Stored is { IsManaged: true } stored)
+            return stored.Phase == TenantPhase.Deleting
+                ? Readiness(stored)
+                : Revoke(view, keep: null) ?? (TenantStep)new TenantStep.DeleteData();
+        return view.CASecret is { Metadata.DeletionTimestamp: null } ca && TenantCA.IsOwn(view, ca)
+            ? new TenantStep.Delete(ca)
+            : new TenantStep.SetFinalizer(false);
+    }
+
+    static TenantStep.DeleteUser? Revoke(TenantView view, string? keep) =>
+        view.Stored?.ManagedUsers.FirstOrDefault(user => user != keep) is { } revoked
+            ? new TenantStep.DeleteUser(revoked)
+            : null;
+
+    static ConditionValue NotAllowed(TenantView view) =>
+        ConditionValue.False(
+            TenantReasons.NamespaceNotAllowed,
+            $"StoreCluster {ClusterOf(view)} does not allow namespace {view.Tenant.Namespace()}; have its administrator"
+                + " add the namespace to spec.tenants.allowedNamespaces"
+        );
+
+    static ConditionValue Readiness(TenantRecord stored) =>
+        stored.Phase switch
+        {
+            TenantPhase.Restoring => ConditionValue.False(Reason.Restoring, "the tenant's data is being restored"),
+            TenantPhase.Importing => ConditionValue.False(TenantReasons.Importing, "data is being imported"),
+            TenantPhase.Deleting => ConditionValue.False(Reason.Deleting, "the tenant's data is being deleted"),
+            _ => ConditionValue.True(TenantReasons.TenantReady, "the endpoint and the credentials are ready"),
+        };
+
+    static string ClusterOf(TenantView view) => $"{view.Tenant.ClusterNamespace}/{view.Tenant.Spec.ClusterRef.Name}";
+}

@@ -1,0 +1,26 @@
+using Operator.Api;
+
+namespace Operator.Core.Tenants;
+
+public static class TenantReasons
+{
+    [ReasonInfo(ReasonClass.Settled)]
+    public static readonly Reason QuotaAlmostFull = Reason.Named(),
+        QuotaOvercommitted = Reason.Named(),
+        TenantReady = Reason.Named(),
+        TenantsConfigured = Reason.Named();
+
+    [ReasonInfo(ReasonClass.InProgress)]
+    public static readonly Reason Importing = Reason.Named();
+
+    [ReasonInfo(ReasonClass.Recovering, Troubleshooting.Tenants, GraceSeconds = 300)]
+    public static readonly Reason ClusterUnavailable = Reason.Named();
+
+    [ReasonInfo(ReasonClass.NeedsAction, Troubleshooting.Tenants)]
+    public static readonly Reason AuthRequired = Reason.Named(),
+        ClusterNotFound = Reason.Named(),
+        LimitNotAllowed = Reason.Named(),
+        NamespaceNotAllowed = Reason.Named(),
+        TenantConflict = Reason.Named(),
+        TlsRequired = Reason.Named();
+}

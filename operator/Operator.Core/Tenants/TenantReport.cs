@@ -1,0 +1,76 @@
+using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>Builds the status of a StoreTenant.</summary>
+public static class TenantReport
+{
+    /// <summary>The minimum age at which the reported usage is replaced after a change of more than 5%.</summary>
+    static readonly TimeSpan LargeChangeInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>The age at which the reported usage is replaced after any change.</summary>
+    static readonly TimeSpan SmallChangeInterval = TimeSpan.FromMinutes(10);
+
+    public static StoreTenantStatus Build(TenantView view, ConditionValue ready)
+    {
+        var (tenant, now) = (view.Tenant, view.ObservedAt);
+        var (before, generation) = (tenant.Status ?? new(), tenant.Metadata.Generation);
+        var stored = view is { IsAllowed: true, Stored.IsManaged: true } ? view.Stored : null;
+        // The last known values are kept while the store cannot be read.
+        var status =
+            stored is not null ? Describe(view, before, stored)
+            : view is { Failure: not null, IsAllowed: not false } ? before
+            : new StoreTenantStatus();
+        V1Condition?[] conditions =
+        [
+            ready.Status == "True" ? null : ProgressCondition.Build(before.Conditions, ready, generation, now),
+            AlmostFull(stored, status.Usage) is { } full
+                ? Conditions.Set(before.Conditions, ConditionTypes.Degraded, full, generation, now)
+                : null,
+            Conditions.Set(before.Conditions, ConditionTypes.Ready, ready, generation, now),
+        ];
+        return status with { ObservedGeneration = generation, Conditions = [.. conditions.OfType<V1Condition>()] };
+    }
+
+    static StoreTenantStatus Describe(TenantView view, StoreTenantStatus before, TenantRecord stored) =>
+        before with
+        {
+            TenantName = stored.Name,
+            User = view.User,
+            Endpoints = [TenantNames.Endpoint(view.Tenant)],
+            Quota = stored.EffectiveQuota > 0 ? ByteSize.Format(stored.EffectiveQuota) : null,
+            Usage = Usage(before.Usage, stored, view.ObservedAt),
+        };
+
+    /// <summary>
+    /// Returns the usage to report. The usage of an active tenant changes constantly, and each status write triggers
+    /// another reconcile, so the previous values are kept unless they are clearly outdated.
+    /// </summary>
+    static TenantUsageStatus Usage(TenantUsageStatus? before, TenantRecord stored, DateTime now)
+    {
+        var current = new TenantUsageStatus
+        {
+            Bytes = stored.UsedBytes,
+            Size = ByteSize.Format(stored.UsedBytes),
+            Keys = stored.Keys,
+            Leases = stored.Leases,
+            UpdatedAt = now,
+        };
+        if (before is not { UpdatedAt: { } reportedAt })
+            return current;
+        var isLarge = Math.Abs((double)current.Bytes - before.Bytes) > before.Bytes / 20.0;
+        var isDue = (now - reportedAt).Duration() >= (isLarge ? LargeChangeInterval : SmallChangeInterval);
+        return isDue && current != before with { UpdatedAt = now } ? current : before;
+    }
+
+    static ConditionValue? AlmostFull(TenantRecord? stored, TenantUsageStatus? usage) =>
+        stored is { EffectiveQuota: > 0 and var quota } && usage?.Bytes >= quota - quota / 10
+            ? ConditionValue.True(
+                TenantReasons.QuotaAlmostFull,
+                $"the tenant uses at least 90% of its quota of {ByteSize.Format(quota)}, at which new keys are"
+                    + $" rejected; delete keys or raise spec.quota"
+            )
+            : null;
+}

@@ -1,0 +1,71 @@
+using k8s;
+using k8s.Models;
+using Operator.Core.Model;
+using Operator.Core.Tls;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>The single change that a reconcile of a StoreTenant makes. Every step can be repeated safely.</summary>
+public abstract record TenantStep(string Description)
+{
+    /// <summary>Returns only the description, because steps contain keys and passwords.</summary>
+    public sealed override string ToString() => Description;
+
+    public sealed record SetFinalizer(bool IsPresent)
+        : TenantStep($"{(IsPresent ? "adding" : "removing")} the finalizer");
+
+    /// <summary>
+    /// Creates an object, or replaces the observed version if the object has a resource version. An object that appears
+    /// in the meantime is therefore never overwritten.
+    /// </summary>
+    public sealed record Write(IKubernetesObject<V1ObjectMeta> Object)
+        : TenantStep($"writing {Object.Kind} {Object.Name()}");
+
+    public sealed record Delete(IKubernetesObject<V1ObjectMeta> Object)
+        : TenantStep($"deleting {Object.Kind} {Object.Name()}");
+
+    /// <summary>Creates a CA and writes the Secret that <paramref name="Store"/> builds for it.</summary>
+    public sealed record CreateCA(string Name, TimeSpan Validity, Func<Certificate, V1Secret> Store)
+        : TenantStep("creating a CA");
+
+    /// <summary>Issues a certificate and writes the Secret that <paramref name="Store"/> builds for it.</summary>
+    public sealed record Issue(
+        Certificate Signer,
+        string CommonName,
+        IReadOnlyList<string> Names,
+        TimeSpan Validity,
+        Func<KeyPair, V1Secret> Store
+    ) : TenantStep($"issuing a certificate for {CommonName}");
+
+    /// <summary>Generates a password and writes the Secret that <paramref name="Store"/> builds for it.</summary>
+    public sealed record CreatePassword(Func<string, V1Secret> Store) : TenantStep("generating a password");
+
+    /// <summary>Creates the tenant in the store, or sets its limits and endpoint.</summary>
+    public sealed record Save(bool IsNew, LimitValues Limits, TenantTls Tls, string KeyPem)
+        : TenantStep($"{(IsNew ? "creating" : "updating")} the tenant");
+
+    /// <summary>Creates the user and assigns it to the tenant, or sets the password of the tenant's user.</summary>
+    /// <param name="Password">The password, or <c>null</c> for a user that authenticates by certificate.</param>
+    /// <param name="PasswordVersion">The value to record in the status after the step has succeeded.</param>
+    public sealed record SaveUser(bool IsNew, string User, string? Password, string? PasswordVersion)
+        : TenantStep($"{(IsNew ? "creating" : "setting the password of")} user {User}");
+
+    public sealed record DeleteUser(string User) : TenantStep($"deleting user {User}");
+
+    public sealed record DeleteData() : TenantStep("deleting the tenant's data");
+}
+
+/// <summary>A certificate and its private key, in PEM format.</summary>
+public readonly record struct KeyPair(string Pem, string KeyPem)
+{
+    /// <summary>Omits the private key, so that it is never logged.</summary>
+    public override string ToString() => nameof(KeyPair);
+}
+
+/// <summary>Either the next step, or the Ready condition if there is no step.</summary>
+public sealed record TenantPlan(TenantStep? Step, ConditionValue? Ready)
+{
+    public static implicit operator TenantPlan(TenantStep step) => new(step, null);
+
+    public static implicit operator TenantPlan(ConditionValue ready) => new(null, ready);
+}

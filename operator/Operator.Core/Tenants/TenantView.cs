@@ -1,0 +1,47 @@
+using k8s.Models;
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>The input of one reconcile of a StoreTenant.</summary>
+/// <remarks>
+/// The observer stops at the first property that rules out further work. In particular, it reads no Secret for a
+/// namespace that is not allowed.
+/// </remarks>
+public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string ClusterDomain)
+{
+    /// <summary>The StoreCluster with the spec that is in effect, or <c>null</c> if it was not found.</summary>
+    public StoreCluster? Cluster { get; init; }
+
+    /// <summary>
+    /// Whether the cluster allows the tenant's namespace, or <c>null</c> if <see cref="Failure"/> left that open.
+    /// </summary>
+    public bool? IsAllowed { get; init; }
+
+    /// <summary>The failure that ended the observation early, or <c>null</c> if none occurred.</summary>
+    public ConditionValue? Failure { get; init; }
+
+    /// <summary>The default limits that are in effect in the store.</summary>
+    public LimitValues Defaults { get; init; } = new();
+
+    /// <summary>The tenant with this StoreTenant's name in the store, or <c>null</c> if there is none.</summary>
+    public TenantRecord? Stored { get; init; }
+
+    /// <summary>The roles of the StoreTenant's user. They are read only if the user is not in the tenant.</summary>
+    public IReadOnlyList<string> UserRoles { get; init; } = [];
+
+    public V1Service? Service { get; init; }
+
+    /// <summary>The Secret with the name <see cref="TenantNames.CASecret"/>.</summary>
+    public V1Secret? CASecret { get; init; }
+
+    /// <summary>The existing Secrets that have one of the names in <see cref="TenantSecrets.NamesOf"/>.</summary>
+    public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
+
+    public string User => TenantNames.User(Tenant);
+
+    public bool UsesPassword => Tenant.Spec.Secret.Format == TenantSecretSpec.Password;
+
+    public V1Secret? Secret(string name) => Secrets.FirstOrDefault(secret => secret.Name() == name);
+}

@@ -1,0 +1,103 @@
+using Operator.Api;
+using Operator.Core.Model;
+
+namespace Operator.Core.Tenants;
+
+/// <summary>A change that the reconcile of a StoreCluster makes to the tenants in the store.</summary>
+public abstract record TenantsChange(string Description) : Step(Description);
+
+public sealed record ConfigureTenants(ClusterSettings Settings) : TenantsChange("applying spec.tenants");
+
+public sealed record RevokeTenantUser(string User) : TenantsChange($"deleting user {User} of a deleted StoreTenant");
+
+/// <summary>Applies spec.tenants and reports on all tenants. <see cref="TenantPlanner"/> plans each one.</summary>
+sealed class TenantsFeature : Feature
+{
+    public override IEnumerable<Rule> Rules { get; } =
+    [
+        new("DataStoreSecret", Stage.Repair + 22, DataStoreSecret.Reconcile) { RunsWhilePaused = true },
+        new("RevokeTenants", Stage.Repair + 24, Revoke) { RunsWhilePaused = true },
+        new("TenantSettings", Stage.Repair + 26, Configure),
+    ];
+
+    public override IEnumerable<string?> Validate(StoreCluster cluster)
+    {
+        var spec = cluster.Spec;
+        yield return DataStoreSecret.Validate(spec);
+        if (cluster.Status?.Tenants is { Count: > 0 } && !spec.IsAuthRequested)
+            yield return "spec.auth cannot be removed while the store has tenants; delete the tenants first";
+        var max = LimitValues.Of(spec.Tenants?.MaxQuota, limits: null).QuotaBytes;
+        if (max > 0 && ClusterSettings.Of(spec.Tenants).Defaults.QuotaBytes > max)
+            yield return "spec.tenants.defaultQuota exceeds spec.tenants.maxQuota; lower the default or raise the"
+                + " maximum";
+    }
+
+    public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
+        Diagnosis diagnosis,
+        Plan plan
+    ) => [(ConditionTypes.TenantsReady, Summarize(diagnosis.View) is null ? null : Readiness(diagnosis.View))];
+
+    public override StoreClusterStatus ReportStatus(StoreClusterStatus status, Diagnosis diagnosis) =>
+        status with
+        {
+            Tenants = Summarize(diagnosis.View),
+        };
+
+    /// <summary>
+    /// Revokes the credentials of deleted StoreTenants. A finalizer could not guarantee this, because the author of a
+    /// StoreTenant can remove it, and it would block the deletion of a namespace while the cluster is down.
+    /// </summary>
+    static Decision.Act? Revoke(Diagnosis diagnosis) =>
+        diagnosis.View.NextStep(
+            (diagnosis.View.Observed<TenantsObservation>()?.OrphanedUsers ?? []).Select(user => new RevokeTenantUser(
+                user
+            ))
+        );
+
+    static Decision? Configure(Diagnosis diagnosis) =>
+        HasPendingSettings(diagnosis.View)
+            ? new ConfigureTenants(ClusterSettings.Of(diagnosis.View.Spec.Tenants))
+            : null;
+
+    /// <summary>Settings that were made manually are left alone unless spec.tenants is or was set.</summary>
+    static bool HasPendingSettings(ClusterView view) =>
+        (view.Spec.Tenants is not null || view.Status.Tenants?.SettingsManaged == true)
+        && view.Observed<TenantsObservation>() is { } observed
+        && observed.Settings != ClusterSettings.Of(view.Spec.Tenants);
+
+    static TenantsStatus? Summarize(ClusterView view)
+    {
+        var status = view.Observed<TenantsObservation>() is { } observed
+            ? new TenantsStatus
+            {
+                Count = observed.Count,
+                CommittedBytes = observed.CommittedBytes,
+                ClusterQuotaBytes = observed.ClusterQuotaBytes,
+                Overcommitted = observed.CommittedBytes > observed.ClusterQuotaBytes ? true : null,
+                SettingsManaged = view.Spec.Tenants is not null || HasPendingSettings(view) ? true : null,
+            }
+            : view.Status.Tenants ?? new();
+        var isRelevant =
+            view.Spec.Tenants is not null
+            || (view.Spec.IsAuthRequested && status is { Count: > 0 } or { SettingsManaged: true });
+        return isRelevant ? status with { DataStore = DataStoreSecret.Report(view) } : null;
+    }
+
+    static ConditionValue Readiness(ClusterView view)
+    {
+        if (view.Spec.Tenants is not null && TenantPolicy.CheckCluster(view.Cluster) is { } unmet)
+            return unmet;
+        if (view.Observed<TenantsObservation>() is not { } observed)
+            return ConditionValue.Unknown(Reason.NotObserved, "cannot read the tenants from the store");
+        if (HasPendingSettings(view))
+            return ConditionValue.False(Reason.Applying, "spec.tenants is being applied");
+        return observed.CommittedBytes > observed.ClusterQuotaBytes
+            ? ConditionValue.True(
+                TenantReasons.QuotaOvercommitted,
+                $"the tenants' quotas add up to {ByteSize.Format(observed.CommittedBytes)}, which exceeds the cluster's"
+                    + $" quota of {ByteSize.Format(observed.ClusterQuotaBytes)}; if the cluster fills up, writes fail"
+                    + " for all tenants"
+            )
+            : ConditionValue.True(TenantReasons.TenantsConfigured, "the cluster accepts tenants");
+    }
+}
