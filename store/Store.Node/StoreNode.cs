@@ -255,13 +255,17 @@ public sealed class StoreNode : IAsyncDisposable
         writer.Start();
         flusher.Start();
         Loop.Start();
+        var disks = CreateDiskMonitor();
         background = Task.WhenAll(
             StopOnFailureAsync(PublishAttributesAsync()),
             StopOnFailureAsync(CreateScrubber().RunAsync()),
             StopOnFailureAsync(
                 Task.Run(() => rebuild.RunAsync(storage.KnownMembers, stopping.Token), CancellationToken.None)
             ),
-            StopOnFailureAsync(Task.Run(() => CreateDiskMonitor().RunAsync(stopping.Token), CancellationToken.None)),
+            StopOnFailureAsync(Task.Run(() => disks.RunAsync(stopping.Token), CancellationToken.None)),
+            StopOnFailureAsync(
+                new HistoryTrimmer(options, Loop, () => disks.FreeBytes, time, logger).RunAsync(stopping.Token)
+            ),
             StopOnFailureAsync(new CorruptionChecker(options.Integrity, Loop, time).RunAsync(stopping.Token))
         );
     }

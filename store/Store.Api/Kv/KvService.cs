@@ -43,7 +43,7 @@ public sealed class KvService(ApiOptions options, MemberIdentity identity, INode
     /// </summary>
     const int FreeTxnParts = 8;
 
-    static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
+    internal static readonly TimeSpan CompactionPollInterval = TimeSpan.FromMilliseconds(10);
 
     readonly FairLimiter memory = flow.Bytes.Responses;
     readonly long maxDeletedKeys = options.Memory.DeletedKeys;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Store.Api.Kv;
 using Store.Node.Maintenance;
 using Store.Node.Replication;
 using Store.Node.Versioning;
@@ -105,8 +106,8 @@ public sealed class MaintenanceService(
     }
 
     /// <summary>
-    /// Reclaims unused space immediately, without blocking other requests. The storage engine also reclaims space
-    /// automatically some time after a compaction.
+    /// Removes the retained history and reclaims unused space immediately, without blocking other requests. The storage
+    /// engine also reclaims space automatically some time after a compaction.
     /// </summary>
     public async ValueTask<RpcResult> DefragmentAsync(DefragmentRequest request, RpcCall call)
     {
@@ -114,6 +115,7 @@ public sealed class MaintenanceService(
         MaintenanceMetrics.DefragsRunning.Set(1);
         try
         {
+            await DropRetainedHistoryAsync(call);
             await Task.Run(reclaimSpace);
         }
         finally
@@ -122,6 +124,27 @@ public sealed class MaintenanceService(
         }
         MaintenanceMetrics.DefragSeconds.Record(Stopwatch.GetElapsedTime(started).TotalSeconds);
         return RpcResult.Of(new DefragmentResponse { Header = Header(node.View, node.Status) });
+    }
+
+    /// <summary>
+    /// Removes the compacted history on all members, because administrators expect compaction followed by
+    /// defragmentation to free its space. A failure is ignored, because defragmentation must work without a quorum.
+    /// </summary>
+    async Task DropRetainedHistoryAsync(RpcCall call)
+    {
+        if (
+            node.HasLeader
+            && await node.ReadIndexAsync(call) == StoreError.None
+            && RetentionPolicy.Expire(node.View, node.View.Revision.Value) is { } trim
+        )
+            await node.ProposeAsync(new() { Trim = trim }, call);
+        var floors = node.View.HistoryFloors;
+        while (
+            node.Condition == StateCondition.Healthy
+            && node.View.HistoryFloors == floors
+            && await node.IsCompactingAsync()
+        )
+            await Task.Delay(KvService.CompactionPollInterval, call.Aborted);
     }
 
     public async ValueTask<RpcResult> HashAsync(HashRequest request, RpcCall call)

@@ -52,6 +52,12 @@ public record NodeOptions
 
     /// <summary>The number of revisions to retain in revision mode.</summary>
     public long AutoCompactionRevisions { get; init; }
+
+    /// <summary>How long compacted history is kept for undo. Zero removes it at once.</summary>
+    public TimeSpan HistoryRetention { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>The limit for retained history and tenants' history, or zero for a quarter of the quota.</summary>
+    public long HistoryRetentionBytes { get; init; }
     public IntegrityOptions Integrity { get; init; } = new();
     public bool UnsafeNoSync { get; init; }
 
@@ -109,6 +115,7 @@ public record NodeOptions
         new()
         {
             QuotaBytes = QuotaBytes,
+            RetainsHistory = HistoryRetention > TimeSpan.Zero,
             MaxResponseBytes = MaxReadResponseBytes,
             MaxResidentBytes = Memory.State,
             ValueCacheBytes = Memory.Values,

@@ -11,8 +11,8 @@ using Store.Telemetry.Logging;
 namespace Store.Node.Maintenance;
 
 /// <summary>
-/// Implements <c>--auto-compaction-mode</c>. It retains history by age or by number of revisions, and compacts earlier
-/// if the history does not fit in memory. It runs on every member, but only the leader proposes compactions.
+/// Implements <c>--auto-compaction-mode</c>. It raises the compaction points of all keys by age or by number of
+/// revisions. It runs on every member, but only the leader proposes compactions.
 /// </summary>
 /// <param name="describe">Returns etcd's message for an error.</param>
 public sealed class AutoCompactor(
@@ -24,8 +24,6 @@ public sealed class AutoCompactor(
 )
 {
     static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);
-    static readonly TimeSpan PressureInterval = TimeSpan.FromMilliseconds(100);
-    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs until <paramref name="cancellationToken"/> is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -34,28 +32,9 @@ public sealed class AutoCompactor(
             return;
         try
         {
-            await Task.WhenAll(
-                EnforceRetentionAsync(cancellationToken),
-                CompactOnMemoryPressureAsync(cancellationToken)
-            );
+            await EnforceRetentionAsync(cancellationToken);
         }
         catch (OperationCanceledException) { }
-    }
-
-    async Task CompactOnMemoryPressureAsync(CancellationToken cancellationToken)
-    {
-        using var timer = new PeriodicTimer(PressureInterval, time);
-        var hasWarned = false;
-        while (await timer.WaitForNextTickAsync(cancellationToken))
-        {
-            if (!loop.IsLeader || StatePressure.CompactionTarget(loop.View, options.Memory.State) is not { } target)
-                continue;
-            if (!hasWarned)
-                MaintenanceLog.CompactingEarly(logger, options.Memory.State);
-            hasWarned = true;
-            if (!await CompactAsync(target))
-                await Task.Delay(RetryDelay, time, cancellationToken);
-        }
     }
 
     async Task EnforceRetentionAsync(CancellationToken cancellationToken)

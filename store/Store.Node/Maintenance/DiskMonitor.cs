@@ -28,12 +28,15 @@ sealed class DiskMonitor(
 
     bool isLow;
 
-    /// <summary>The last compaction revision for which disk space was reclaimed since disk space became low.</summary>
-    Revision? reclaimed;
+    /// <summary>The last history floors for which disk space was reclaimed since disk space became low.</summary>
+    RevisionMap? reclaimed;
 
-    /// <summary>The compaction revision at the time when disk space became low.</summary>
-    Revision compactedBefore = loop.View.Compacted;
+    /// <summary>The history floors at the time when disk space became low.</summary>
+    RevisionMap compactedBefore = loop.View.HistoryFloors;
     Task reclaiming = Task.CompletedTask;
+
+    /// <summary>The free space on the fullest file system, excluding the reserve, in bytes.</summary>
+    public long FreeBytes { get; private set; } = long.MaxValue;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -46,7 +49,7 @@ sealed class DiskMonitor(
             if (isLow)
                 await ReclaimAsync(stopping);
             else
-                compactedBefore = loop.View.Compacted;
+                compactedBefore = loop.View.HistoryFloors;
             if (loop.HasLeader && NextReport() is { } report)
                 await loop.ProposeAsync(new() { DiskSpace = report }).WaitAsync(stopping);
         }
@@ -63,6 +66,7 @@ sealed class DiskMonitor(
         var wasLow = isLow;
         isLow = isLow ? !headrooms.TrueForAll(each => each.IsSufficient) : headrooms.Exists(each => each.IsLow);
         var lowest = headrooms.MinBy(each => each.Bytes);
+        FreeBytes = lowest.Bytes;
         DiskMetrics.SpaceLow.Set(isLow ? 1 : 0);
         DiskMetrics.ReserveBytes.Set(reserves.Sum(reserve => reserve.ReservedBytes));
         if (isLow && !wasLow)
@@ -93,7 +97,7 @@ sealed class DiskMonitor(
 
     async Task ReclaimAsync(CancellationToken stopping)
     {
-        var compacted = loop.View.Compacted;
+        var compacted = loop.View.HistoryFloors;
         if (!reclaiming.IsCompleted || reclaimed == compacted)
             return;
         await reclaiming;

@@ -31,10 +31,10 @@ static partial class MaintenanceLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "compacting early because the history does not fit in memory; increase the memory limit or reduce"
-            + " --auto-compaction-retention"
+        Message = "removing history early because it does not fit in memory or on disk; to keep more, raise"
+            + " --history-retention-bytes, the quota, or the memory limit"
     )]
-    public static partial void CompactingEarly(ILogger logger, long maxStateBytes);
+    public static partial void TrimmingEarly(ILogger logger, string tenant, long maxHistoryBytes, long maxStateBytes);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "completed auto {mode} compaction")]
     public static partial void CompactionCompleted(ILogger logger, string mode, long revision, string took);

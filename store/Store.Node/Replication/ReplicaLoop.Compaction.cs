@@ -58,7 +58,7 @@ public sealed partial class ReplicaLoop
         ReplicationMetrics.CompactionMilliseconds.Record(took.TotalMilliseconds);
         ReplicationMetrics.LastCompaction.Set(time.GetUtcNow().ToUnixTimeSeconds());
         compactionSince = null;
-        Compacted(view.Compacted, took);
+        Compacted(new(view.HistoryFloors.Highest), took);
         return false;
     }
 

@@ -24,7 +24,7 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
             return StoreError.Compacted;
         if (revision > store.Revision)
             return StoreError.FutureRevision;
-        var target = isRoot ? RevisionMap.Uniform(revision) : Tenants.MapOf(tenant, revision);
+        var target = isRoot ? RevisionMap.Uniform(revision) : Tenants.MapOf(tenant?.Id ?? 0, revision);
         store.RaisePoints(target);
         if (!command.RetainHistory || (isRoot && command.Compaction.Physical))
             RaiseFloors(target);
@@ -33,10 +33,8 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
 
     public void Trim(TrimHistory trim)
     {
-        var (revision, tenant) = (Math.Min(trim.Revision, store.Revision), Tenants.Find(trim.Keyspace));
-        if (trim.Keyspace != 0 && tenant is null)
-            return;
-        var target = trim.HasKeyspace ? Tenants.MapOf(tenant, revision) : RevisionMap.Uniform(revision);
+        var revision = Math.Min(trim.Revision, store.Revision);
+        var target = trim.HasKeyspace ? Tenants.MapOf(trim.Keyspace, revision) : RevisionMap.Uniform(revision);
         if (trim.Compact)
             store.RaisePoints(target);
         RaiseFloors(target);

@@ -21,19 +21,21 @@ public static class StatePressure
         && view.Cluster.Disks.Values.All(level => level == Protocol.Replicated.DiskLevel.Sufficient);
 
     /// <summary>
+    /// Returns whether compacting the history would free a useful amount of memory. A small history is always kept,
+    /// because removing it would break watches and backups.
+    /// </summary>
+    public static bool IsHistoryWorthCompacting(StateView view, long limit) => view.HistoryBytes >= limit / 32;
+
+    /// <summary>
     /// Returns the revision to compact to under memory pressure, or <c>null</c> if no compaction is needed. This
     /// compaction prevents old revisions from causing writes to be rejected. It removes the older half of the history
     /// once the history uses three quarters of the memory that is not used by live data.
     /// </summary>
-    /// <remarks>
-    /// A small history is always kept. Removing it would break watches and backups without freeing a useful amount of
-    /// memory.
-    /// </remarks>
     public static Revision? CompactionTarget(StateView view, long limit)
     {
         var available = MaxEntriesBytes(limit) - (view.ResidentBytes - view.HistoryBytes);
         // Wait for a running compaction to finish, because the memory that it will free is still counted as used.
-        if (view.IsCompacting || view.HistoryBytes < Math.Max(available / 4 * 3, limit / 32))
+        if (view.IsCompacting || view.HistoryBytes < available / 4 * 3 || !IsHistoryWorthCompacting(view, limit))
             return null;
         var revisions = view.Revision.Value - view.Compacted.Value;
         return revisions > 0 ? new Revision(view.Revision.Value - revisions / 2) : null;

@@ -50,17 +50,20 @@ public sealed record TenantDirectory
         OwnerOf(keys.From.Span) is not null
         || (CountUpTo(keys.From.Span) is var next && next < All.Length && keys.Overlaps(All[next].Keys));
 
+    /// <summary>Returns the keys of a tenant, which may have been deleted unless it is a role tenant.</summary>
+    internal KeySpan KeysOf(uint id) => Find(id)?.Keys ?? KeySpan.OfPrefix(Keyspace.PrefixOf(id));
+
     public EffectiveLimits LimitsOf(Tenant tenant) =>
         EffectiveLimits.Of(tenant.Record.Limits, Catalog.Settings?.DefaultLimits);
 
     /// <summary>
     /// Returns a map with the revision for the keys of one keyspace, and <see cref="RevisionMap.Never"/> elsewhere.
     /// </summary>
-    /// <param name="tenant">The tenant, or <c>null</c> for the keys outside all tenants.</param>
-    internal RevisionMap MapOf(Tenant? tenant, long revision) =>
-        tenant is null
+    /// <param name="keyspace">A tenant ID, or 0 for the keys outside all tenants.</param>
+    internal RevisionMap MapOf(uint keyspace, long revision) =>
+        keyspace == 0
             ? RevisionMap.Of(All.Select(each => (each.Keys, RevisionMap.Never)), revision)
-            : RevisionMap.Of([(tenant.Keys, revision)], RevisionMap.Never);
+            : RevisionMap.Of([(KeysOf(keyspace), revision)], RevisionMap.Never);
 
     /// <summary>Adds or replaces a tenant.</summary>
     internal TenantDirectory With(Tenant tenant)

@@ -97,7 +97,7 @@ sealed class TenantOperationRunner(
             tenants.Remove(tenant);
             return auth.DeleteRole(tenant.Role);
         }
-        store.RaisePoints(tenants.Tenants.MapOf(tenant, store.Revision));
+        store.RaisePoints(tenants.Tenants.MapOf(tenant.Id, store.Revision));
         auth.SaveTenant(
             tenant.With(record =>
             {

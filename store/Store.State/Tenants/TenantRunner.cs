@@ -95,16 +95,18 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
         store.DiscountHistory();
         // A role's prefix may have had another owner, whose history the new tenant must not read.
         if (tenant.IsRoleTenant)
-            store.RaisePoints(Tenants.MapOf(tenant, store.Revision));
+            store.RaisePoints(Tenants.MapOf(tenant.Id, store.Revision));
         return tenant;
     }
 
     /// <summary>Removes a tenant's definition. Its history is compacted, so that it expires like any other.</summary>
     public void Remove(Tenant tenant)
     {
-        store.RaisePoints(Tenants.MapOf(tenant, store.Revision));
+        store.RaisePoints(Tenants.MapOf(tenant.Id, store.Revision));
         auth.RemoveTenant(tenant);
-        usage.Remove(tenant.Id);
+        // The ledger stays until the history is trimmed. A role tenant's keys rejoin those outside all tenants.
+        if (tenant.IsRoleTenant || usage[tenant.Id].History.Bytes == 0)
+            usage.Remove(tenant.Id);
     }
 
     /// <summary>Checks that a user may join a tenant.</summary>

@@ -69,8 +69,13 @@ sealed class UsageTable(AppliedBatch batch, AuthTable auth)
     public void Trim(RevisionMap floors)
     {
         Trim(0, floors.At([]));
-        foreach (var tenant in auth.View.Tenants.All)
-            Trim(tenant.Id, floors.At(tenant.Keys.From.Span));
+        var tenants = auth.View.Tenants;
+        foreach (var id in Saved.Keys.Union(changed.Keys).Where(id => id != 0).ToList())
+        {
+            Trim(id, floors.At(tenants.KeysOf(id).From.Span));
+            if (tenants.Find(id) is null && this[id].History.Bytes == 0)
+                Remove(id);
+        }
     }
 
     public void Remove(uint tenant)

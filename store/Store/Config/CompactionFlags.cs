@@ -5,7 +5,7 @@ using static Store.Config.Flag;
 
 namespace Store.Config;
 
-/// <summary>Defines the flags for automatic compaction.</summary>
+/// <summary>Defines the flags for automatic compaction and history retention.</summary>
 static class CompactionFlags
 {
     public static readonly IReadOnlyList<Flag> All =
@@ -22,6 +22,29 @@ static class CompactionFlags
             "Amount of history to retain: a duration ('1h', or '5' for 5 hours) or a number of revisions. 0 disables"
                 + " automatic compaction."
         ),
+        Duration(
+                "history-retention",
+                "1h0m0s",
+                "How long history stays available to the history commands after it has been compacted, measured from"
+                    + " when it was written. 0 removes it at compaction."
+            )
+            .WithApply(
+                (options, flag) =>
+                    options with
+                    {
+                        HistoryRetention =
+                            flag.Duration >= TimeSpan.Zero && flag.Duration <= FlagValue.MaxPeriod
+                                ? flag.Duration
+                                : throw flag.MustBe("between 0 and 10 years"),
+                    }
+            ),
+        Size(
+                "history-retention-bytes",
+                "0",
+                "Maximum size of the retained history and of the history of all tenants. 0 selects a quarter of the"
+                    + " quota."
+            )
+            .WithApply((options, flag) => options with { HistoryRetentionBytes = flag.Size }),
     ];
 
     /// <summary>

@@ -31,7 +31,9 @@ public sealed class StateMemoryTests
             while (!await TryChurnAsync(new(channel), key))
                 await Task.Delay(20, deadline.Token);
         await store.StopAsync(Token);
-        Assert.Single(store.Output.Split('\n'), line => line.Contains("compacting early", StringComparison.Ordinal));
+        Assert.Single(store.Output.Split('\n'), line =>
+            line.Contains("removing history early", StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -1,0 +1,121 @@
+using Microsoft.Extensions.Logging;
+using Store.Node.Configuration;
+using Store.Node.Replication;
+using Store.Protocol.Replicated;
+using Store.State;
+
+namespace Store.Node.Maintenance;
+
+/// <summary>
+/// Removes compacted history when its retention period ends, and earlier if <see cref="RetentionPolicy"/> requires it.
+/// It runs on every member, but only the leader proposes commands.
+/// </summary>
+/// <param name="freeDiskBytes">Returns the free space on this member's disk, excluding its reserve.</param>
+sealed class HistoryTrimmer(
+    NodeOptions options,
+    INode loop,
+    Func<long> freeDiskBytes,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>History expires in steps, so it is kept for up to a twelfth longer than the retention period.</summary>
+    readonly TimeSpan expiryInterval = TimeSpan.FromSeconds(
+        Math.Clamp(options.HistoryRetention.TotalSeconds / 12, 1, 300)
+    );
+    long? expiredAt;
+    long? warnedAt;
+    StateView? relieved;
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(Tick, time);
+        while (await timer.WaitForNextTickAsync(stopping))
+        {
+            if (!loop.IsLeader || Next(loop.View) is not { } trim)
+                continue;
+            var reply = await loop.ProposeAsync(new() { Trim = trim }).WaitAsync(stopping);
+            if (reply.Error != StoreError.None)
+                await Task.Delay(RetryDelay, time, stopping);
+        }
+    }
+
+    TrimHistory? Next(StateView view)
+    {
+        var isDue = expiredAt is not { } last || time.GetElapsedTime(last) >= expiryInterval;
+        if (isDue)
+        {
+            expiredAt = time.GetTimestamp();
+            if (
+                RetentionPolicy.Expire(view, view.Revision.Value) is not null
+                && RetentionPolicy.Expire(view, RevisionAt(view, options.HistoryRetention)) is { } expired
+            )
+                return expired;
+        }
+        return view == relieved && !isDue ? null : Relieve(view);
+    }
+
+    TrimHistory? Relieve(StateView view)
+    {
+        var policy = new RetentionPolicy(
+            MaxBytes(view),
+            options.Memory.State,
+            options.AutoCompactionMode != AutoCompactionMode.Off
+        );
+        var trim = policy.Relieve(view, () => RevisionAt(view, RecentAge));
+        relieved = trim is null && RetentionPolicy.RetainedBytes(view) <= policy.MaxBytes ? view : null;
+        if (trim is not null && (warnedAt is not { } last || time.GetElapsedTime(last) >= WarningInterval))
+        {
+            warnedAt = time.GetTimestamp();
+            var tenant = view.Auth.Tenants.Find(trim.Keyspace)?.Name ?? "";
+            MaintenanceLog.TrimmingEarly(logger, tenant, policy.MaxBytes, policy.MaxResidentBytes);
+        }
+        return trim;
+    }
+
+    /// <summary>
+    /// Returns the limit for retained history. Disks are sized for the quota, so history may only use the part of the
+    /// quota that is free. It also leaves most of the free disk space unused, because deleted rows are reclaimed
+    /// lazily.
+    /// </summary>
+    long MaxBytes(StateView view)
+    {
+        var configured =
+            options.HistoryRetentionBytes > 0 ? options.HistoryRetentionBytes
+            : options.QuotaBytes > 0 ? options.QuotaBytes / 4
+            : 1L << 30;
+        var freeQuota = options.QuotaBytes > 0 ? options.QuotaBytes - view.LiveBytes : long.MaxValue;
+        return Math.Max(0, Math.Min(configured, Math.Min(freeQuota, freeDiskBytes() / 2)));
+    }
+
+    /// <summary>
+    /// Returns the revision that was current at the given age. If the clock has jumped, returns the oldest candidate.
+    /// </summary>
+    long RevisionAt(StateView view, TimeSpan age)
+    {
+        if (age == TimeSpan.Zero)
+            return view.Revision.Value;
+        try
+        {
+            var now = loop.Clock;
+            var found = view.RevisionTimes.At(
+                now.WallMs - (long)age.TotalMilliseconds,
+                isAge: true,
+                view.Revision,
+                now
+            );
+            var oldest = found.Select(range => range.First).DefaultIfEmpty().Min();
+            return oldest is > 0 and not RevisionTimeReader.Future ? oldest : RevisionMap.Never;
+        }
+        catch (Exception e) when (e is ObjectDisposedException or EngineException { IsCorruption: true })
+        {
+            // A snapshot has replaced the state, or is about to.
+            return RevisionMap.Never;
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+
+namespace Store.State;
+
+/// <summary>
+/// Decides which history to remove ahead of its retention period. The keyspace with the most history loses the older
+/// half of it, so a tenant that writes heavily cannot erase the history of the others.
+/// </summary>
+/// <remarks>
+/// A tenant's history has no quota, so the tenant is compacted if necessary. Outside tenants, uncompacted history
+/// counts toward the cluster's quota, and it is compacted only to free memory and only if the administrator has enabled
+/// automatic compaction.
+/// </remarks>
+/// <param name="MaxBytes">The limit for tenants' history plus the retained history of all other keys.</param>
+/// <param name="MaxResidentBytes">See <see cref="StateOptions.MaxResidentBytes"/>.</param>
+/// <param name="AutoCompacts">Whether automatic compaction is enabled.</param>
+public sealed record RetentionPolicy(long MaxBytes, long MaxResidentBytes, bool AutoCompacts)
+{
+    /// <summary>Returns the size of the history that counts toward <see cref="MaxBytes"/>.</summary>
+    public static long RetainedBytes(StateView view) =>
+        view.Usage.Sum(each =>
+            each.Value.History.BytesUpTo(each.Key == 0 ? view.CompactionPoints.At([]) : long.MaxValue)
+        );
+
+    /// <summary>
+    /// Returns the command that removes compacted history up to a revision, or <c>null</c> if there is none.
+    /// </summary>
+    public static TrimHistory? Expire(StateView view, long revision) =>
+        view.HistoryFloors.Max(view.CompactionPoints.Min(RevisionMap.Uniform(revision))) == view.HistoryFloors
+            ? null
+            : new() { Revision = revision };
+
+    /// <summary>Returns the next command that frees space, or <c>null</c> if there is enough.</summary>
+    /// <param name="recent">
+    /// Returns a revision that is a few seconds old. Later history is removed only to free memory, because watchers and
+    /// the backup agent may not have read it yet.
+    /// </param>
+    public TrimHistory? Relieve(StateView view, Func<long> recent)
+    {
+        // Memory that a running compaction is about to free still counts as used.
+        if (!view.IsCompacting && !StatePressure.CanRetainHistory(view, MaxResidentBytes))
+        {
+            var compactsShared = AutoCompacts && StatePressure.CompactionTarget(view, MaxResidentBytes) is not null;
+            var compactsTenants = StatePressure.IsHistoryWorthCompacting(view, MaxResidentBytes);
+            if (Largest(view, compactsShared, compactsTenants) is { } trim)
+                return trim;
+            // Small remainders are below the resolution of the ledgers.
+            if (Expire(view, view.Revision.Value) is { } rest)
+                return rest;
+        }
+        if (
+            RetainedBytes(view) <= MaxBytes
+            || Largest(view, compactsShared: false, compactsTenants: true) is not { } next
+        )
+            return null;
+        next.Revision = Math.Min(next.Revision, recent());
+        return next.Revision > view.HistoryFloors.At(FirstKey(view, next.Keyspace)) ? next : null;
+    }
+
+    static TrimHistory? Largest(StateView view, bool compactsShared, bool compactsTenants)
+    {
+        var (largest, most) = (default(TrimHistory), 0L);
+        foreach (var (id, usage) in view.Usage)
+        {
+            // A running restore holds the history that it reads.
+            if (usage.History.Bytes <= most || view.Auth.Tenants.Find(id)?.State == TenantState.Restoring)
+                continue;
+            var compacts = id == 0 ? compactsShared : compactsTenants;
+            var upTo = compacts ? view.Revision.Value : view.CompactionPoints.At(FirstKey(view, id));
+            if (usage.History.BytesUpTo(upTo) is var bytes && bytes <= most)
+                continue;
+            var revision = Math.Min(upTo, usage.History.RevisionToFree((bytes + 1) / 2));
+            (largest, most) = (
+                new()
+                {
+                    Keyspace = id,
+                    Revision = revision,
+                    Compact = compacts,
+                },
+                bytes
+            );
+        }
+        return largest;
+    }
+
+    static ReadOnlySpan<byte> FirstKey(StateView view, uint keyspace) =>
+        keyspace == 0 ? [] : view.Auth.Tenants.KeysOf(keyspace).From.Span;
+}
