@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using Store.Api.Tenants;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.Replicated;
@@ -235,7 +236,7 @@ public sealed partial class AuthService(
                     "a user or role cannot exceed 1 MiB: grant permissions on key ranges instead of individual keys"
                 )
             );
-        return node.View.Auth.Bytes + added > MaxTotalBytes
+        return node.View.Auth.Bytes - node.View.Auth.Tenants.Bytes + added > MaxTotalBytes
             ? new(
                 RpcResult.Unknown(
                     "the total size of users and roles cannot exceed 32 MiB: delete unused users or roles first"
@@ -244,7 +245,8 @@ public sealed partial class AuthService(
             : ProposeAsync(command, call);
     }
 
-    ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call) => node.ProposeAsync(command, call, identity);
+    async ValueTask<RpcResult> ProposeAsync(Command command, RpcCall call) =>
+        TenantErrors.Explain(await node.ProposeAsync(command, call, identity), command, node.View);
 
     ResponseHeader Header(StateView view) => identity.Header(view.Revision, node.Status);
 

@@ -27,8 +27,16 @@ static class AuditedRequest
     public const int MaxRetainedBufferBytes = 64 << 10;
     const int MaxKeyBytes = 1 << 10;
 
-    /// <summary>The names of the fields that contain stored values or credentials.</summary>
-    static readonly string[] SensitiveFields = ["value", "password", "hashedPassword"];
+    /// <summary>The names of the fields that contain stored values, credentials or certificates.</summary>
+    static readonly string[] SensitiveFields =
+    [
+        "value",
+        "password",
+        "hashedPassword",
+        "key_pem",
+        "certificate_pem",
+        "client_ca_pem",
+    ];
 
     /// <summary>Writes the fields that describe a request.</summary>
     /// <param name="withNames">
@@ -125,12 +133,20 @@ static class AuditedRequest
     static void WriteNames(Utf8JsonWriter json, IMessage message, AuditLineLimits limits)
     {
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
-            if (
-                field is { FieldType: FieldType.String, IsRepeated: false }
-                && !SensitiveFields.Contains(field.Name)
-                && field.Accessor.GetValue(message) is string { Length: > 0 } text
-            )
+        {
+            if (field.FieldType != FieldType.String || SensitiveFields.Contains(field.Name))
+                continue;
+            var value = field.Accessor.GetValue(message);
+            if (value is string { Length: > 0 } text)
                 json.WriteString(field.Name == "user" ? "userName" : field.Name, limits.Truncate(text));
+            else if (value is IList<string> { Count: > 0 } names)
+            {
+                json.WriteStartArray(field.JsonName);
+                foreach (var name in names.Take(limits.ReadKeys))
+                    json.WriteStringValue(AuditLineLimits.Unauthorized.Truncate(name));
+                json.WriteEndArray();
+            }
+        }
     }
 
     /// <summary>Returns a copy of the message with sensitive fields cleared at every nesting level.</summary>

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Store.Protocol.Replicated;
 using Store.Protocol.Tenants;
+using static Store.State.RolePrefixes;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
 
 namespace Store.State;
@@ -53,9 +54,6 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
             Synchronize(role);
     }
 
-    static string? RoleOf(Command command) =>
-        command.RoleGrantPermission?.Name ?? command.RoleRevokePermission?.Role ?? command.RoleDelete?.Role;
-
     void Synchronize(string role)
     {
         var prefix = IsEnabled && auth.View.Roles.TryGetValue(role, out var found) ? PrefixOf(found) : null;
@@ -73,7 +71,7 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
 
     StoreError CheckChange(Command command, AuthRole role)
     {
-        var prefix = command.RoleDelete is null ? PrefixOf(Changed(role, command)) : null;
+        var prefix = PrefixAfter(command, role);
         return Tenants.WithRole(role.Name) switch
         {
             null => IsEnabled && prefix is not null ? CheckNew(role.Name, prefix) : StoreError.None,
@@ -112,30 +110,4 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
 
     IEnumerable<AuthUser> HoldersOf(string role) =>
         auth.View.Users.Values.Where(user => !user.IsRoot && user.Roles.Contains(role));
-
-    /// <summary>Returns the role as it would be after a permission is granted or revoked.</summary>
-    static AuthRole Changed(AuthRole role, Command command)
-    {
-        var granted = command.RoleGrantPermission?.Perm;
-        var range = (
-            granted?.Key ?? command.RoleRevokePermission?.Key,
-            granted?.RangeEnd ?? command.RoleRevokePermission?.RangeEnd
-        );
-        var others = role.Permissions.RemoveAll(each => (each.Key, each.RangeEnd) == range);
-        return role with
-        {
-            Permissions = granted is null ? others : others.Add(new(granted.PermType, granted.Key, granted.RangeEnd)),
-        };
-    }
-
-    /// <summary>Returns the prefix of a role that qualifies as a tenant, or <c>null</c> for any other role.</summary>
-    static ByteString? PrefixOf(AuthRole role) =>
-        role.Name != AuthView.Root
-        && !role.Name.StartsWith("store:", StringComparison.Ordinal)
-        && role.Permissions is [{ Reads: true, Writes: true } only]
-        && KeySpan.OfPrefix(only.Key) is var keys
-        && keys.To == only.RangeEnd
-        && !keys.Overlaps(Keyspace.Reserved)
-            ? only.Key
-            : null;
 }

@@ -11,6 +11,7 @@ using Store.Api.Kv;
 using Store.Api.Leases;
 using Store.Api.Maintenance;
 using Store.Api.Methods;
+using Store.Api.Tenants;
 using Store.Api.Tokens;
 using Store.Api.Watches;
 using Store.Config;
@@ -30,6 +31,7 @@ using Store.Rpc.SlowLog;
 using Store.Rpc.Transports;
 using Store.Rpc.Wire;
 using Store.State;
+using TenantState = Store.Protocol.Tenants.TenantState;
 
 namespace Store.Startup;
 
@@ -63,6 +65,7 @@ static class ClientApi
         host.Lifetime.ApplicationStopped.Register(leaderLoss.Dispose);
 
         var table = new MethodTable(Methods(options, member, flow, access, tokens, logger));
+        StartTenantJobs(node, logger, host.Lifetime.ApplicationStopping);
         var running = new RunningRequests();
         var settings = new PipelineOptions(
             options.MaxRequestBytes,
@@ -155,8 +158,18 @@ static class ClientApi
             .. EtcdMethods.Methods(
                 new HealthService(node, EtcdMethods.Services.Select(service => service.FullName), Time)
             ),
+            .. TenantMethods.Methods(new(identity, node, api)),
             .. HistoryMethods.Create(api, identity, node, flow, access),
         ];
+    }
+
+    static void StartTenantJobs(INode node, ILogger logger, CancellationToken stopping)
+    {
+        Dictionary<TenantState, Func<TenantJob, Task>> jobs = new()
+        {
+            [TenantState.Deleting] = TenantDeletion.RunAsync,
+        };
+        _ = new TenantJobRunner(node, jobs, Time, logger).RunAsync(stopping);
     }
 
     static HttpRoute[] ProbeRoutes(HealthChecks health, INode node) =>

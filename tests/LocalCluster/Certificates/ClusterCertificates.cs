@@ -60,6 +60,9 @@ public sealed class ClusterCertificates : IDisposable
     /// <summary>Issues an additional certificate from the peer CA, as NAME.crt and NAME.key.</summary>
     public void IssuePeer(string name) => peers.Issue(name);
 
+    /// <summary>Issues an additional certificate from the client CA, as NAME.crt and NAME.key.</summary>
+    public void IssueClient(string name) => clients.Issue(name);
+
     /// <summary>
     /// Returns TLS options for client ports. Each handshake uses the current certificate and trust bundle.
     /// </summary>

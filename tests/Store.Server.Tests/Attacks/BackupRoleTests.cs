@@ -1,10 +1,10 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
-using Store.Api.Methods;
 using Store.Protocol.Backup;
 using Store.Protocol.Etcdserverpb;
 using Store.Protocol.History;
+using Store.Protocol.Tenants;
 using Store.Protocol.V3electionpb;
 using Store.Protocol.V3lockpb;
 using Store.State;
@@ -57,6 +57,12 @@ public sealed class BackupRoleTests : IAsyncLifetime
         ("storecluster.history.HistoryService/Content", new ContentRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Restore", new RestoreRequest { Key = Text("a") }, false),
         ("storecluster.history.HistoryService/Revert", new RevertRequest { Revision = 2 }, false),
+        ("storecluster.tenant.TenantService/Create", new TenantCreateRequest(), false),
+        ("storecluster.tenant.TenantService/Update", new TenantUpdateRequest(), false),
+        ("storecluster.tenant.TenantService/Get", new TenantGetRequest(), false),
+        ("storecluster.tenant.TenantService/List", new TenantListRequest(), false),
+        ("storecluster.tenant.TenantService/Delete", new TenantDeleteRequest(), false),
+        ("storecluster.tenant.TenantService/Configure", new TenantConfigureRequest(), false),
         ("etcdserverpb.KV/Range", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/RangeStream", new RangeRequest { Key = Text("a") }, false),
         ("etcdserverpb.KV/Put", new PutRequest { Key = Text("a") }, false),
@@ -154,9 +160,9 @@ public sealed class BackupRoleTests : IAsyncLifetime
     public async Task The_credentials_of_a_backup_agent_allow_taking_backups_and_nothing_else()
     {
         await GrantAsync(Agent);
-        var all = EtcdMethods
-            .Services.Concat([Backup.Descriptor, HistoryService.Descriptor])
-            .SelectMany(service => service.Methods.Select(method => $"{service.FullName}/{method.Name}"));
+        var all = MethodRows
+            .Table.Methods.Select(row => row.Path[1..])
+            .Where(method => !method.StartsWith("grpc.", StringComparison.Ordinal));
         Assert.Equal(
             all.Order(StringComparer.Ordinal),
             Calls.Select(call => call.Method).Distinct().Order(StringComparer.Ordinal)

@@ -13,7 +13,7 @@ static class MethodRows
 {
     public static MethodTable Table { get; } =
         new([
-            .. from type in new[] { typeof(EtcdMethods), typeof(HistoryMethods) }
+            .. from type in new[] { typeof(EtcdMethods), typeof(TenantMethods), typeof(HistoryMethods) }
             from rows in type.GetMethods(BindingFlags.Public | BindingFlags.Static)
             where rows.Name == nameof(EtcdMethods.Methods)
             let services = rows.GetParameters()

@@ -1,0 +1,58 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Store.Protocol.Tenants;
+using Store.State;
+
+namespace Store.Api.Tenants;
+
+/// <summary>Builds the API's description of a tenant.</summary>
+public static class TenantDescriber
+{
+    /// <summary>The users of each role. Without this index, describing a tenant would scan all users.</summary>
+    static readonly ConditionalWeakTable<ImmutableDictionary<string, AuthUser>, ILookup<string, string>> Holders = [];
+
+    /// <summary>Returns the tenant's definition and usage. The endpoint's private key is never included.</summary>
+    public static TenantInfo Describe(StateView view, Tenant tenant, bool withCertificates = true)
+    {
+        var (record, usage) = (tenant.Record, view.UsageOf(tenant.Id));
+        return new()
+        {
+            Name = tenant.Name,
+            Id = tenant.Id,
+            Role = tenant.Role,
+            Users = { Holders.GetValue(view.Auth.Users, IndexByRole)[tenant.Role].Order(StringComparer.Ordinal) },
+            Prefix = tenant.Keys.From,
+            IsRoleTenant = tenant.IsRoleTenant,
+            Limits = record.Limits ?? new(),
+            EffectiveLimits = view.Auth.Tenants.LimitsOf(tenant).ToMessage(),
+            Endpoint = record.Endpoint is { ServerNames.Count: > 0 } own ? PublicPart(own, withCertificates) : null,
+            State = tenant.State,
+            Operation = tenant.IsFenced
+                ? new(record.Operation) { ChangedKeys = usage.OperationChanges }
+                : record.Operation,
+            UsedBytes = usage.Bytes,
+            Keys = usage.Keys,
+            Leases = usage.Leases,
+            HistoryBytes = usage.History.Bytes,
+            CompactRevision = Math.Max(0, view.CompactionPoints.HighestIn(tenant.Keys)),
+            OldestRevision = Math.Max(record.CreatedRevision, view.HistoryFloors.HighestIn(tenant.Keys)),
+            Owner = record.Owner,
+            CreatedRevision = record.CreatedRevision,
+        };
+    }
+
+    static TenantEndpoint PublicPart(TenantEndpoint endpoint, bool withCertificates) =>
+        new()
+        {
+            ServerNames = { endpoint.ServerNames },
+            CertificatePem = withCertificates ? endpoint.CertificatePem : ByteString.Empty,
+            ClientCaPem = withCertificates ? endpoint.ClientCaPem : ByteString.Empty,
+        };
+
+    static ILookup<string, string> IndexByRole(ImmutableDictionary<string, AuthUser> users) =>
+        users
+            .Values.Where(user => !user.IsRoot)
+            .SelectMany(user => user.Roles, (user, role) => (Role: role, user.Name))
+            .ToLookup(grant => grant.Role, grant => grant.Name, StringComparer.Ordinal);
+}

@@ -1,0 +1,46 @@
+using Store.Node.Replication;
+using Store.Protocol.Replicated;
+using Store.Protocol.Tenants;
+using Store.State;
+
+namespace Store.Api.Tenants;
+
+/// <summary>One attempt to finish a tenant's restore or deletion. See <see cref="TenantJobRunner"/>.</summary>
+public sealed class TenantJob(INode node, BatchPacer pacer, Tenant tenant, CancellationToken canceled)
+{
+    public Tenant Tenant => tenant;
+
+    public TenantOperation Operation => tenant.Record.Operation;
+
+    /// <summary>Canceled when the operation ends or is replaced, or when this member is no longer the leader.</summary>
+    public CancellationToken Canceled => canceled;
+
+    /// <summary>The tenant's current usage.</summary>
+    public KeyspaceUsage Usage => node.View.UsageOf(tenant.Id);
+
+    /// <summary>Waits for this job's turn, and then applies a batch as part of the operation.</summary>
+    public Task<StoreError> WriteAsync(TenantBatch batch)
+    {
+        (batch.Tenant, batch.Operation) = (tenant.Id, Operation.Id);
+        return pacer.RunAsync(() => ProposeAsync(new() { Batch = batch }), canceled);
+    }
+
+    /// <summary>Ends the operation, which lifts the fence or removes the deleted tenant.</summary>
+    /// <param name="failure">Why the operation was abandoned, or empty if it succeeded.</param>
+    public Task<StoreError> EndAsync(string failure = "")
+    {
+        var end = new EndTenantOperation
+        {
+            Tenant = tenant.Id,
+            Operation = Operation.Id,
+            Failure = failure,
+        };
+        return pacer.RunAsync(() => ProposeAsync(new() { End = end }), canceled);
+    }
+
+    async Task<StoreError> ProposeAsync(TenantCommand command)
+    {
+        var reply = await node.ProposeAsync(new() { Tenant = command });
+        return reply.Error != StoreError.None ? reply.Error : reply.Result!.Error;
+    }
+}
