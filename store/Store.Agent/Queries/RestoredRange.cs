@@ -19,11 +19,21 @@ sealed class RestoredRange : IDisposable
     readonly RocksEngine engine;
     readonly PinnedView view;
 
-    RestoredRange(string directory, IDisposable space, RocksEngine engine, RecoveryPlan plan)
+    RestoredRange(
+        string directory,
+        IDisposable space,
+        RocksEngine engine,
+        RecoveryPlan plan,
+        ByteString key,
+        ByteString rangeEnd
+    )
     {
         (this.directory, this.space, this.engine) = (directory, space, engine);
         view = StateMachine.Open(engine, new()).View.Pin();
-        History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds());
+        History = new(view, plan.Chain[^1].Time.ToUnixTimeMilliseconds())
+        {
+            Scope = HistoryScope.Retained(view.View, key, rangeEnd),
+        };
         BackupId = plan.Chain[^1].Id;
     }
 
@@ -63,7 +73,7 @@ sealed class RestoredRange : IDisposable
                 new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases, IsPartial = true },
                 engine
             );
-            return new(directory, space, engine, plan);
+            return new(directory, space, engine, plan, key, rangeEnd);
         }
         catch
         {

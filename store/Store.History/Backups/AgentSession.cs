@@ -22,6 +22,11 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
 
     public Client Client => client;
 
+    /// <summary>
+    /// Whether to withhold the agent's error messages, which can contain the location and size of the backups.
+    /// </summary>
+    public bool HidesErrors { get; init; }
+
     /// <summary>Sends a query to the backup agent and streams its responses.</summary>
     /// <exception cref="RpcException">No agent is available, or the agent reports an error.</exception>
     public async IAsyncEnumerable<AgentResponse> QueryAsync(AgentQuery query)
@@ -39,7 +44,7 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
             do
             {
                 yield return stream.Current.ResultCase == AgentResponse.ResultOneofCase.Error
-                    ? throw AgentErrors.Failed(stream.Current.Error)
+                    ? throw (HidesErrors ? AgentErrors.Hidden : AgentErrors.Failed(stream.Current.Error))
                     : stream.Current;
             } while (await ReceiveAsync(stream.MoveNextAsync(timeout.Token)));
         }
@@ -95,6 +100,12 @@ static class AgentErrors
 
     public static RpcException Busy => Failed("the backup agent is busy with other queries; try again later");
 
+    public static RpcException Hidden =>
+        Failed(
+            "the backups do not cover this point in time or cannot be read; the cluster's administrator can find the"
+                + " reason in the backup agent's log"
+        );
+
     public static RpcException Disconnected =>
         Failed("the backup agent disconnected or timed out before completing its response; try again");
 
@@ -109,7 +120,7 @@ static class AgentErrors
         new(
             new(
                 StatusCode.PermissionDenied,
-                "etcdserver: permission denied: this revision is compacted, and reading it from backups"
+                "etcdserver: permission denied: this revision is compacted, and reading it"
                     + $" requires the role {AuthView.History}"
             ),
             new Metadata { { AuthSetup.RequiredRoleTrailer, AuthView.History } }

@@ -11,7 +11,8 @@ public static class HistoryCommands
 {
     public const string SyntaxHelp = """
         WHEN is a revision (48212), an age (10m, 2h, 3d) or a time (20:34, 2026-11-27T20:34; append Z for UTC).
-        Compacted revisions are read from backups if a backup agent (store agent) is connected to the member.
+        Compacted revisions require the role store:history or root. They are read from the member's retained history,
+        or from backups if a backup agent (store agent) is connected to the member.
         A KEY that ends in / selects all keys with that prefix.
         Binary keys are printed and accepted in hex, such as 0x00FF. So are text keys that look like hex.
         """;

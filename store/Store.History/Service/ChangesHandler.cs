@@ -6,8 +6,8 @@ using Store.State;
 namespace Store.History.Service;
 
 /// <summary>
-/// Lists the changes in a range, newest first. It reads the changes since the last compaction from the member, and then
-/// older changes from backups.
+/// Lists the changes in a range, newest first. It reads the changes above the caller's horizon from the member, and
+/// then older changes from backups.
 /// </summary>
 public sealed class ChangesHandler(HistoryContextFactory contexts)
 {
@@ -29,7 +29,12 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             > 0 and < MaxLimit => request.Limit,
             _ => MaxLimit,
         };
-        using var context = await contexts.OpenAsync(call, request.Yaml, request.Limit * IndexedChangeBytes);
+        using var context = await contexts.OpenAsync(
+            call,
+            (request.Key, request.RangeEnd),
+            request.Yaml,
+            request.Limit * IndexedChangeBytes
+        );
         var response = new ChangesResponse { Header = context.Header };
         var start = request.Since ?? (request.WithBackups ? new() { Revision = Revision.Initial.Value } : null);
         if (context.Resolver.TryResolve(start, out var since))
@@ -67,10 +72,11 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             request.DeletionsOnly,
             request.KeysOnly
         );
-        var changes = context.Reader.Changes(query, out var count, out var more);
+        var (count, more) = (0, false);
+        var changes = await context.ScanAsync(() => context.Reader.Changes(query, out count, out more));
         await context.Responses.SendAsync(
             response,
-            changes.ToAsyncEnumerable(),
+            context.ScanMessagesAsync(changes),
             r => r.Changes,
             last => last.More = more || (backupsFollow && count == query.Limit)
         );
@@ -85,8 +91,8 @@ public sealed class ChangesHandler(HistoryContextFactory contexts)
             request.Before = new() { Revision = compacted.Next.Value };
         try
         {
-            await foreach (var response in context.Agent.QueryAsync(new() { Changes = request }))
-                await context.Responses.SendAsync(response.Changes);
+            await foreach (var response in context.ChangesFromBackupsAsync(request))
+                await context.Responses.SendAsync(response);
         }
         catch (RpcException) when (since is null)
         {

@@ -61,12 +61,13 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
 
     /// <summary>
     /// Sends a diff without decoding its rows, because a diff can have millions of rows. The rows are decoded only if
-    /// they must be converted to YAML.
+    /// they must be converted to YAML or translated to a tenant's keyspace.
     /// </summary>
-    public async Task SendAsync(DifferenceResponse response, IEnumerable<EncodedChange> changes)
+    public async Task SendAsync(DifferenceResponse response, IAsyncEnumerable<List<EncodedChange>> batches)
     {
         var encoded = new ArrayBufferWriter<byte>(MessageBytes);
         var totals = new DifferenceTotals();
+        await foreach (var changes in batches)
         foreach (var change in changes)
         {
             if (encoded.WrittenCount > 0 && encoded.WrittenCount + change.FieldBytes > MessageBytes)
@@ -95,7 +96,7 @@ public sealed class HistoryResponseWriter(RpcCall call, SendTimeout timeout, boo
     /// </summary>
     async Task SendEncodedAsync(DifferenceResponse response, ArrayBufferWriter<byte> changes)
     {
-        if (isYaml)
+        if (isYaml || !call.Keyspace.IsIdentity)
         {
             response.MergeFrom(changes.WrittenSpan);
             await SendAsync(response);

@@ -16,7 +16,8 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         if (await node.ReadIndexAsync(call) is not StoreError.None and var error)
             return error;
         using var view = node.View.Pin();
-        var reader = new HistoryReader(view, node.Clock.WallMs);
+        var scope = HistoryContextFactory.ScopeOf(call, view.View, HistoryScope.KeysOf(call.Tenant, call.Keyspace));
+        var reader = new HistoryReader(view, node.Clock.WallMs) { Scope = scope };
         var header = identity.Header(view.View.Revision, node.Status);
         return RpcResult.Of(
             new BoundsResponse
@@ -37,7 +38,10 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         BackupsResponse response;
         try
         {
-            var agent = new AgentSession(agents, call.Client, mayReadData: false, call.Aborted);
+            var agent = new AgentSession(agents, call.Client, mayReadData: false, call.Aborted)
+            {
+                HidesErrors = call.Tenant is not null,
+            };
             response = (await agent.QueryAsync(new() { Backups = request }).FirstAsync(call.Aborted)).Backups;
         }
         catch (RpcException e)
@@ -47,6 +51,8 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         response.Header = identity.Header(node.View.Revision, node.Status);
         if (!mayBackUp)
             Redact(response);
+        if (!mayBackUp && node.View.Auth.Tenants.IsInUse)
+            RedactSizes(response);
         return RpcResult.Of(response);
     }
 
@@ -59,5 +65,13 @@ public sealed class HistoryStatusHandler(INode node, MemberIdentity identity, Ac
         response.LastVerification?.Problem = "";
         response.LastFailure?.Problem = "";
         response.Unusable.Clear();
+    }
+
+    /// <summary>Removes the fields that reveal how much data the other tenants store and write.</summary>
+    static void RedactSizes(BackupsResponse response)
+    {
+        foreach (var backup in new[] { response.LastFull, response.LastIncremental }.OfType<BackupInfo>())
+            (backup.Bytes, backup.StoredBytes) = (0, 0);
+        response.LastVerification?.DurationMs = 0;
     }
 }

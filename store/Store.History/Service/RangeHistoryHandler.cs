@@ -12,7 +12,12 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
 {
     public async Task ContentAsync(ContentRequest request, RpcCall call)
     {
-        using var context = await contexts.OpenAsync(call, request.Yaml, contexts.PageBytesOf(request.RangeEnd));
+        using var context = await contexts.OpenAsync(
+            call,
+            (request.Key, request.RangeEnd),
+            request.Yaml,
+            contexts.PageBytesOf(request.RangeEnd)
+        );
         await using var range = await context.ReadRangeAsync(request.At, request.Key, request.RangeEnd);
         var response = new ContentResponse { Header = context.Header, At = range.At };
         await context.Responses.SendAsync(response, range.Keys, r => r.Kvs);
@@ -20,7 +25,12 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
 
     public async Task DifferenceAsync(DifferenceRequest request, RpcCall call)
     {
-        using var context = await contexts.OpenAsync(call, request.Yaml, contexts.PageBytesOf(request.RangeEnd));
+        using var context = await contexts.OpenAsync(
+            call,
+            (request.Key, request.RangeEnd),
+            request.Yaml,
+            contexts.PageBytesOf(request.RangeEnd)
+        );
         if (!context.Resolver.TryResolve(request.From, out var from))
         {
             await CompareWithBackupsAsync(context, request);
@@ -31,16 +41,16 @@ public sealed class RangeHistoryHandler(HistoryContextFactory contexts)
         if (!request.CountOnly)
         {
             var changes = context.Reader.Difference(request.Key, request.RangeEnd, start, end, request.KeysOnly);
-            await context.Responses.SendAsync(response, changes);
+            await context.Responses.SendAsync(response, context.ScanBatchesAsync(changes, change => change.FieldBytes));
             return;
         }
         response.Totals = new();
-        foreach (var page in context.Reader.Count(request.Key, request.RangeEnd, start, end))
+        using var pages = context.Reader.Count(request.Key, request.RangeEnd, start, end).GetEnumerator();
+        while (await context.ScanAsync(pages.MoveNext))
         {
-            response.Totals.Created += page.Created;
-            response.Totals.Changed += page.Changed;
-            response.Totals.Deleted += page.Deleted;
-            call.Aborted.ThrowIfCancellationRequested();
+            response.Totals.Created += pages.Current.Created;
+            response.Totals.Changed += pages.Current.Changed;
+            response.Totals.Deleted += pages.Current.Deleted;
             await Task.Yield();
         }
         await context.Responses.SendAsync(response);

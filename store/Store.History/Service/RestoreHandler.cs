@@ -15,11 +15,9 @@ namespace Store.History.Service;
 /// </summary>
 public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter writer)
 {
-    static readonly ByteString AllKeys = ByteString.CopyFrom(0);
-
     public async Task RestoreAsync(RestoreRequest request, RpcCall call)
     {
-        using var context = await contexts.OpenAsync(call, request.Yaml);
+        using var context = await contexts.OpenAsync(call, (request.Key, request.RangeEnd), request.Yaml);
         var restore = new Restore
         {
             Key = request.Key,
@@ -30,19 +28,25 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         };
         if (context.Resolver.TryResolve(request.To, out var to))
         {
-            context.Resolver.RequireAfterFirstWrite(request.To, to);
+            context.Resolver.RequireAfterFirstWrite(request.To, to, startsEmpty: call.Tenant?.IsRoleTenant != true);
             await RunAsync(context, restore, to, request.DryRun, request.Raw);
             return;
         }
         await using var old = await context.ReadRangeAsync(request.To, request.Key, request.RangeEnd);
-        var current = context.Reader.KeyValuesAt(request.Key, request.RangeEnd, context.Revision).ToAsyncEnumerable();
+        var current = context.ScanMessagesAsync(
+            context.Reader.KeyValuesAt(request.Key, request.RangeEnd, context.Revision)
+        );
         var plan = new BackupRestorePlan(context.Reader, restore);
         await RunAsync(context, plan, KeyMergeJoin.Join(old.Keys, current), old.At, request.DryRun, request.Raw);
     }
 
     public async Task RevertAsync(RevertRequest request, RpcCall call)
     {
-        using var context = await contexts.OpenAsync(call, request.Yaml);
+        // Only the caller's keyspace is searched, so another tenant's revision looks like one without changes.
+        var own = HistoryScope.KeysOf(call.Tenant, call.Keyspace);
+        using var context = await contexts.OpenAsync(call, own, request.Yaml);
+        if (call.Tenant is not null && request.Revision <= context.Reader.Scope.Created)
+            throw context.Resolver.BeforeCreation(new() { Revision = request.Revision });
         var restore = new Restore
         {
             PlannedRevision = request.PlannedRevision,
@@ -53,26 +57,30 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         _ = context.Resolver.TryResolve(new() { Revision = request.Revision }, out _);
         if (context.Resolver.TryResolve(new() { Revision = request.Revision - 1 }, out var to))
         {
-            var keys = context.Reader.KeysChangedAt(new(request.Revision));
-            var (first, last) = await writer.AuthorizeKeysAsync(call, keys, request.DryRun);
-            restore.Key = first ?? AllKeys;
+            var keys = context.Reader.KeysChangedAt(own.Key, own.RangeEnd, new(request.Revision));
+            var (first, last) = await writer.AuthorizeKeysAsync(context, keys, request.DryRun);
+            restore.Key = first ?? own.Key;
             restore.RangeEnd = last is null ? ByteString.Empty : ByteString.CopyFrom([.. last.Span, 0]);
             await RunAsync(context, restore, to, request.DryRun, request.Raw);
             return;
         }
-        (to, var changes) = await ReadFromBackupsAsync(context, request.Revision);
-        await writer.AuthorizeKeysAsync(call, changes.Select(change => change.Key), request.DryRun);
+        (to, var changes) = await ReadFromBackupsAsync(context, own, request.Revision);
+        await writer.AuthorizeKeysAsync(context, changes.Select(change => change.Key), request.DryRun);
         var plan = new BackupRestorePlan(context.Reader, restore);
         await RunAsync(context, plan, plan.Revertible(changes).ToAsyncEnumerable(), to, request.DryRun, request.Raw);
     }
 
     /// <summary>Reads the changes of a compacted revision from backups. Also returns the preceding revision.</summary>
-    async Task<(ResolvedRevision, List<Change>)> ReadFromBackupsAsync(HistoryContext context, long revision)
+    async Task<(ResolvedRevision, List<Change>)> ReadFromBackupsAsync(
+        HistoryContext context,
+        (ByteString Key, ByteString RangeEnd) keys,
+        long revision
+    )
     {
         var query = new ChangesRequest
         {
-            Key = AllKeys,
-            RangeEnd = AllKeys,
+            Key = keys.Key,
+            RangeEnd = keys.RangeEnd,
             Since = new() { Revision = revision - 1 },
             Before = new() { Revision = revision + 1 },
             Limit = ChangesHandler.MaxLimit,
@@ -80,10 +88,10 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         var (all, bytes) = (new ChangesResponse(), 0L);
         try
         {
-            await foreach (var response in context.Agent.QueryAsync(new() { Changes = query }))
+            await foreach (var response in context.ChangesFromBackupsAsync(query))
             {
                 writer.RequireWithinLimit(bytes += response.CalculateSize());
-                all.MergeFrom(response.Changes);
+                all.MergeFrom(response);
             }
             // Without this check, an agent could overwrite any key by reporting a change at that key's current
             // revision.
@@ -111,7 +119,7 @@ public sealed class RestoreHandler(HistoryContextFactory contexts, RestoreWriter
         var plan = context.Reader.Plan(restore);
         if (!isDryRun)
             return writer.ApplyAsync(context, plan, restore, response, isRaw);
-        var changes = context.Reader.Changes(plan).ToAsyncEnumerable();
+        var changes = context.ScanMessagesAsync(context.Reader.Changes(plan));
         return context.Responses.SendAsync(
             response,
             changes,

@@ -28,25 +28,33 @@ public sealed class RestoreWriter(
     const long FirstReservationBytes = 4 << 20;
 
     /// <summary>
+    /// The most keys and bytes that a tenant's restore may examine. A restore is applied as one command, which delays
+    /// the writes of all other tenants.
+    /// </summary>
+    const int MaxTenantKeys = 10_000,
+        MaxTenantBytes = 16 << 20;
+
+    /// <summary>
     /// Authorizes a revert. The caller needs permission for each key that the reverted revision changed, but not for
     /// the whole range that these keys span.
     /// </summary>
     /// <returns>The first and last keys, or <c>null</c> for both if the revision changed no keys.</returns>
     public async Task<(ByteString? First, ByteString? Last)> AuthorizeKeysAsync(
-        RpcCall call,
+        HistoryContext context,
         IEnumerable<ByteString> keys,
         bool isDryRun
     )
     {
         Func<ByteString, ByteString, RequiredAccess> accessTo = isDryRun ? RequiredAccess.Read : RequiredAccess.Restore;
         (ByteString? First, ByteString? Last) ends = default;
-        foreach (var page in keys.Chunk(1_000))
+        using var pages = keys.Chunk(1_000).GetEnumerator();
+        while (await context.ScanAsync(pages.MoveNext))
         {
-            call.Aborted.ThrowIfCancellationRequested();
+            var page = pages.Current;
             ends = (ends.First ?? page[0], page[^1]);
             var required = page.SelectMany(key => accessTo(key, ByteString.Empty).Keys);
             if (!access.IsAuthDisabled)
-                await access.RequireAsync(call, new(AccessKind.Keys) { Keys = [.. required] });
+                await access.RequireAsync(context.Call, new(AccessKind.Keys) { Keys = [.. required] });
         }
         return ends;
     }
@@ -74,7 +82,12 @@ public sealed class RestoreWriter(
         bool isRaw
     )
     {
-        plan.ComputeTotals();
+        while (await context.ScanAsync(plan.Advance))
+            if (
+                context.Call.Tenant is not null
+                && plan.Examined is { Keys: > MaxTenantKeys } or { Bytes: > MaxTenantBytes }
+            )
+                throw TenantLimitError;
         response.Totals = plan.Totals;
         if (plan.Totals is not { Recreated: 0, Changed: 0, Deleted: 0 })
         {
@@ -177,6 +190,14 @@ public sealed class RestoreWriter(
         if (isOutdated)
             throw StatusMapping.ToException(StoreError.PlanOutdated);
     }
+
+    static RpcException TenantLimitError =>
+        StatusMapping.ToException(
+            StatusCode.ResourceExhausted,
+            $"more than {MaxTenantKeys} keys or {MaxTenantBytes >> 20} MiB have changed in this range, which is too"
+                + $" much for one restore by a tenant; restore smaller ranges one at a time, or ask the cluster's"
+                + $" administrator to run 'store tenant restore'"
+        );
 
     static RpcException PartialRestoreError =>
         StatusMapping.ToException(

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Grpc.Core;
+using Store.History.Backups;
 using Store.Protocol.History;
 using Store.State;
 using static Store.Protocol.History.PointInTime;
@@ -43,23 +44,35 @@ public readonly struct RevisionResolver(HistoryReader reader)
 
     public ResolvedRevision Resolve(PointInTime? point) => TryResolve(point, out var at) ? at : throw TooOld(point);
 
-    /// <summary>Creates the error for a compacted point in time.</summary>
+    /// <summary>
+    /// Creates the error for a compacted point in time. If the member retains it, the error names the required role.
+    /// </summary>
     /// <param name="backupError">The reason why the backups cannot serve the request either.</param>
     public RpcException TooOld(PointInTime? point, string? backupError = null) =>
-        OutOfRange($"{Name(point)} is too old: {HistoryStart}{(backupError is null ? "" : "; ")}{backupError}");
+        reader.IsRetained(point)
+            ? AgentErrors.RoleRequired
+            : OutOfRange($"{Name(point)} is too old: {HistoryStart}{(backupError is null ? "" : "; ")}{backupError}");
 
     /// <summary>
     /// Rejects a time before the first write to the store. Such a time is probably a mistake, and restoring to it would
     /// delete every key in the range.
     /// </summary>
-    public void RequireAfterFirstWrite(PointInTime? point, ResolvedRevision resolved)
+    /// <param name="startsEmpty">
+    /// Whether the caller's keyspace started without keys, which may not be true for a role tenant.
+    /// </param>
+    public void RequireAfterFirstWrite(PointInTime? point, ResolvedRevision resolved, bool startsEmpty)
     {
-        if (resolved.Revision == Revision.Initial.Value && point?.PointCase != PointOneofCase.Revision)
+        var first = Math.Max(Revision.Initial.Value, reader.Scope.Created);
+        if (resolved.Revision == first && startsEmpty && point?.PointCase != PointOneofCase.Revision)
             throw OutOfRange(
                 $"{Name(point)} is before the first write: {HistoryStart}; to list keys that were deleted since then,"
                     + $" run 'store history --deleted'"
             );
     }
+
+    /// <summary>Creates the error for a point in time at which the caller's tenant did not exist yet.</summary>
+    public RpcException BeforeCreation(PointInTime? point) =>
+        OutOfRange($"{Name(point)} is too old: the tenant was created after revision {reader.Scope.Created}");
 
     /// <summary>
     /// Converts a relative time, such as 10 minutes ago, to an absolute time using this member's clock.

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Store.Net.Certificates;
 using Store.Rpc.Json;
+using Store.State;
 
 namespace Store.Rpc.Audit;
 
@@ -28,6 +29,9 @@ public sealed class AuditedCall(AuditLog log, HttpContext http, long start, bool
 
     /// <summary>The authenticated user. It is empty if authentication is disabled or has failed.</summary>
     public string User { get; set; } = "";
+
+    /// <summary>The user's tenant, or <c>null</c> if the user has none.</summary>
+    public Tenant? Tenant { get; set; }
 
     /// <summary>Whether the most recent permission check of this call succeeded.</summary>
     public bool IsAuthorized { get; set; }
@@ -89,13 +93,15 @@ public sealed class AuditedCall(AuditLog log, HttpContext http, long start, bool
             json.WriteString("level", log.Level.ToString());
             json.WriteString("stage", stage);
             json.WriteString("user", limits.Truncate(User));
+            if (Tenant is not null)
+                json.WriteString("tenant", limits.Truncate(Tenant.Name));
             if (http.Features.Get<ClientCertificateName>() is { } certificate)
                 json.WriteString("certificate", limits.Truncate(certificate.CommonName));
             json.WriteString("from", $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}");
             json.WriteString("via", isViaGateway ? "gateway" : http.Request.Protocol);
             json.WriteString("method", limits.Truncate(http.Request.Path.Value ?? ""));
             if (subject is not null)
-                AuditedRequest.Write(json, subject, log.Level, limits, withNames: managesAuth);
+                AuditedRequest.Write(json, subject.AsSeenBy(Tenant), log.Level, limits, withNames: managesAuth);
             json.WriteString("code", code);
             if (detail.Length > 0)
                 json.WriteString("message", limits.Truncate(detail));

@@ -18,6 +18,28 @@ public sealed record AuditSubject(IMessage Request, RequiredAccess? Access = nul
     public long Revision { get; init; }
 
     public bool IsDryRun { get; init; }
+
+    /// <summary>Returns the subject with its keys and leases in the form that the tenant's client sent.</summary>
+    internal AuditSubject AsSeenBy(Tenant? tenant)
+    {
+        if (tenant is null || Access is null)
+            return this;
+        var keys = Access.Keys.Select(each =>
+            each with
+            {
+                Key = ToClient(each.Key),
+                RangeEnd = ToClient(each.RangeEnd),
+            }
+        );
+        var leases = Access.Leases.Select(each => each with { Lease = new(tenant.Keyspace.Lease(each.Lease.Value)) });
+        return this with { Access = Access with { Keys = [.. keys], Leases = [.. leases] } };
+
+        // A stream's request is not translated if an earlier stage has rejected it.
+        ByteString ToClient(ByteString key) =>
+            tenant.Keys.Contains(key.Span) ? tenant.Keyspace.ToClient(key)
+            : key == tenant.Keys.To && !tenant.IsRoleTenant ? ByteString.CopyFrom(0)
+            : key;
+    }
 }
 
 /// <summary>Writes an <see cref="AuditSubject"/> as JSON fields. Values and passwords are never written.</summary>

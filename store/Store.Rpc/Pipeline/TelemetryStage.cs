@@ -39,7 +39,7 @@ sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog 
         if (trace is not null && duration > slowLog.Threshold && call.Method.Flow == FlowClass.Limited)
         {
             trace.Pause = node.LastPause;
-            slowLog.Report(trace, duration, code);
+            slowLog.Report(trace, duration, code, call.Tenant?.Name);
         }
         call.Span.End(code, trace);
         trace?.End();

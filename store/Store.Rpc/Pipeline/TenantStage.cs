@@ -39,6 +39,7 @@ sealed class TenantStage(INode node) : RpcStage
     {
         (call.Tenant, call.Keyspace) = (auth.TenantOf(call.Credentials.User), auth.KeyspaceOf(call.Credentials.User));
         call.Stream?.Keyspace = call.Keyspace;
+        call.Audit?.Tenant = call.Tenant;
         if (call.Keyspace != Keyspace.Whole)
             call.Keyspace.TranslateRequest(call.Request);
         return default;

@@ -20,8 +20,9 @@ sealed class SlowRequestLog(SlowLogOptions limits, TimeProvider time, ILogger lo
     /// <summary>The lower of the two thresholds. Faster requests are never logged.</summary>
     public TimeSpan Threshold { get; } = limits.Apply < limits.Request ? limits.Apply : limits.Request;
 
-    public void Report(RunningRequest request, TimeSpan took, StatusCode code)
+    public void Report(RunningRequest request, TimeSpan took, StatusCode code, string? tenant = null)
     {
+        KeyValuePair<string, object?>[] ofTenant = tenant is null ? [] : [new("tenant", tenant)];
         var end = request.Started + (long)(took.TotalSeconds * Stopwatch.Frequency);
         var steps = RequestSteps.Build(request, end);
         var reading = TimeSpan.FromTicks(
@@ -37,6 +38,7 @@ sealed class SlowRequestLog(SlowLogOptions limits, TimeProvider time, ILogger lo
                     new("prefix", "read-only range "),
                     new("request", $"key:\"{request.Key}\" "),
                     new("response", $"size:{request.ResponseBytes}"),
+                    .. ofTenant,
                     new("suppressed", suppressedReads),
                 ]
             );
@@ -49,6 +51,7 @@ sealed class SlowRequestLog(SlowLogOptions limits, TimeProvider time, ILogger lo
                 new("start time", LogEntry.FormatTime(time.GetLocalNow() - took)),
                 new("time spent", GoDuration.Format(took)),
                 new("remote", request.Client.Name),
+                .. ofTenant,
                 new("response type", request.Path),
                 new("request size", request.MessageBytes),
                 new("response size", request.ResponseBytes),

@@ -37,9 +37,15 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     const int PageKeys = 256,
         MaxPageKeys = 128 << 10;
 
-    readonly RevisionTimeCache times = new(view.RevisionTimes, view.View.Compacted.Value, nowMs);
+    readonly RevisionTimeCache times = new(view.RevisionTimes, view.View.HistoryFloors.Lowest, nowMs);
 
-    RangeReader Reader => view.Reader;
+    RangeReader Reader => view.RetainedReader;
+
+    /// <summary>
+    /// The readable history. The caller must read only the key range for which the scope was created. The default
+    /// scope is valid for all keys and includes retained history.
+    /// </summary>
+    public HistoryScope Scope { get; init; } = new(view.View.HistoryFloors.Highest, view.View.HistoryFloors.Highest, 0);
 
     /// <summary>The clock reading that supplied the current time.</summary>
     public ClockReading Clock { get; init; } = new(nowMs);
@@ -49,7 +55,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     {
         get
         {
-            var revision = Math.Max(Reader.Compacted.Highest, Revision.Initial.Value);
+            var revision = Math.Max(Scope.Horizon, Revision.Initial.Value);
             return new()
             {
                 Revision = revision,
@@ -61,13 +67,20 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
 
     public ResolvedRevision Newest => Resolved(new(Reader.Current));
 
-    /// <summary>Resolves a point in time to a revision. A <c>null</c> point selects the current revision.</summary>
+    /// <summary>
+    /// Resolves a point in time to a revision. A <c>null</c> point selects the current revision. A point before the
+    /// creation of the caller's tenant selects that creation.
+    /// </summary>
     public ResolveError Find(PointInTime? point, out ResolvedRevision found)
     {
         var problem = Find(point, out Revision revision);
         found = problem == ResolveError.None ? Resolved(revision) : new();
         return problem;
     }
+
+    /// <summary>Returns whether the point in time is below the horizon but has not been deleted yet.</summary>
+    public bool IsRetained(PointInTime? point) =>
+        Find(point, out Revision revision) == ResolveError.TooOld && revision.Value >= Math.Max(Scope.Floor, 1);
 
     /// <summary>Returns the differences between two uncompacted revisions, in key order.</summary>
     public IEnumerable<EncodedChange> Difference(
@@ -150,7 +163,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     /// <summary>Returns the changes to a range, newest first.</summary>
     public IEnumerable<Change> Changes(ChangeQuery query, out int count, out bool more)
     {
-        var found = RecentChangeFinder.Find(Reader, query);
+        var found = RecentChangeFinder.Find(Reader, query, Scope);
         (count, more) = (found.Changes.Count, found.More);
         return Read(found.Changes, query.KeysOnly);
     }
@@ -170,12 +183,12 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
     }
 
     /// <summary>
-    /// Returns the keys that a revision changed, in order. Keys that were created and deleted within that revision are
-    /// omitted.
+    /// Returns the keys in a range that a revision changed, in order. Keys that were created and deleted within that
+    /// revision are omitted.
     /// </summary>
-    public IEnumerable<ByteString> KeysChangedAt(Revision revision)
+    public IEnumerable<ByteString> KeysChangedAt(ByteString from, ByteString rangeEnd, Revision revision)
     {
-        var keys = new ChangedKeyScanner(Reader, new byte[1], new byte[1], revision.Value - 1, revision.Value);
+        var keys = new ChangedKeyScanner(Reader, from.Memory, rangeEnd.Memory, revision.Value - 1, revision.Value);
         while (keys.Next(PageKeys) is { Count: > 0 } page)
             foreach (var key in page)
                 yield return UnsafeByteOperations.UnsafeWrap(key.Entry.Key);
@@ -246,9 +259,9 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             case PointInTime.PointOneofCase.None:
                 return ResolveError.None;
             case PointInTime.PointOneofCase.Revision:
-                revision = new(point!.Revision);
+                revision = new(point!.Revision < 0 ? point.Revision : Math.Max(point.Revision, Scope.Created));
                 return revision.Value > Reader.Current ? ResolveError.InTheFuture
-                    : revision.Value < Math.Max(Reader.Compacted.Highest, 0) ? ResolveError.TooOld
+                    : revision.Value < Math.Max(Scope.Horizon, 0) ? ResolveError.TooOld
                     : ResolveError.None;
             default:
                 if (Candidates(point!) is not [var only] || only.First != only.Last)
@@ -256,7 +269,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
                 if (only.First == RevisionTimeReader.Future)
                     return ResolveError.InTheFuture;
                 revision = new(only.First);
-                return revision.Value < Math.Max(Reader.Compacted.Highest, 1) ? ResolveError.TooOld : ResolveError.None;
+                return revision.Value < Math.Max(Scope.Horizon, 1) ? ResolveError.TooOld : ResolveError.None;
         }
     }
 
@@ -272,6 +285,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
             return [PositionRange.Single(Reader.Current)];
         // If the first timestamp belongs to the initial revision, the store was empty at all earlier times.
         var oldest = view.RevisionTimes.From(Revision.None)?.Revision == Revision.Initial ? Revision.Initial.Value : 0;
+        oldest = Math.Max(oldest, Scope.Created);
         return
         [
             .. view
@@ -324,7 +338,7 @@ public sealed class HistoryReader(PinnedView view, long nowMs, int pageBytes = H
         var superseded = Row.Superseded(row.Span);
         // Compacted rows may still exist on this member but not on others, so they are never returned.
         var before =
-            found.Id.Main.Value > Reader.Compacted.Highest && !superseded.IsNone
+            found.Id.Main.Value > Scope.Horizon && !superseded.IsNone
                 ? knownBefore ?? Reader.Rows.Load(superseded)
                 : default(ReadOnlyMemory<byte>?);
         return new()

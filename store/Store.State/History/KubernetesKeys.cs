@@ -2,7 +2,7 @@ namespace Store.State;
 
 /// <summary>
 /// Identifies the keys under which Kubernetes stores its objects. Writing these keys directly bypasses the API server,
-/// including admission control, quotas and conversion.
+/// including admission control, quotas and conversion. A key may start with a tenant's prefix.
 /// </summary>
 public static class KubernetesKeys
 {
@@ -27,13 +27,13 @@ public static class KubernetesKeys
 
     public static ReadOnlySpan<byte> Prefix => "/registry/"u8;
 
-    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
+    public static bool Contains(ReadOnlySpan<byte> key) => Keyspace.WithoutPrefix(key).StartsWith(Prefix);
 
     public static bool IsEphemeral(ReadOnlySpan<byte> key)
     {
         if (Contains(key))
             foreach (var resource in EphemeralPrefixes)
-                if (key.StartsWith(resource))
+                if (Keyspace.WithoutPrefix(key).StartsWith(resource))
                     return true;
         return false;
     }

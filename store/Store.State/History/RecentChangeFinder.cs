@@ -16,14 +16,18 @@ public sealed record ChangeQuery(
 /// <summary>
 /// Finds the most recent changes in a range using only the index. Memory usage is bounded by the query's limit.
 /// </summary>
-struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
+struct RecentChangeFinder(ChangeQuery query, HistoryScope scope) : IEntryVisitor
 {
     readonly PriorityQueue<FoundRow, RowId> newest = new();
     bool more;
 
-    public static (IReadOnlyList<FoundRow> Changes, bool More) Find(RangeReader reader, ChangeQuery query)
+    public static (IReadOnlyList<FoundRow> Changes, bool More) Find(
+        RangeReader reader,
+        ChangeQuery query,
+        HistoryScope scope
+    )
     {
-        var visitor = new RecentChangeFinder(query, reader.Compacted.Highest);
+        var visitor = new RecentChangeFinder(query, scope);
         IndexReader.WalkChanged(reader.Root, new(query.Key.Span, query.RangeEnd.Span), query.After.Value, ref visitor);
         var changes = new FoundRow[visitor.newest.Count];
         for (var i = changes.Length - 1; i >= 0; i--)
@@ -47,7 +51,7 @@ struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
         var main = id.Main.Value;
         // Skip deletions that are older than the compacted revision, because compaction removes them. Of a key's
         // earlier changes, compaction keeps only the change that was current at the compacted revision.
-        if (main <= query.After.Value || (isDeletion && main < compacted))
+        if (main <= query.After.Value || (isDeletion && (main < scope.Horizon || main <= scope.Created)))
             return false;
         var isMatch = (isDeletion || !query.DeletionsOnly) && (query.Before.IsNone || id.CompareTo(query.Before) < 0);
         if (isMatch && newest.Count < query.Limit)
@@ -59,6 +63,6 @@ struct RecentChangeFinder(ChangeQuery query, long compacted) : IEntryVisitor
                 return false;
             newest.EnqueueDequeue(entry.Found(id), id);
         }
-        return main > compacted;
+        return main > scope.Horizon;
     }
 }

@@ -46,17 +46,20 @@ public sealed class RestorePlan
     /// <summary>The memory needed to apply the restore, in bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>
+    /// The number of keys that were examined and the size of their old values, including keys that are left unchanged.
+    /// Applying the restore repeats this work on the replica thread.
+    /// </summary>
+    public (long Keys, long Bytes) Examined { get; private set; }
+
     /// <summary>Whether the restore would write a key that stores a Kubernetes object.</summary>
     public bool WritesKubernetesObjects { get; private set; }
 
     /// <summary>Whether the restore would write a key that has changed since the user confirmed the plan.</summary>
     public bool IsOutdated { get; private set; }
 
-    /// <summary>Enumerates the rest of the plan to compute the totals.</summary>
-    public void ComputeTotals()
-    {
-        while (Next(PageKeys) is not null) { }
-    }
+    /// <summary>Adds the next page of keys to the totals. Returns <c>false</c> after the last page.</summary>
+    public bool Advance() => Next(PageKeys) is not null;
 
     /// <summary>Returns the next page of keys to write, or <c>null</c> after the last page.</summary>
     internal List<RestoredKey>? Next(int maxKeys)
@@ -68,6 +71,7 @@ public sealed class RestorePlan
         foreach (var key in page)
         {
             var oldRow = key.Existed ? reader.LoadPinned(key.Entry.Found(key.Before)) : default;
+            Examined = (Examined.Keys + 1, Examined.Bytes + oldRow.Length);
             var keptBefore = Totals.Kept;
             if (Classify(key, oldRow) is { } kind)
                 restored.Add(Include(key, oldRow, kind));

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 
@@ -55,6 +57,17 @@ public sealed class Keyspace
     public long Lease(long id) => Lease(id, leaseMask);
 
     internal static long Lease(long id, long mask) => id == 0 || id == mask ? id : id ^ mask;
+
+    /// <summary>
+    /// Returns the secret offset that is added to the positions of changes within a revision. Root can change several
+    /// tenants in one revision, and a plain position would then count the keys of the other tenants.
+    /// </summary>
+    internal long PositionOffset(long revision) =>
+        leaseMask == 0
+            ? 0
+            : BinaryPrimitives.ReadUInt32BigEndian(
+                SHA256.HashData([.. BigEndian.GetBytes(leaseMask), .. BigEndian.GetBytes(revision)])
+            );
 
     /// <summary>Returns the stored form of a key. An empty key stays empty, so that it remains invalid.</summary>
     public ByteString ToStored(ByteString key) => key.IsEmpty ? key : ToStoredPrefix(key);

@@ -116,6 +116,12 @@ public static class RequestTranslation
         {
             case ChangesRequest changes:
                 (changes.Key, changes.RangeEnd) = keyspace.ToStored(changes.Key, changes.RangeEnd);
+                if (changes.Before is { Number: > 0 } before)
+                    before.Number = Math.Clamp(
+                        before.Number - keyspace.PositionOffset(before.Revision),
+                        0,
+                        int.MaxValue
+                    );
                 break;
             case DifferenceRequest difference:
                 (difference.Key, difference.RangeEnd) = keyspace.ToStored(difference.Key, difference.RangeEnd);

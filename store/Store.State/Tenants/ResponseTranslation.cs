@@ -98,6 +98,7 @@ public static class ResponseTranslation
         {
             case Change change:
                 change.Key = keyspace.ToClient(change.Key);
+                change.Position?.Number += keyspace.PositionOffset(change.Position.Revision);
                 keyspace.TranslateResponse(change.Before);
                 keyspace.TranslateResponse(change.After);
                 break;

@@ -60,7 +60,8 @@ public sealed class RandomRestoreTests
 
         using var view = machine.View.Pin();
         var reader = new HistoryReader(view, nowMs: 1);
-        Assert.Equal(["b", "y"], reader.KeysChangedAt(new(2)).Select(key => key.ToStringUtf8()));
+        var all = Google.Protobuf.ByteString.CopyFrom(0);
+        Assert.Equal(["b", "y"], reader.KeysChangedAt(all, all, new(2)).Select(key => key.ToStringUtf8()));
         var restore = new Restore
         {
             Key = end,
@@ -70,7 +71,7 @@ public sealed class RandomRestoreTests
             RevertedRevision = 2,
         };
         var plan = reader.Plan(restore);
-        plan.ComputeTotals();
+        while (plan.Advance()) { }
         Assert.Equal(["b"], reader.Kept(plan).Select(change => change.Key.ToStringUtf8()));
         Assert.Equal(1, plan.Totals.Kept);
     }
