@@ -26,6 +26,8 @@ sealed class TenantsFeature : Feature
         yield return DataStoreSecret.Validate(spec);
         if (cluster.Status?.Tenants is { Count: > 0 } && !spec.IsAuthRequested)
             yield return "spec.auth cannot be removed while the store has tenants; delete the tenants first";
+        else if (spec.Tenants?.RoleTenants == true && !spec.IsAuthRequested)
+            yield return "spec.tenants.roleTenants requires spec.auth; add spec.auth or remove roleTenants";
         var max = LimitValues.Of(spec.Tenants?.MaxQuota, limits: null).QuotaBytes;
         if (max > 0 && ClusterSettings.Of(spec.Tenants).Defaults.QuotaBytes > max)
             yield return "spec.tenants.defaultQuota exceeds spec.tenants.maxQuota; lower the default or raise the"

@@ -66,7 +66,7 @@ public sealed class TenantPolicyTests
     }
 
     [Fact]
-    public void Tenants_need_TLS_and_the_DataStore_Secret_needs_client_certificates()
+    public void Settings_that_the_cluster_cannot_support_are_rejected()
     {
         var cluster = Cluster(new() { DataStoreSecret = true });
         StoreCluster In(string mode) => cluster with { Spec = cluster.Spec.WithClientMode(mode) };
@@ -74,6 +74,8 @@ public sealed class TenantPolicyTests
         Assert.Null(TenantPolicy.CheckCluster(In(ClientTlsSpec.Server)));
         Assert.NotNull(SpecValidation.Check(Planner.Features, In(ClientTlsSpec.Server)));
         Assert.Null(SpecValidation.Check(Planner.Features, cluster));
+        var withoutAuth = new StoreClusterSpec { Tenants = new() { RoleTenants = true } };
+        Assert.NotNull(SpecValidation.Check(Planner.Features, cluster with { Spec = withoutAuth }));
         Assert.NotNull(
             SpecValidation.Check(Planner.Features, Cluster(new() { DefaultQuota = new("2Gi"), MaxQuota = new("1Gi") }))
         );
