@@ -96,7 +96,7 @@ public static class ProposalCheck
         {
             Operation.Put => RequestValidation.CheckPut(command.Put),
             Operation.DeleteRange => RequestValidation.CheckDeleteRange(command.DeleteRange),
-            Operation.Txn => RequestValidation.CheckTxn(command.Txn, maxOperations),
+            Operation.Txn => RequestValidation.CheckTxn(command.Txn, maxOperations, isTranslated: true),
             Operation.LeaseGrant when command.LeaseGrant is { ID: 0 } or { TTL: <= 0 } => StoreError.LeaseNotFound,
             Operation.UserAdd => RequestValidation.CheckName(command.UserAdd.Name),
             Operation.RoleAdd => RequestValidation.CheckName(command.RoleAdd.Name),

@@ -79,7 +79,11 @@ public static class RequestValidation
     /// operation. As in etcd, an empty operation results in <c>KeyNotFound</c>. The operation limit of a nested
     /// transaction is reduced by the operations of its enclosing transactions.
     /// </summary>
-    public static StoreError CheckTxn(TxnRequest request, int maxOperations)
+    /// <param name="isTranslated">
+    /// Whether the keys are in stored form. A tenant's unbounded deletion then has an upper bound, so a put inside a
+    /// deleted range is no longer an error.
+    /// </param>
+    public static StoreError CheckTxn(TxnRequest request, int maxOperations, bool isTranslated = false)
     {
         var error = CheckOperations(request, maxOperations);
         // In the common case, each branch has at most one simple operation, so nothing can overlap.
@@ -87,7 +91,7 @@ public static class RequestValidation
             return error;
         if (error == StoreError.None && CountOperations(request) > (long)maxOperations * NestedOperationsFactor)
             error = StoreError.TooManyOperations;
-        return error != StoreError.None ? error : TxnOverlap.Check(request);
+        return error != StoreError.None ? error : TxnOverlap.Check(request, allowsDeletedPuts: isTranslated);
     }
 
     static long CountOperations(TxnRequest request) =>

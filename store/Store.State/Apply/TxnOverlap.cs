@@ -15,19 +15,19 @@ namespace Store.State;
 /// </remarks>
 static class TxnOverlap
 {
-    public static StoreError Check(TxnRequest request) =>
-        TryCollect(request.Success, out _) && TryCollect(request.Failure, out _)
+    public static StoreError Check(TxnRequest request, bool allowsDeletedPuts) =>
+        TryCollect(request.Success, allowsDeletedPuts, out _) && TryCollect(request.Failure, allowsDeletedPuts, out _)
             ? StoreError.None
             : StoreError.DuplicateKey;
 
-    static bool TryCollect(IReadOnlyCollection<RequestOp> operations, out ChangeSet changed)
+    static bool TryCollect(IReadOnlyCollection<RequestOp> operations, bool allowsDeletedPuts, out ChangeSet changed)
     {
         changed = new([], []);
         foreach (var operation in operations)
-            if (operation.RequestDeleteRange is { } delete)
+            if (operation.RequestDeleteRange is { } delete && !allowsDeletedPuts)
                 changed.Deletes.Add(delete);
         foreach (var operation in operations)
-            if (operation.RequestTxn is { } nested && !TryCollectNested(nested, changed))
+            if (operation.RequestTxn is { } nested && !TryCollectNested(nested, allowsDeletedPuts, changed))
                 return false;
         foreach (var operation in operations)
             if (operation.RequestPut is { } put && (changed.IsDeleted(put.Key) || !changed.Puts.Add(put.Key)))
@@ -35,9 +35,12 @@ static class TxnOverlap
         return true;
     }
 
-    static bool TryCollectNested(TxnRequest nested, ChangeSet changed)
+    static bool TryCollectNested(TxnRequest nested, bool allowsDeletedPuts, ChangeSet changed)
     {
-        if (!TryCollect(nested.Success, out var success) || !TryCollect(nested.Failure, out var failure))
+        if (
+            !TryCollect(nested.Success, allowsDeletedPuts, out var success)
+            || !TryCollect(nested.Failure, allowsDeletedPuts, out var failure)
+        )
             return false;
         success.Puts.UnionWith(failure.Puts);
         foreach (var key in success.Puts)

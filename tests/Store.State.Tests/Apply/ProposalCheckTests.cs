@@ -12,6 +12,27 @@ public sealed class ProposalCheckTests
     const int MaxOperations = 128;
 
     [Fact]
+    public void A_tenant_may_empty_and_refill_its_keyspace_through_a_follower()
+    {
+        var put = new RequestOp { RequestPut = new() { Key = Machine.Text("a") } };
+        var clear = new DeleteRangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+        var txn = new TxnRequest
+        {
+            Success =
+            {
+                new RequestOp { RequestDeleteRange = clear },
+                put,
+            },
+        };
+        Assert.Equal(StoreError.None, RequestValidation.CheckTxn(txn, MaxOperations));
+
+        new Tenant(new() { Id = 1, Name = "shop" }).Keyspace.TranslateRequest(txn);
+        Assert.Null(Validate(new() { Txn = txn }));
+        txn.Success.Add(put);
+        Assert.NotNull(Validate(new() { Txn = txn }));
+    }
+
+    [Fact]
     public void Valid_forwarded_proposals_are_accepted()
     {
         Assert.Null(
