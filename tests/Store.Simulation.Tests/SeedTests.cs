@@ -20,6 +20,20 @@ public sealed class SeedTests
     public void A_five_member_cluster_maintains_all_guarantees_under_faults() =>
         AssertSeedsPass(First + 1_000_000, Count * 3 / 10, members: 5);
 
+    [Fact]
+    public void A_cluster_with_tenants_maintains_all_guarantees_under_faults() =>
+        AssertSeedsPass(First + 2_000_000, Count / 8, members: 3, tenants: true);
+
+    [Fact]
+    public void The_simulation_exercises_every_stage_of_a_tenant()
+    {
+        var reports = Enumerable.Range(1, 8).Select(seed => World.Run(new() { Seed = seed, Tenants = true })).ToList();
+        Assert.True(reports.Sum(report => report.Tenants.Created) > 16);
+        Assert.True(reports.Sum(report => report.Tenants.Removed) > 2);
+        Assert.True(reports.Sum(report => report.Tenants.Batches) > 8);
+        Assert.True(reports.Sum(report => report.Tenants.QuotaRejections) > 8);
+    }
+
     [Theory]
     [InlineData(1354, 3)]
     [InlineData(1469, 3)]
@@ -55,14 +69,21 @@ public sealed class SeedTests
         Assert.True(reports.Sum(report => report.Events) > 500);
     }
 
-    static void AssertSeedsPass(int from, int seeds, int members)
+    static void AssertSeedsPass(int from, int seeds, int members, bool tenants = false)
     {
         var failures = new ConcurrentBag<string>();
         Parallel.For(from, from + seeds, (seed, loop) =>
         {
             try
             {
-                World.Run(new() { Seed = seed, Members = members });
+                World.Run(
+                    new()
+                    {
+                        Seed = seed,
+                        Members = members,
+                        Tenants = tenants,
+                    }
+                );
             }
             catch (SimulationFailureException failure)
             {

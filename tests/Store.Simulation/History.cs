@@ -124,7 +124,7 @@ sealed class History
             result.Error != expected.Error
             || (
                 expected.Error == StoreError.None
-                && (result.Revision.Value != expected.Revision || !expected.Response!.Equals(result.Response))
+                && (result.Revision.Value != expected.Revision || !Equals(expected.Response, result.Response))
             )
         )
         {

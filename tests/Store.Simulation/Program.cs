@@ -5,6 +5,7 @@ using Store.Simulation;
 //   --seed N       The first seed (default 1).
 //   --count N      The number of seeds (default 1).
 //   --members N    The initial number of members (default 3).
+//   --tenants      Runs with tenants.
 //   --bug B        A bug to inject, to verify that the checks detect it.
 //   --faults F     The faults to inject, such as Network, Partition, Crash, Pause, Clock, SlowDisk or Membership.
 var seed = GetIntOption("--seed", 1);
@@ -24,6 +25,7 @@ Parallel.For(seed, seed + count, current =>
             {
                 Seed = current,
                 Members = members,
+                Tenants = args.Contains("--tenants"),
                 Faults = faults,
                 Bug = bug,
             }

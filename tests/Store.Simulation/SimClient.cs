@@ -16,6 +16,15 @@ sealed class SimClient(World world, int number)
     bool stopped;
     int requestCount;
 
+    /// <summary>The prefix of the keys in the current request.</summary>
+    ByteString prefix = ByteString.Empty;
+
+    /// <summary>The user, which is empty for root and without authentication.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>Generates the client's writes, if they are not the ordinary ones.</summary>
+    public Func<Command>? Commands { get; init; }
+
     public void Start() => world.Schedule.After(world.Random.Next(500_000), SendRequest);
 
     public void Stop() => stopped = true;
@@ -32,6 +41,7 @@ sealed class SimClient(World world, int number)
         }
         requestCount++;
         var member = up[world.Random.Next(up.Count)];
+        prefix = TenantWorkload.PrefixOf(User, member.Replica.State.View.Auth);
         var operation = world.Random.Next(3) == 0 ? Read(member) : Write(member);
         if (operation.CompletedAt is not null)
             ScheduleNextRequest();
@@ -52,7 +62,9 @@ sealed class SimClient(World world, int number)
 
     Operation Write(SimMember member)
     {
-        var operation = world.History.Begin(world.Schedule.Step, NextCommand());
+        var command = Commands?.Invoke() ?? NextCommand();
+        command.Username = User;
+        var operation = world.History.Begin(world.Schedule.Step, command);
         Wait(operation);
         member.Propose(operation.Command!);
         return operation;
@@ -136,7 +148,7 @@ sealed class SimClient(World world, int number)
                 DeleteRange = new()
                 {
                     Key = Key(),
-                    RangeEnd = world.Random.Next(3) == 0 ? ByteString.CopyFromUtf8("z") : ByteString.Empty,
+                    RangeEnd = world.Random.Next(3) == 0 ? Key("z") : ByteString.Empty,
                     PrevKv = true,
                 },
             },
@@ -181,7 +193,9 @@ sealed class SimClient(World world, int number)
 
     long Lease() => leases.Count == 0 ? 1_000_000 : leases[world.Random.Next(leases.Count)];
 
-    ByteString Key() => ByteString.CopyFromUtf8(Keys[world.Random.Next(Keys.Length)]);
+    ByteString Key() => Key(Keys[world.Random.Next(Keys.Length)]);
+
+    ByteString Key(string name) => TenantWorkload.Key(prefix, name);
 
     ByteString Value(int maxPadding = 40) =>
         ByteString.CopyFromUtf8($"{number}-{requestCount}-{new string('x', world.Random.Next(maxPadding))}");

@@ -116,6 +116,18 @@ sealed class SimDisk(World world)
             ForgetApplied(before);
         if (world.Options.Bug == Bug.TornBatch)
             CombineTables(meta: before, revisions: Engine);
+        if (world.Options.Bug == Bug.ForgetTrimmedSpans)
+            ForgetTrimmedSpans();
+    }
+
+    /// <summary>Clears the last field of the compaction progress, which is the highest trimmed floor.</summary>
+    void ForgetTrimmedSpans()
+    {
+        if (Engine.Get(Table.Meta, MetaKeys.CompactionProgress) is not { } progress)
+            return;
+        var edited = new EngineBatch();
+        edited.Put(Table.Meta, MetaKeys.CompactionProgress, (byte[])[.. progress[..^8], .. new byte[8]]);
+        Engine.Write(edited);
     }
 
     /// <summary>
@@ -127,7 +139,7 @@ sealed class SimDisk(World world)
         if (Engine.Get(Table.Meta, MetaKeys.Applied) is not { } applied)
             return;
         var edited = new EngineBatch();
-        byte[] lease = [1, .. Enumerable.Repeat((byte)0, 4), 0x7f, 0, 0, 0, .. Enumerable.Repeat((byte)0, 8)];
+        byte[] lease = [1, .. Enumerable.Repeat((byte)0, 4), 0x7f, 0, 0, 0, .. Enumerable.Repeat((byte)0, 12)];
         edited.Put(Table.Meta, MetaKeys.Lease(new(long.MaxValue)), lease);
         // The last field of the row is the state hash.
         applied = [.. applied[..^1], (byte)(applied[^1] ^ 1)];

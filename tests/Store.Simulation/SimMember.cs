@@ -70,6 +70,7 @@ sealed class SimMember(World world, NodeId id)
         );
         RunAfter(world.Random.Next(TickMicroseconds), Tick);
         RunAfter(world.Random.Next(1_000_000), Flush);
+        world.TenantCheck.Check(this);
         Pump();
     }
 
@@ -216,6 +217,7 @@ sealed class SimMember(World world, NodeId id)
         Replica.CompactBatch(rows);
         if (world.Options.Bug == Bug.CompactTooFar && Replica.State.CompactedRows > before)
             Disk.DeleteRow(Replica.State.View.Compacted.Next);
+        world.TenantCheck.Check(this);
     }
 
     /// <summary>
@@ -404,6 +406,8 @@ sealed class SimMember(World world, NodeId id)
     public void Propose(Command command) =>
         Process(() =>
         {
+            if (world.Options.Tenants)
+                TenantWorkload.Authenticate(command);
             Replica.State.PrepareProposal(command, LeaseId.None);
             Replica.Propose(command);
         });

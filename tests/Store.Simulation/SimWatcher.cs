@@ -10,13 +10,14 @@ namespace Store.Simulation;
 /// including previous values, create events and filters. This verifies etcd's watch guarantees: Bookmarkable, Ordered,
 /// Unique, Atomic, Reliable and Resumable.
 /// </summary>
-sealed class SimWatcher(World world, int number)
+/// <param name="keys">The keys to watch, if they are not chosen by number.</param>
+sealed class SimWatcher(World world, int number, KeySpan? keys = null)
 {
     readonly World world = world;
     readonly WatchRange range =
-        number % 3 == 0
-            ? WatchRange.Create("a"u8, "z"u8)
-            : WatchRange.Create(Encoding.UTF8.GetBytes(number % 3 == 1 ? "a" : "b"), default);
+        keys is { } span ? WatchRange.Create(span.From.Span, span.RangeEnd.Span)
+        : number % 3 == 0 ? WatchRange.Create("a"u8, "z"u8)
+        : WatchRange.Create(Encoding.UTF8.GetBytes(number % 3 == 1 ? "a" : "b"), default);
     readonly WatchFilter filter = number % 4 == 3 ? WatchFilter.NoDelete : WatchFilter.None;
     readonly List<(WatchEvent Event, long Header)> seen = [];
     readonly List<(long From, long To)> gaps = [];
@@ -119,7 +120,9 @@ sealed class SimWatcher(World world, int number)
             bool more;
             try
             {
-                more = stream.Pull(member.Replica.State.View.Events, responses);
+                IEventHistory events = member.Replica.State.View.Events;
+                var ignoresTenants = World.Options.Bug == Bug.WatchIgnoresTenantCompaction;
+                more = stream.Pull(ignoresTenants ? new LowestPointOnly(events) : events, responses);
             }
             catch (EngineException)
             {
@@ -159,6 +162,13 @@ sealed class SimWatcher(World world, int number)
                 next = Math.Max(next, header + 1);
                 break;
             case WatchReplyKind.Compacted:
+                if (
+                    keys is { } span
+                    && response.CompactRevision.Value > world.Committed.Model.Tenants.PointOf(span.From)
+                )
+                    throw new SimulationFailureException(
+                        $"watcher {number} was canceled by another tenant's compaction"
+                    );
                 gaps.Add((next, response.CompactRevision.Value));
                 next = response.CompactRevision.Value;
                 break;
@@ -220,4 +230,16 @@ sealed class SimWatcher(World world, int number)
         return change.Previous is not { } previous
             || KeyValue.Parser.ParseFrom(previous.Span).Equals(modelEvent.Previous);
     }
+}
+
+/// <summary>Implements <see cref="Bug.WatchIgnoresTenantCompaction"/>.</summary>
+sealed class LowestPointOnly(IEventHistory events) : IEventHistory
+{
+    public Revision Compacted => events.Compacted;
+
+    public IEnumerable<RevisionEvents>? Read(Revision from, Revision to) => events.Read(from, to);
+
+    public bool InMemory(Revision from) => events.InMemory(from);
+
+    public ReadOnlyMemory<byte>? Previous(StoredEvent storedEvent) => events.Previous(storedEvent);
 }

@@ -14,6 +14,13 @@ public sealed record SimulationOptions
 
     public int Watchers { get; init; } = 3;
 
+    /// <summary>Whether authentication is enabled and tenants are created, used, fenced and deleted.</summary>
+    public bool Tenants
+    {
+        get => field || Bug is Bug.ForgetTrimmedSpans or Bug.WatchIgnoresTenantCompaction;
+        init;
+    }
+
     /// <summary>
     /// The virtual time during which faults are injected. Afterward, all faults are healed and the cluster must
     /// converge.
@@ -28,6 +35,7 @@ public sealed record SimulationOptions
     /// <summary>The command that reproduces this run.</summary>
     public string Replay =>
         $"dotnet run --project tests/Store.Simulation -c Release -- --seed {Seed} --members {Members}"
+        + (Tenants ? " --tenants" : "")
         + (Bug == Bug.None ? "" : $" --bug {Bug}")
         + (Faults == Fault.All ? "" : $" --faults {Faults}");
 }
@@ -187,4 +195,15 @@ public enum Bug
 
     /// <summary>The in-memory log is compacted only on periodic engine flushes, regardless of its size.</summary>
     UnboundedLog,
+
+    /// <summary>
+    /// A crash loses the record of how far a tenant's history was trimmed, so startup accepts a saved index that
+    /// predates the removed tombstones.
+    /// </summary>
+    ForgetTrimmedSpans,
+
+    /// <summary>
+    /// Watchers observe only the lowest compaction point, so they miss the trimmed events of a tenant.
+    /// </summary>
+    WatchIgnoresTenantCompaction,
 }

@@ -35,7 +35,7 @@ sealed class SlowReaders(World world)
             member.RunAfter(random.Next(MaxDelayMicroseconds), () =>
             {
                 var revision = new Revision(
-                    random.NextInt64(Math.Max(1, view.Compacted.Value), view.Revision.Next.Value)
+                    random.NextInt64(Math.Max(1, view.CompactionPoints.Highest), view.Revision.Next.Value)
                 );
                 try
                 {
@@ -62,7 +62,7 @@ sealed class SlowReaders(World world)
         );
         if (read.Revision > view.Revision)
             OvertakenReads++;
-        if (read.Error == StoreError.Compacted && revision < view.Events.Compacted)
+        if (read.Error == StoreError.Compacted && revision < HighestPoint(view))
             return;
         var expected = world.Committed.Model.At(revision.Value).Values.ToHashSet();
         if (read.Error != StoreError.None || !expected.SetEquals(read.KeyValues.Select(Parse)))
@@ -74,7 +74,8 @@ sealed class SlowReaders(World world)
     void ReadEvents(StateView view, Revision from)
     {
         var changes = view.Events.Read(from, view.Revision)?.SelectMany(revision => revision.Events).ToList();
-        if (changes is null && from < view.Events.Compacted)
+        // The events of a tenant may be omitted below its compaction point.
+        if ((changes is null || world.Options.Tenants) && from < HighestPoint(view))
             return;
         var expected = world
             .Committed.Model.Events.Where(change =>
@@ -96,8 +97,10 @@ sealed class SlowReaders(World world)
         && (
             view.Events.Previous(change) is { } previous
                 ? Parse(previous).Equals(modelEvent.Previous)
-                : modelEvent.Previous is null || change.Id.Main <= view.Events.Compacted
+                : modelEvent.Previous is null || change.Id.Main <= HighestPoint(view)
         );
+
+    static Revision HighestPoint(StateView view) => view.Events.CompactedIn([0], [0]);
 
     static KeyValue Parse(ReadOnlyMemory<byte> keyValue) => KeyValue.Parser.ParseFrom(keyValue.Span);
 }

@@ -17,7 +17,8 @@ public sealed record SimulationReport(
     int Elections,
     int Snapshots,
     int MultiRoundSnapshots,
-    int OvertakenReads
+    int OvertakenReads,
+    TenantReport Tenants
 );
 
 /// <summary>
@@ -37,6 +38,14 @@ public sealed class World
     {
         Options = options;
         Random = new(options.Seed);
+        StateOptions = new()
+        {
+            ValueCacheBytes = 2_000,
+            EventTailBytes = 4_000,
+            MaxBatchBytes = 500,
+            RetainsHistory = options.Tenants && options.Seed % 5 < 3,
+        };
+        TenantCheck = new(this);
         Network = new(this);
         Nemesis = new(this);
         SlowReaders = new(this);
@@ -77,13 +86,9 @@ public sealed class World
 
     internal History History { get; } = new();
 
-    internal StateOptions StateOptions { get; } =
-        new()
-        {
-            ValueCacheBytes = 2_000,
-            EventTailBytes = 4_000,
-            MaxBatchBytes = 500,
-        };
+    internal StateOptions StateOptions { get; }
+
+    internal TenantCheck TenantCheck { get; }
 
     internal IEnumerable<SimMember> Members => members.Values;
 
@@ -127,14 +132,18 @@ public sealed class World
         var bootstrap = initialMembers
             .Select((member, position) => CreateBootstrapEntry(member, position + 1))
             .ToList();
+        foreach (var command in Options.Tenants ? TenantWorkload.Setup : [])
+            bootstrap.Add(new(new(1), bootstrap[^1].Index.Next, EntryKind.Normal, command.ToByteArray()));
         foreach (var initialMember in initialMembers)
             AddMember(initialMember).Disk.Bootstrap(bootstrap);
         foreach (var member in members.Values)
             member.Start();
-        for (var i = 0; i < Options.Clients; i++)
+        for (var i = 0; i < (Options.Tenants ? 1 : Options.Clients); i++)
             clients.Add(new(this, i));
         for (var i = 0; i < Options.Watchers; i++)
             watchers.Add(new(this, i));
+        if (Options.Tenants)
+            AddTenantClients();
         foreach (var client in clients)
             client.Start();
         foreach (var watcher in watchers)
@@ -143,6 +152,15 @@ public sealed class World
         faults.Start();
         Scenarios.Start();
         OneWayLinks.Start();
+    }
+
+    void AddTenantClients()
+    {
+        foreach (var user in TenantWorkload.Users)
+            clients.Add(new(this, clients.Count) { User = user });
+        clients.Add(new(this, clients.Count) { Commands = new TenantWorkload(this).NextCommand });
+        foreach (var prefix in TenantWorkload.WatchedPrefixes)
+            watchers.Add(new(this, watchers.Count, KeySpan.OfPrefix(prefix)));
     }
 
     static Entry CreateBootstrapEntry(NodeId member, int index)
@@ -327,10 +345,9 @@ public sealed class World
         WallClocks.Check(UpMembers.First(member => Committed.Model.IsMember(member.Id)));
         foreach (var watcher in watchers)
             watcher.Check(Committed.Model);
-        StateCheck.CheckConverged(
-            [.. Members.Where(member => member.IsUp && Committed.Model.IsMember(member.Id))],
-            Committed.Model
-        );
+        List<SimMember> live = [.. Members.Where(member => member.IsUp && Committed.Model.IsMember(member.Id))];
+        StateCheck.CheckConverged(live, Committed.Model);
+        TenantCheck.CheckConverged(live);
     }
 
     SimulationReport Report() =>
@@ -344,6 +361,7 @@ public sealed class World
             Leaders.Count,
             SnapshotsSent,
             MultiRoundSnapshots,
-            SlowReaders.OvertakenReads
+            SlowReaders.OvertakenReads,
+            Committed.Model.Tenants.Report
         );
 }

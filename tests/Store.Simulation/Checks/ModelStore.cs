@@ -17,19 +17,23 @@ sealed record ModelResult(StoreError Error, long Revision, IMessage? Response);
 /// A deliberately simple reference model of the store, consisting of one dictionary and one list of changes. Supports
 /// the operations that simulated clients use: put, delete, compare-and-swap, compaction and leases.
 /// </summary>
-sealed class ModelStore
+sealed partial class ModelStore
 {
     readonly SortedDictionary<string, KeyValue> live = new(StringComparer.Ordinal);
     readonly List<ModelEvent> events = [];
     readonly Dictionary<ulong, ModelResult> results = [];
     readonly Dictionary<LogIndex, long> revisionAt = [];
-    readonly HashSet<long> leases = [];
+
+    /// <summary>The leases, each with the ID of the tenant that owns it, or 0.</summary>
+    readonly SortedDictionary<long, uint> leases = [];
     readonly SortedDictionary<ulong, bool> members = [];
 
     public Revision Revision { get; private set; } = Revision.Initial;
 
     /// <summary>The compacted revision, or -1 if nothing has been compacted, as in etcd.</summary>
-    public long Compacted { get; private set; } = -1;
+    public long Compacted => Tenants.LowestPoint;
+
+    public ModelTenants Tenants { get; } = new();
 
     public IReadOnlyList<ModelEvent> Events => events;
 
@@ -71,17 +75,21 @@ sealed class ModelStore
     {
         var result = command.OperationCase switch
         {
+            _ when Admit(command) is not StoreError.None and var error => Failed(error),
+            Command.OperationOneofCase.Tenant => Manage(command.Tenant, index),
+            Command.OperationOneofCase.Trim => Trim(command.Trim),
             Command.OperationOneofCase.Put => Put(command.Put),
             Command.OperationOneofCase.DeleteRange => Delete(command.DeleteRange),
             Command.OperationOneofCase.Txn => Txn(command.Txn),
-            Command.OperationOneofCase.Compaction => Compact(command.Compaction),
-            Command.OperationOneofCase.LeaseGrant => Grant(command.LeaseGrant),
+            Command.OperationOneofCase.Compaction => Compact(command),
+            Command.OperationOneofCase.LeaseGrant => Grant(command.LeaseGrant, Tenants.Of(command.Username)),
             Command.OperationOneofCase.LeaseRevoke => Revoke(command.LeaseRevoke),
             _ => null,
         };
         if (result is not null && command.RequestId != 0)
             results[command.RequestId] = result;
         revisionAt[index] = Revision.Value;
+        RecordKeyspaces(index);
     }
 
     ResponseHeader Header => new() { Revision = Revision.Value };
@@ -92,7 +100,7 @@ sealed class ModelStore
 
     ModelResult Put(PutRequest put)
     {
-        if (put.Lease != 0 && !leases.Contains(put.Lease))
+        if (put.Lease != 0 && !leases.ContainsKey(put.Lease))
             return Failed(StoreError.LeaseNotFound);
         Revision = Revision.Next;
         var previous = Set(put);
@@ -163,19 +171,22 @@ sealed class ModelStore
         }
     }
 
-    ModelResult Compact(CompactionRequest compaction)
+    ModelResult Compact(Command command)
     {
-        if (compaction.Revision <= Compacted)
+        var (compaction, tenant) = (command.Compaction, Tenants.Of(command.Username));
+        var isRoot = command.Username is "" or AuthView.Root;
+        if (compaction.Revision <= (isRoot ? Compacted : Tenants.PointOf(tenant?.Prefix ?? ByteString.Empty)))
             return Failed(StoreError.Compacted);
         if (compaction.Revision > Revision.Value)
             return Failed(StoreError.FutureRevision);
-        Compacted = compaction.Revision;
+        var regions = isRoot ? Tenants.Regions : Tenants.RegionsOf(tenant);
+        Tenants.Raise(regions, compaction.Revision, point: true, floor: !command.RetainHistory);
         return Ok(header => new CompactionResponse { Header = header });
     }
 
-    ModelResult Grant(LeaseGrantRequest grant)
+    ModelResult Grant(LeaseGrantRequest grant, ModelTenant? owner)
     {
-        if (!leases.Add(grant.ID))
+        if (!leases.TryAdd(grant.ID, owner?.Id ?? 0))
             return Failed(StoreError.LeaseExists);
         return Ok(header => new LeaseGrantResponse
         {

@@ -1,0 +1,88 @@
+using Google.Protobuf;
+using Store.Protocol.Tenants;
+using Store.State;
+
+namespace Store.Simulation;
+
+/// <summary>The number of times that each stage in the life of a tenant was reached.</summary>
+public readonly record struct TenantReport(int Created, int Removed, int Batches, int QuotaRejections);
+
+sealed record ModelTenant(uint Id, string Name, ByteString Prefix)
+{
+    public long Quota { get; set; } = long.MaxValue / 2;
+
+    /// <summary>The running operation, which fences the tenant.</summary>
+    public TenantOperation? Operation { get; set; }
+}
+
+/// <summary>
+/// The keys with a prefix that a tenant owns or once owned. The region with the empty prefix has all other keys.
+/// </summary>
+sealed record ModelRegion(ByteString Prefix)
+{
+    public long Point { get; set; } = -1;
+
+    public long Floor { get; set; } = -1;
+}
+
+/// <summary>The reference model of the tenants, compaction points and history floors.</summary>
+sealed class ModelTenants
+{
+    uint lastId;
+
+    public List<ModelTenant> All { get; } = [];
+
+    public List<ModelRegion> Regions { get; } = [new(ByteString.Empty)];
+
+    public TenantReport Report { get; set; }
+
+    public long LowestPoint => Regions.Min(region => region.Point);
+
+    /// <summary>Returns the tenant with the given name, which is also the name of its user.</summary>
+    public ModelTenant? Of(string name) => All.Find(tenant => tenant.Name == name);
+
+    public static ModelRegion RegionOf(List<ModelRegion> regions, ByteString key) =>
+        regions.FindLast(region => key.Span.StartsWith(region.Prefix.Span))!;
+
+    public long PointOf(ByteString key) => RegionOf(Regions, key).Point;
+
+    /// <summary>Returns the region of a tenant, or the regions that no tenant owns.</summary>
+    public List<ModelRegion> RegionsOf(ModelTenant? tenant) => Regions.FindAll(region => OwnerOf(region) == tenant);
+
+    public ModelTenant Add(string name, ByteString? rolePrefix)
+    {
+        lastId++;
+        var tenant = new ModelTenant(lastId, name, rolePrefix ?? Keyspace.PrefixOf(lastId));
+        All.Add(tenant);
+        if (RegionsOf(tenant).Count == 0)
+            Regions.Add(Regions[0] with { Prefix = tenant.Prefix });
+        Report = Report with { Created = Report.Created + 1 };
+        return tenant;
+    }
+
+    public void Remove(ModelTenant tenant, long revision)
+    {
+        Compact(tenant, revision);
+        All.Remove(tenant);
+        Report = Report with { Removed = Report.Removed + 1 };
+    }
+
+    public void Compact(ModelTenant tenant, long revision) =>
+        Raise(RegionsOf(tenant), revision, point: true, floor: false);
+
+    public void Raise(List<ModelRegion> regions, long revision, bool point, bool floor)
+    {
+        foreach (var region in regions)
+        {
+            if (point)
+                region.Point = Math.Max(region.Point, revision);
+            var held = OwnerOf(region)?.Operation is { State: TenantState.Restoring } restore
+                ? restore.To.Revision
+                : long.MaxValue;
+            if (floor)
+                region.Floor = Math.Max(region.Floor, Math.Min(revision, Math.Min(region.Point, held)));
+        }
+    }
+
+    ModelTenant? OwnerOf(ModelRegion region) => All.Find(tenant => tenant.Prefix == region.Prefix);
+}
