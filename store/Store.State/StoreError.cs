@@ -125,6 +125,9 @@ public enum StoreError
     /// <summary>The caller's tenant is fenced by a restore, import or deletion.</summary>
     TenantUnavailable,
     TenantLeaseLimit,
+    TenantWatchLimit,
+    TenantConnectionLimit,
+    TenantWriteRate,
     TenantExists,
     TenantNotFound,
     TenantNameInvalid,

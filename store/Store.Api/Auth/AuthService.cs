@@ -98,7 +98,9 @@ public sealed partial class AuthService(
 
     async Task<StoreError> CheckPasswordAsync(AuthView auth, AuthenticateRequest request, RpcCall call)
     {
-        var user = auth.Users.GetValueOrDefault(request.Name);
+        // On a tenant's endpoint, other users do not exist, so their passwords cannot be guessed there.
+        var isVisible = call.Connection?.PinnedTenant is not { } pinned || auth.TenantOf(request.Name)?.Id == pinned;
+        var user = isVisible ? auth.Users.GetValueOrDefault(request.Name) : null;
         if (user is { NoPassword: true })
             return StoreError.NoPasswordUser;
         return await passwords.VerifyAsync(request.Password, user?.PasswordHash ?? default, call)

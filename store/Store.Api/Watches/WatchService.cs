@@ -38,6 +38,8 @@ public sealed class WatchService(
         )
         {
             Limiter = flow.Requests.For(http),
+            TenantLimiter = flow.TenantWatches.For(http),
+            WatchLimit = new(call, node),
             DiskLimiter = flow.Work.PastEvents.For(http),
             Memory = call.Connection?.Memory,
             CurrentTenant = () => call.Tenant is { } tenant ? node.View.Auth.Tenants.Find(tenant.Id) : null,

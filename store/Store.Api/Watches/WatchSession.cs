@@ -69,6 +69,12 @@ sealed class WatchSession : IDisposable
     /// </summary>
     public ClientLimiter Limiter { get; init; }
 
+    /// <summary>Replaces <see cref="Limiter"/> once the client is known to belong to a tenant.</summary>
+    public ClientLimiter TenantLimiter { get; init; }
+
+    /// <summary>The watch limit of the client's tenant, or <c>null</c> for no limit.</summary>
+    public TenantWatchLimit? WatchLimit { get; init; }
+
     /// <summary>The limiter for iterations that read events from disk.</summary>
     public ClientLimiter DiskLimiter { get; init; }
 
@@ -117,7 +123,7 @@ sealed class WatchSession : IDisposable
         {
             if (Memory is not null && !await Memory.WaitForCapacityAsync(TimeSpan.MaxValue, cancellationToken))
                 return;
-            var limiter = Limiter;
+            var limiter = tenantSince == 0 ? Limiter : TenantLimiter;
             if (readsDisk)
             {
                 // Yield to other queued work, because the previous iterations may have completed without waiting for a
@@ -183,6 +189,7 @@ sealed class WatchSession : IDisposable
             return !tenant.IsFenced || inbox.Reader.TryPeek(out _);
         }
         var history = feed.History;
+        stream.SkipUnchanged(history);
         readsDisk = !output.HasMemoryPermit && stream.ReadsDisk(history);
         if (readsDisk)
             return true;
@@ -191,6 +198,7 @@ sealed class WatchSession : IDisposable
             responses,
             output.HasMemoryPermit ? long.MaxValue : WatchOutput.SmallBatchBytes
         );
+        ChargeWatchers();
         readsDisk = more && stream.ReadsDisk(history);
         return more || inbox.Reader.TryPeek(out _);
     }
@@ -209,6 +217,16 @@ sealed class WatchSession : IDisposable
     {
         Memory?.Add(stream.WatcherBytes - chargedBytes);
         chargedBytes = stream.WatcherBytes;
+        WatchLimit?.Count(stream.WatcherCount);
+    }
+
+    /// <summary>Runs under the hub's lock, so concurrent streams cannot exceed the tenant's limit together.</summary>
+    void Create(WatchStream stream, WatchSpec spec)
+    {
+        if (spec.Denied == StoreError.None && WatchLimit?.AdmitsAnother(stream.WatcherCount) == false)
+            spec = spec with { Denied = StoreError.TenantWatchLimit };
+        stream.Create(spec);
+        WatchLimit?.Count(stream.WatcherCount);
     }
 
     Action<WatchStream> ToAction(WatchRequest request, StoreError denied)
@@ -221,7 +239,7 @@ sealed class WatchSession : IDisposable
                 var spec = SpecOf(request.CreateRequest) with { Denied = denied };
                 if (spec.ProgressNotify)
                     StartProgressTimer();
-                return stream => stream.Create(spec);
+                return stream => Create(stream, spec);
             case WatchRequest.RequestUnionOneofCase.CancelRequest:
                 var id = request.CancelRequest.WatchId;
                 return stream => stream.Cancel(id);

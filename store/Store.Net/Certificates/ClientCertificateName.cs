@@ -5,7 +5,7 @@ namespace Store.Net.Certificates;
 
 /// <summary>
 /// Identifies a client by its verified certificate. This feature is added to <c>HttpContext.Features</c> only if the
-/// connection required a client certificate and the certificate is valid. An unverified name is therefore never
+/// connection requested a client certificate and the certificate is valid. An unverified name is therefore never
 /// exposed.
 /// </summary>
 /// <param name="CommonName">

@@ -84,7 +84,8 @@ public sealed record PemFile(string Source, byte[] Contents)
             var certificate = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), key);
             return SslStreamCertificateContext.Create(certificate, [.. chain.Skip(1)], offline: true);
         }
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (Exception exception)
+            when (exception is CryptographicException or ArgumentException or NotSupportedException)
         {
             throw new ConfigurationException(
                 $"{keyFile.Source}: the private key does not match the certificate in {Source}; specify a matching"

@@ -52,4 +52,17 @@ public sealed record TlsMaterial(
     SslStreamCertificateContext Client,
     X509Certificate2Collection? TrustedCAs,
     RevocationList Crl
-);
+)
+{
+    /// <summary>Parses a certificate chain, its private key and the trusted CAs, which may be empty.</summary>
+    /// <exception cref="Protocol.ConfigurationException">One of them is invalid.</exception>
+    public static TlsMaterial FromPem(ReadOnlySpan<byte> certificate, ReadOnlySpan<byte> key, ReadOnlySpan<byte> cas) =>
+        new TlsFiles(
+            new("the server certificate", certificate.ToArray()),
+            new("the server key", key.ToArray()),
+            ClientCertificate: null,
+            ClientKey: null,
+            cas.IsEmpty ? null : new("the client CA", cas.ToArray()),
+            Crl: null
+        ).Parse();
+}

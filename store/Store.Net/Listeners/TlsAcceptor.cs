@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -29,24 +30,29 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
     /// Adds the TLS middleware. Middleware that is added afterward sees the decrypted stream. ALPN offers the
     /// listener's configured protocols.
     /// </summary>
-    public void Use(ListenOptions listen)
+    /// <param name="findHost">Returns the virtual host for a server name, or <c>null</c> if there is none.</param>
+    public void Use(ListenOptions listen, Func<string, VirtualHost?>? findHost = null)
     {
         listen.Use(next => connection => HandshakeAsync(connection, next));
         listen.UseHttps(
             new TlsHandshakeCallbackOptions
             {
-                OnConnection = context => ValueTask.FromResult(OptionsFor(context)),
+                OnConnection = context => ValueTask.FromResult(OptionsFor(context, findHost)),
                 HandshakeTimeout = ReadDeadline.MaxTimeout,
             }
         );
         listen.Use(next => connection => AdmitAsync(connection, next));
     }
 
-    SslServerAuthenticationOptions OptionsFor(TlsHandshakeCallbackContext context)
+    SslServerAuthenticationOptions OptionsFor(TlsHandshakeCallbackContext context, Func<string, VirtualHost?>? findHost)
     {
         var connection = context.Connection;
-        connection.Features.Get<Handshake>()!.ServerName = context.ClientHelloInfo.ServerName;
-        var material = certificates.Current;
+        var handshake = connection.Features.Get<Handshake>()!;
+        handshake.ServerName = context.ClientHelloInfo.ServerName;
+        var host = findHost?.Invoke(handshake.ServerName);
+        connection.Features.Set(host);
+        if ((host is null ? certificates.Current : host.Material) is not { } material)
+            throw new AuthenticationException(handshake.Error = "the certificates for this server name are invalid");
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = material.Server,
@@ -55,16 +61,26 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
             // Disable session resumption, because the certificate may have been revoked since the original handshake.
             AllowTlsResume = false,
         };
-        if (!certificates.Options.RequiresClientCertificate)
+        var isRequired = certificates.Options.RequiresClientCertificate;
+        if (host is null ? !isRequired : material.TrustedCAs is null)
             return options;
+        // The allowed names describe certificates from the listener's own CAs.
+        var names = host is null ? certificates.Options : new() { FlagPrefix = certificates.Options.FlagPrefix };
         options.ClientCertificateRequired = true;
         options.CertificateChainPolicy = ChainValidator.Policy(material.TrustedCAs, ChainValidator.ClientAuth);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-            Validate(connection, certificate as X509Certificate2, chain, material);
+            (certificate is null && !isRequired)
+            || Validate(connection, certificate as X509Certificate2, chain, material, names);
         return options;
     }
 
-    bool Validate(ConnectionContext connection, X509Certificate2? certificate, X509Chain? chain, TlsMaterial material)
+    static bool Validate(
+        ConnectionContext connection,
+        X509Certificate2? certificate,
+        X509Chain? chain,
+        TlsMaterial material,
+        TlsOptions names
+    )
     {
         var error =
             certificate is null || chain is null
@@ -73,7 +89,7 @@ public sealed class TlsAcceptor(CertificateStore certificates, string side, ILog
                     certificate,
                     ChainValidator.Validate(chain, material.TrustedCAs),
                     material,
-                    certificates.Options
+                    names
                 );
         if (error is not null)
             connection.Features.Get<Handshake>()!.Error = error;

@@ -37,6 +37,9 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     /// <summary>The caller's tenant as of the current request, or <c>null</c> if the caller has none.</summary>
     public Tenant? Tenant { get; set; }
 
+    /// <summary>What <see cref="Tenant"/> uses on this member.</summary>
+    public TenantShare? Share { get; set; }
+
     /// <summary>The keyspace from which the current request was translated to stored keys.</summary>
     public Keyspace Keyspace { get; set; } = Keyspace.Whole;
 

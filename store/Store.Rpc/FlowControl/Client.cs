@@ -4,7 +4,7 @@ namespace Store.Rpc.FlowControl;
 
 /// <summary>
 /// The client identity to which all flow control limits apply. In order of preference, a client is identified by the
-/// authenticated user, the name in a verified client certificate, or the IP address.
+/// tenant, the authenticated user, the name in a verified client certificate, or the IP address.
 /// </summary>
 public sealed class Client(string name)
 {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Store.Net.Certificates;
 using Store.Net.Connections;
@@ -12,7 +13,7 @@ namespace Store.Rpc.FlowControl;
 /// Determines the <see cref="Client"/> for the requests on one connection. It is available as a feature of each
 /// request.
 /// </summary>
-public sealed class ClientConnection(ConnectionContext connection, ClientRegistry clients)
+public sealed class ClientConnection(ConnectionContext connection, ClientRegistry clients) : IDisposable
 {
     /// <summary>
     /// The prefix length that identifies an IPv6 client, in bytes. An attacker typically controls a whole /64 network.
@@ -23,6 +24,10 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     Client? peer;
     KnownToken? known;
 
+    /// <summary>The tenant whose connection limit includes this connection.</summary>
+    volatile TenantShare? counted;
+    bool isClosed;
+
     /// <summary>
     /// The number of requests on this connection that are still waiting for a thread, and the client to which they are
     /// attributed.
@@ -31,13 +36,25 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
     public ConnectionActivity Activity { get; } = connection.Features.Get<ConnectionSlot>()?.Activity ?? new();
 
+    /// <summary>
+    /// The ID of the tenant whose endpoint the client connected to, or <c>null</c>. Only the users of that tenant can
+    /// authenticate on the connection.
+    /// </summary>
+    public uint? PinnedTenant { get; } = connection.Features.Get<VirtualHost>()?.Id;
+
+    /// <summary>
+    /// The share of the tenant that last authenticated on this connection. All requests are charged to it, so that a
+    /// tenant cannot evade its limits by changing tokens.
+    /// </summary>
+    public TenantShare? Share { get; private set; } = clients.FindShare(connection.Features);
+
     public ConnectionMemory Memory => field ??= new(clients.Memory, () => CurrentClient, connection.Abort);
 
     /// <summary>
-    /// The client that currently owns this connection. This is the most recently authenticated user, or the remote peer
-    /// if no user has authenticated.
+    /// The client that currently owns this connection. This is the most recently authenticated tenant or user, or the
+    /// remote peer if no user has authenticated.
     /// </summary>
-    public Client CurrentClient => known?.User ?? Peer;
+    public Client CurrentClient => Share?.Client ?? known?.User ?? Peer;
 
     Client Peer => peer ??= clients.GetOrAdd(NameOf(connection));
 
@@ -113,7 +130,49 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
     /// has been authenticated on this connection. Until then, the token is unverified.
     /// </summary>
     public Client GetClient(IHeaderDictionary headers) =>
-        known is { } login && GrpcHeaders.TokenOf(headers) == login.Token ? login.User : Peer;
+        Share?.Client ?? (known is { } login && GrpcHeaders.TokenOf(headers) == login.Token ? login.User : Peer);
+
+    /// <summary>Returns the share of a tenant if the connection already counts toward its limit.</summary>
+    public TenantShare? ShareIfJoined(uint tenant) => counted is { } share && share.Id == tenant ? share : null;
+
+    /// <summary>
+    /// Assigns the connection to a tenant. If the tenant has too many connections, returns <c>false</c> and closes the
+    /// connection after its running requests.
+    /// </summary>
+    public bool TryJoin(TenantShare share, long maxConnections)
+    {
+        lock (gate)
+        {
+            if (counted == share || isClosed)
+                return true;
+            counted?.RemoveConnection();
+            (Share, counted) = (share, share.TryAddConnection(maxConnections) ? share : null);
+            if (counted is not null)
+                return true;
+        }
+        connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        return false;
+    }
+
+    /// <summary>Removes the connection from its tenant.</summary>
+    public void Leave()
+    {
+        lock (gate)
+        {
+            counted?.RemoveConnection();
+            (Share, counted) = (null, null);
+        }
+    }
+
+    /// <summary>Stops counting the connection. Calls that outlive it remain charged to its tenant.</summary>
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            counted?.RemoveConnection();
+            (isClosed, counted) = (true, null);
+        }
+    }
 
     public void SetAuthenticatedUser(string token, string user)
     {
@@ -123,7 +182,11 @@ public sealed class ClientConnection(ConnectionContext connection, ClientRegistr
 
     static string NameOf(ConnectionContext connection)
     {
-        if (connection.Features.Get<ClientCertificateName>() is { CommonName: { Length: > 0 } name })
+        // A tenant's CA can issue any name.
+        if (
+            connection.Features.Get<VirtualHost>() is null
+            && connection.Features.Get<ClientCertificateName>() is { CommonName: { Length: > 0 } name }
+        )
             return "certificate " + name;
         if (connection.RemoteEndPoint is not IPEndPoint { Address: var address })
             return "local";

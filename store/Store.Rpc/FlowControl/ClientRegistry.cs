@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -23,6 +24,9 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
 
     public ClientMemory Memory => memory;
 
+    /// <summary>Returns the share of the tenant that a new connection belongs to, given its features.</summary>
+    public Func<IFeatureCollection, TenantShare?> FindShare { get; init; } = static _ => null;
+
     public Client GetOrAdd(string name)
     {
         EvictIfDue();
@@ -38,7 +42,7 @@ public sealed class ClientRegistry(FairLimiter requests, ClientMemory memory, Ti
         listen.Use(next =>
             async connection =>
             {
-                var client = new ClientConnection(connection, this);
+                using var client = new ClientConnection(connection, this);
                 using var account = client.Memory;
                 connection.Features.Set<IMemoryPoolFeature>(account);
                 connection.Features.Set(client);

@@ -26,7 +26,8 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
     }
 
     /// <summary>Binds the limiter to the client that sent a request.</summary>
-    public ClientLimiter For(HttpContext http) => new(this, ClientConnection.GetClient(http));
+    public ClientLimiter For(HttpContext http) =>
+        new(this, ClientConnection.GetClient(http)) { Connection = http.Features.Get<ClientConnection>() };
 
     /// <summary>Returns whether the client's next request should be rejected instead of queued.</summary>
     public bool IsQueueFull(Client client) => client.ShareOf(this).Waiting >= MaxQueueLength;
@@ -135,6 +136,9 @@ public sealed class FairLimiter(FairLimits limits, TimeProvider time)
 /// </summary>
 public readonly record struct ClientLimiter(FairLimiter? Limiter, Client? Client)
 {
+    /// <summary>The stream's connection, whose tenant may become known only after the stream has started.</summary>
+    public ClientConnection? Connection { get; init; }
+
     public ValueTask<FairLimiter.Permit> AcquireAsync(CancellationToken cancellationToken, long cost = 1) =>
-        Limiter?.AcquireAsync(Client!, cost, cancellationToken) ?? default;
+        Limiter?.AcquireAsync(Connection?.Share?.Client ?? Client!, cost, cancellationToken) ?? default;
 }

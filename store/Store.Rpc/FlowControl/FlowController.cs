@@ -21,7 +21,8 @@ public sealed class FlowController
         var requests = Math.Min(4L * options.RequestsPerClient, budget.Proposals / RequestUnitBytes);
         var perClient = Math.Min(options.RequestsPerClient, requests / 2);
         var contended = Math.Min(options.RequestsPerClientContended, requests / 2);
-        Requests = new(new(perClient, contended, requests, window) { Guaranteed = 1 }, time);
+        var concurrency = new FairLimits(perClient, contended, requests, window) { Guaranteed = 1 };
+        (Requests, TenantWatches, Tenants) = (new(concurrency, time), new(concurrency, time), new(time));
 
         Bytes = new(
             Requests: ShortLived(Math.Min(responseBytes, budget.Proposals)),
@@ -59,6 +60,14 @@ public sealed class FlowController
     /// The concurrency limiter for requests. Streams also acquire a permit from it for each batch of work.
     /// </summary>
     public FairLimiter Requests { get; }
+
+    /// <summary>
+    /// Replaces <see cref="Requests"/> for the watch streams of tenants. Its permits are never held while waiting for
+    /// the log or a client, so another tenant's requests cannot delay a progress response.
+    /// </summary>
+    public FairLimiter TenantWatches { get; }
+
+    public TenantShares Tenants { get; }
 
     public ByteLimiter Bytes { get; }
 

@@ -18,8 +18,7 @@ public enum Endpoints
     Web = 1 << 1,
 
     /// <summary>
-    /// The health, version, and metrics endpoints. They are public, because kubelets and Prometheus do not have a
-    /// token.
+    /// The health and version endpoints. They are public, because kubelets do not have a token.
     /// </summary>
     Probes = 1 << 2,
 
@@ -30,6 +29,9 @@ public enum Endpoints
     /// The endpoints enabled by <c>--enable-pprof</c>, which can reveal key names and are expensive to serve.
     /// </summary>
     Profiles = 1 << 4,
+
+    /// <summary>The /metrics endpoint. It is public, because Prometheus does not have a token.</summary>
+    Metrics = 1 << 5,
 }
 
 /// <summary>A plain HTTP route. It requires the root role unless its group is public.</summary>
@@ -38,7 +40,7 @@ public sealed record HttpRoute(string Path, Endpoints Group, RequestDelegate Han
     /// <summary>Whether the route also matches every path that starts with <see cref="Path"/>.</summary>
     public bool IsPrefix { get; init; }
 
-    public bool IsPublic => Group is Endpoints.Web or Endpoints.Probes;
+    public bool IsPublic => Group is Endpoints.Web or Endpoints.Probes or Endpoints.Metrics;
 
     public bool Matches(string path) => IsPrefix ? path.StartsWith(Path, StringComparison.Ordinal) : path == Path;
 }
@@ -50,7 +52,7 @@ public sealed record HttpRoute(string Path, Endpoints Group, RequestDelegate Han
 /// <param name="Flag">The flag that configures the port.</param>
 public sealed record Listener(string Flag, Endpoints Groups)
 {
-    const Endpoints ClientPages = Endpoints.Web | Endpoints.Probes | Endpoints.Variables;
+    const Endpoints ClientPages = Endpoints.Web | Endpoints.Probes | Endpoints.Metrics | Endpoints.Variables;
 
     public static readonly Listener Clients = new("listen-client-urls", Endpoints.Rpcs | ClientPages);
 
@@ -62,17 +64,20 @@ public sealed record Listener(string Flag, Endpoints Groups)
 
     public static readonly Listener HttpClients = new("listen-client-http-urls", ClientPages);
 
-    public static readonly Listener Metrics = new("listen-metrics-urls", Endpoints.Probes);
+    public static readonly Listener Metrics = new("listen-metrics-urls", Endpoints.Probes | Endpoints.Metrics);
 
     /// <summary>
     /// The debug socket. It does not require a token, because it is protected by the permissions of the data directory.
     /// </summary>
     public static readonly Listener Debug = new(
         "data-dir",
-        Endpoints.Probes | Endpoints.Variables | Endpoints.Profiles
+        Endpoints.Probes | Endpoints.Metrics | Endpoints.Variables | Endpoints.Profiles
     );
 
     public bool Serves(Endpoints group) => (Groups & group) != Endpoints.None;
+
+    /// <summary>Removes the endpoints that describe the whole member, for connections to a tenant's endpoint.</summary>
+    public Listener ForTenant() => this with { Groups = Groups & (Endpoints.Rpcs | Endpoints.Web | Endpoints.Probes) };
 
     /// <summary>Adds the <c>--enable-pprof</c> endpoints if the listener serves plain HTTP.</summary>
     public Listener WithProfiles() =>

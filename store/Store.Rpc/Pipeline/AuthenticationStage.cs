@@ -11,8 +11,13 @@ sealed class AuthenticationStage(AccessControl access) : RpcStage
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call) =>
         access.SetupRejection(call.Http) is { } rejection ? new(rejection) : OnRequestAsync(call);
 
-    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call) =>
-        access.IsAuthDisabled || !NeedsCaller(call) ? default : AuthenticateAsync(call);
+    public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
+    {
+        if (!access.IsAuthDisabled)
+            return NeedsCaller(call) ? AuthenticateAsync(call) : default;
+        // A connection to a tenant's endpoint can outlive the tenant, after which authentication can be disabled.
+        return call.Connection?.PinnedTenant is null ? default : new(StoreError.PermissionDenied);
+    }
 
     static bool NeedsCaller(RpcCall call) =>
         call.Method.IsDuplex

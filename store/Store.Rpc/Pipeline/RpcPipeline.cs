@@ -44,8 +44,9 @@ public sealed class RpcPipeline(
         new DecodingStage(),
         new PreconditionStage(node, leaderLoss, options.Stopping),
         new AuthenticationStage(access),
-        new TenantStage(node),
+        new TenantStage(node, flow.Tenants),
         new AuthorizationStage(access, options.MaxRequestBytes),
+        new WriteRateStage(node, flow),
     ];
 
     readonly RequestReader reader = new(flow, options.MaxMessageBytes);

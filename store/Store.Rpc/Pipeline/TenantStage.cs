@@ -1,5 +1,6 @@
 using Store.Node.Replication;
 using Store.Rpc.Calls;
+using Store.Rpc.FlowControl;
 using Store.State;
 
 namespace Store.Rpc.Pipeline;
@@ -8,7 +9,7 @@ namespace Store.Rpc.Pipeline;
 /// Determines the caller's tenant, and translates requests and responses between its keyspace and the stored keys.
 /// Authorization and the handlers only see stored keys.
 /// </summary>
-sealed class TenantStage(INode node) : RpcStage
+sealed class TenantStage(INode node, TenantShares shares) : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call) => OnRequestAsync(call);
 
@@ -35,13 +36,34 @@ sealed class TenantStage(INode node) : RpcStage
         return Enter(call, node.View.Auth);
     }
 
-    static RpcResult Enter(RpcCall call, AuthView auth)
+    RpcResult Enter(RpcCall call, AuthView auth)
     {
         (call.Tenant, call.Keyspace) = (auth.TenantOf(call.Credentials.User), auth.KeyspaceOf(call.Credentials.User));
         call.Stream?.Keyspace = call.Keyspace;
         call.Audit?.Tenant = call.Tenant;
         if (call.Keyspace != Keyspace.Whole)
             call.Keyspace.TranslateRequest(call.Request);
-        return default;
+        return call.Connection is { } connection ? Join(call, connection, auth.Tenants) : default(RpcResult);
+    }
+
+    /// <summary>Charges the connection to the caller's tenant.</summary>
+    StoreError Join(RpcCall call, ClientConnection connection, TenantDirectory tenants)
+    {
+        // The user may have left the tenant since it was authenticated.
+        if (connection.PinnedTenant is { } pinned && pinned != call.Tenant?.Id)
+            return StoreError.PermissionDenied;
+        if (call.Tenant is not { } tenant)
+        {
+            call.Share = null;
+            if (connection.Share is not null)
+                connection.Leave();
+            return StoreError.None;
+        }
+        if ((call.Share = connection.ShareIfJoined(tenant.Id)) is not null)
+            return StoreError.None;
+        call.Share = shares.GetOrAdd(tenant.Id, tenants);
+        return connection.TryJoin(call.Share, tenants.LimitsOf(tenant).MaxConnections)
+            ? StoreError.None
+            : StoreError.TenantConnectionLimit;
     }
 }

@@ -11,7 +11,8 @@ namespace Store.Rpc.Security;
 
 /// <summary>Authenticates callers by token or client certificate and checks their permissions.</summary>
 /// <param name="usesCertificates">
-/// Whether a client without a token is authenticated by the common name in its verified certificate.
+/// Whether a client without a token is authenticated by the common name in its verified certificate. On a
+/// tenant's endpoint, it always is.
 /// </param>
 /// <param name="requirement">The <c>--require-auth</c> policy, or <c>null</c> if the flag is not set.</param>
 public sealed class AccessControl(INode node, ITokens tokens, bool usesCertificates, AuthRequirement? requirement)
@@ -36,7 +37,9 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
     /// Returns whether the client certificate would identify the user if this request were a gRPC call.
     /// </summary>
     public bool IsIdentifiedByCertificate(HttpContext http) =>
-        usesCertificates && !IsAuthDisabled && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
+        (usesCertificates || http.Features.Get<VirtualHost>() is not null)
+        && !IsAuthDisabled
+        && http.Features.Get<ClientCertificateName>() is { CommonName.Length: > 0 };
 
     /// <summary>Returns whether users or roles have changed since the caller was authenticated.</summary>
     /// <param name="tenant">The tenant that the caller belonged to at that time.</param>
@@ -57,19 +60,24 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
 
     /// <summary>
     /// Authenticates the caller. An invalid token is an error, and a caller without a token or certificate is
-    /// anonymous.
+    /// anonymous. On a tenant's endpoint, every user outside that tenant is denied.
     /// </summary>
     public async ValueTask<AuthResult> AuthenticateAsync(HttpContext http)
     {
         var caller = AuthResult.Anonymous;
-        if (GrpcHeaders.TokenOf(http.Request.Headers) is { } token)
-        {
+        var (connection, token) = (http.Features.Get<ClientConnection>(), GrpcHeaders.TokenOf(http.Request.Headers));
+        var pinned = connection?.PinnedTenant;
+        if (token is not null)
             caller = await tokens.IdentifyAsync(token, http.RequestAborted);
-            if (caller is { Error: StoreError.None, Credentials.User: { } user })
-                http.Features.Get<ClientConnection>()?.SetAuthenticatedUser(token, user);
-        }
-        else if (usesCertificates && CommonNameOf(http) is { Length: > 0 } name)
+        else if ((usesCertificates || pinned is not null) && CommonNameOf(http) is { Length: > 0 } name)
             caller = new(StoreError.None, new(name, node.View.Auth.Revision));
+        if (caller is { Error: StoreError.None, Credentials.User: { } user })
+        {
+            if (pinned is not null && node.View.Auth.TenantOf(user)?.Id != pinned)
+                caller = await RecheckPinnedAsync(http, caller, pinned.Value);
+            else if (token is not null)
+                connection?.SetAuthenticatedUser(token, user);
+        }
         if (AuditedCall.From(http) is { } audited)
             (audited.User, audited.IsAuthorized) = (caller.Credentials.User ?? "", false);
         return caller;
@@ -100,6 +108,15 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
         if (result.Error == StoreError.None)
             AuditedCall.From(http)?.IsAuthorized = true;
         return result;
+    }
+
+    /// <summary>The user may have just been added to the tenant through another member.</summary>
+    async Task<AuthResult> RecheckPinnedAsync(HttpContext http, AuthResult caller, uint tenant)
+    {
+        var error = await node.ReadIndexAsync(http.RequestAborted);
+        return node.View.Auth.TenantOf(caller.Credentials.User)?.Id == tenant
+            ? caller
+            : new(error == StoreError.None ? StoreError.PermissionDenied : error, Credentials.Anonymous);
     }
 
     async ValueTask<AuthResult> CheckAsync(HttpContext http, Credentials caller, RequiredAccess required)

@@ -212,6 +212,27 @@ public static class StatusMapping
             EtcdStatus(StatusCode.Unavailable, "the tenant is being restored, imported or deleted; try again later")
         },
         {
+            StoreError.TenantWatchLimit,
+            EtcdStatus(
+                StatusCode.ResourceExhausted,
+                "the tenant has too many watches on this member: cancel watches, or raise its watch limit"
+            )
+        },
+        {
+            StoreError.TenantConnectionLimit,
+            EtcdStatus(
+                StatusCode.ResourceExhausted,
+                "the tenant has too many connections to this member: close connections, or raise its connection limit"
+            )
+        },
+        {
+            StoreError.TenantWriteRate,
+            EtcdStatus(
+                StatusCode.ResourceExhausted,
+                "the tenant has exceeded its write rate: try again later, or raise its write rate limit"
+            )
+        },
+        {
             StoreError.TenantLeaseLimit,
             EtcdStatus(
                 StatusCode.ResourceExhausted,

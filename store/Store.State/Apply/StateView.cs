@@ -131,6 +131,12 @@ public sealed partial class StateView
     public long CountKeysInRange(RangeRequest request) =>
         IndexReader.CountEntries(reader.Root, new(request.Key.Span, request.RangeEnd.Span));
 
+    /// <inheritdoc cref="IEventHistory.FirstChangeIn"/>
+    internal Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) =>
+        from.Value < CompactionPoints.HighestIn(key, rangeEnd)
+            ? from
+            : new(FirstChangeFinder.Find(reader.Root, new(key, rangeEnd), from.Value, Revision.Value));
+
     /// <summary>
     /// Returns whether the transaction would put or delete any key in this view. Only the comparisons are evaluated.
     /// </summary>

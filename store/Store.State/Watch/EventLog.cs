@@ -110,6 +110,9 @@ public sealed partial class EventLog : IEventHistory
     public Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         new(published.InUse.Latest.CompactionPoints.HighestIn(key, rangeEnd));
 
+    public Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) =>
+        published.InUse.Latest.FirstChangeIn(key, rangeEnd, from);
+
     /// <summary>
     /// Returns whether <see cref="Read"/> can start at the given revision without accessing the disk.
     /// </summary>

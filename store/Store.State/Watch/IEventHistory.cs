@@ -18,6 +18,12 @@ public interface IEventHistory
     Revision CompactedIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Compacted;
 
     /// <summary>
+    /// Returns a revision, at least <paramref name="from"/>, such that no revision from <paramref name="from"/> up to
+    /// but excluding the result changed the range. It does not access the disk.
+    /// </summary>
+    Revision FirstChangeIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, Revision from) => from;
+
+    /// <summary>
     /// Returns the revisions in [from, to] that contain changes, in order. Returns <c>null</c> if
     /// <paramref name="from"/> is below <see cref="Compacted"/> and is no longer in memory. Only existing watchers can
     /// read below the compaction revision. A new watcher with a compacted start revision is canceled before it reads

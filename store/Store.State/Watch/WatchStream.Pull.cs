@@ -164,6 +164,7 @@ public sealed partial class WatchStream
             last = change.Revision;
             break;
         }
+        maySkip = bytes < limits.MaxBatchBytes;
         bytes += matchBytes - matchBytesBefore;
         if (bytes > maxPullBytes || largest > maxPullBytes / 2 || IsOverloaded)
             return Postpone(from, bytes);

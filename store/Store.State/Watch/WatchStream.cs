@@ -36,8 +36,8 @@ public sealed record WatchLimits
 /// <list type="number">
 /// <item>While holding the hub's lock, call Create, Cancel and RequestProgress for the client's requests, and then call
 /// Advance.</item>
-/// <item>Call Pull once, and write its responses as the client's flow control window allows. Waiting for these writes
-/// applies backpressure to the loop.</item>
+/// <item>Call SkipUnchanged and Pull once, and write the responses as the client's flow control window allows. Waiting
+/// for these writes applies backpressure to the loop.</item>
 /// </list>
 /// A watcher misses no events when it switches to the shared cursor. For example, suppose that a watcher with start
 /// revision 10 is created at revision 50. From revision 51 onward, the hub marks the stream whenever a matching change
@@ -163,6 +163,7 @@ public sealed partial class WatchStream
         {
             catchingUp.Add(watcher);
             watcher.Group.CatchingUp++;
+            maySkip = true;
         }
         if (spec.Start > hub.Published.Value)
             startInFuture.Add(watcher);
@@ -221,7 +222,7 @@ public sealed partial class WatchStream
         var wasSynced = next > position;
         position = hub.Published;
         if (wasSynced)
-            next = Marked == Revision.None ? position.Next : Marked;
+            (next, maySkip) = (Marked == Revision.None ? position.Next : Marked, true);
         Marked = Revision.None;
 
         var delivered = DeliveredRevision();

@@ -1,6 +1,6 @@
 namespace Store.Telemetry.Throttling;
 
-/// <summary>A thread-safe rate limiter for log messages and for the bytes that background tasks read or send.</summary>
+/// <summary>A thread-safe rate limiter for log messages and for bytes that are read, written or sent.</summary>
 /// <remarks>
 /// The token bucket in System.Threading.RateLimiting is not used because it does not accept a
 /// <see cref="TimeProvider"/> and rejects a cost above its capacity.
@@ -48,6 +48,10 @@ public sealed class TokenBucket
     /// <param name="burst">The burst size, expressed as the time that it takes to accumulate at the given rate.</param>
     public static TokenBucket ForBytes(double bytesPerSecond, TimeSpan burst, TimeProvider time) =>
         new(bytesPerSecond, bytesPerSecond * burst.TotalSeconds, 0, time);
+
+    /// <summary>Creates a limiter like <see cref="ForBytes"/> whose burst is available immediately.</summary>
+    public static TokenBucket Full(double bytesPerSecond, TimeSpan burst, TimeProvider time) =>
+        new(bytesPerSecond, bytesPerSecond * burst.TotalSeconds, bytesPerSecond * burst.TotalSeconds, time);
 
     public bool TryAcquire() => TryAcquire(out _);
 

@@ -180,7 +180,7 @@ static class ClientApi
             new("/readyz", Endpoints.Probes, health.ReadyzAsync),
             new("/readyz/", Endpoints.Probes, health.ReadyzAsync) { IsPrefix = true },
             new("/version", Endpoints.Probes, http => VersionEndpoint.ServeAsync(http, node)),
-            new("/metrics", Endpoints.Probes, MetricsEndpoint.ServeAsync),
+            new("/metrics", Endpoints.Metrics, MetricsEndpoint.ServeAsync),
         ];
 
     static HttpRoute[] WebRoutes(JsonGateway gateway, IServiceProvider services)

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Store.Config;
+using Store.Net.Certificates;
 using Store.Net.Http2;
 using Store.Net.Listeners;
 using Store.Node;
@@ -14,6 +15,7 @@ using Store.Rpc.Audit;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Http;
 using Store.Rpc.Pipeline;
+using Store.Rpc.Security;
 using Store.Rpc.Transports;
 using Store.Rpc.Wire;
 
@@ -46,7 +48,15 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             options.MaxReadResponseBytes,
             TimeProvider.System
         );
-        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, flow));
+        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System)
+        {
+            FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
+        };
+        var endpoints = new TenantEndpoints(
+            () => member.Loop.View.Auth.Tenants,
+            logging.CreateLogger("Store.Listener")
+        );
+        builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, clients, endpoints));
         GrpcEndpoint.AddServices(builder.Services.AddSingleton(flow));
         var application = builder.Build();
         var router = ClientApi.Create(options, member, audit, flow, application);
@@ -125,7 +135,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         ServerOptions options,
         ClientPorts ports,
         TlsAcceptor? tls,
-        FlowController flow
+        ClientRegistry clients,
+        TenantEndpoints endpoints
     )
     {
         kestrel.AddServerHeader = false;
@@ -148,12 +159,18 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         limits.Http2.InitialStreamWindowSize = GrpcFrame.SmallMessageBytes;
         limits.Http2.KeepAlivePingDelay = options.KeepAliveInterval;
         limits.Http2.KeepAlivePingTimeout = options.KeepAliveTimeout;
-        var clients = new ClientRegistry(flow.Requests, flow.Memory, TimeProvider.System);
         Listener Open(Listener listener) => options.ServesProfiles ? listener.WithProfiles() : listener;
         foreach (var port in ports.Clients)
-            Listen(kestrel, port, tls, ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients, clients);
+            Listen(
+                kestrel,
+                port,
+                tls,
+                ports.Http is [] ? Open(Listener.Clients) : Listener.GrpcClients,
+                clients,
+                endpoints
+            );
         foreach (var port in ports.Http)
-            Listen(kestrel, port, tls, Open(Listener.HttpClients), clients);
+            Listen(kestrel, port, tls, Open(Listener.HttpClients), clients, endpoints);
         if (ports.Debug is { } debug)
             Listen(kestrel, debug, tls, Listener.Debug);
     }
@@ -163,7 +180,8 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
         SharedPort port,
         TlsAcceptor? tls,
         Listener listener,
-        ClientRegistry? clients = null
+        ClientRegistry? clients = null,
+        TenantEndpoints? endpoints = null
     )
     {
         foreach (var protocol in port.Protocols)
@@ -176,14 +194,16 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
                     _ => HttpProtocols.Http1AndHttp2,
                 };
                 if (protocol == ClientProtocol.Tls)
-                    tls!.Use(listen);
+                    tls!.Use(listen, endpoints is null ? null : endpoints.Find);
                 else
                     InitialRead.AdmitPlaintext(listen);
                 clients?.Use(listen);
                 listen.Use(next =>
                     connection =>
                     {
-                        connection.Features.Set(listener);
+                        connection.Features.Set(
+                            connection.Features.Get<VirtualHost>() is null ? listener : listener.ForTenant()
+                        );
                         connection.Features.Set(new MetricsEndpoint.ScrapeLimiter());
                         return next(connection);
                     }

@@ -1,0 +1,89 @@
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Store.Protocol.Etcdserverpb;
+using Store.Protocol.History;
+using Store.Protocol.V3electionpb;
+using Store.Protocol.V3lockpb;
+
+namespace Store.State;
+
+/// <summary>What a request counts toward its tenant's write rate.</summary>
+/// <param name="Data">The bytes that the request adds to the log and the history.</param>
+/// <param name="Work">
+/// The time for which applying the request blocks all tenants, in bytes that take about as long to write.
+/// </param>
+/// <param name="CanAdd">Whether the request can add keys or leases.</param>
+public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
+{
+    /// <summary>The fixed cost of a log entry, which limits the rate of small writes.</summary>
+    public const long EntryBytes = 512;
+
+    const long BytesPerKey = 16;
+    const long CompactionBytes = 16 << 10;
+
+    /// <summary>A compaction rewrites the compaction points of all tenants.</summary>
+    const long CompactionBytesPerTenant = 64;
+
+    /// <summary>The longest time for which the work of one request can delay later requests.</summary>
+    const long MaxWorkSeconds = 10;
+
+    [Flags]
+    enum Effects
+    {
+        None = 0,
+        Deletes = 1,
+        Puts = 2,
+        Copies = 4,
+    }
+
+    /// <summary>Returns the cost of a validated request, or <c>null</c> for a read-only transaction.</summary>
+    /// <param name="maxCost">The number of copied bytes above which counting stops.</param>
+    public static WriteCost? Of(StateView view, IMessage request, long requestBytes, long maxCost)
+    {
+        var effects = EffectsOf(request);
+        if (effects == Effects.None)
+            return null;
+        var copies = (effects & Effects.Copies) != 0;
+        var estimate = request switch
+        {
+            TxnRequest txn => view.EstimateCost(txn, maxCost),
+            DeleteRangeRequest { RangeEnd.IsEmpty: false } delete => view.EstimateCost(
+                new Protocol.Replicated.Command { DeleteRange = delete },
+                maxCost: 0
+            ),
+            PutRequest put when copies => view.EstimateCost(new Protocol.Replicated.Command { Put = put }, maxCost),
+            _ => default,
+        };
+        return new(
+            EntryBytes + requestBytes + (copies ? estimate.ResponseCost : 0),
+            request is CompactionRequest
+                ? CompactionBytes + CompactionBytesPerTenant * view.Auth.Tenants.All.Length
+                : BytesPerKey * (estimate.KeyVisits + estimate.Deletions),
+            (effects & Effects.Puts) != 0
+        );
+    }
+
+    /// <summary>Returns the total cost at a rate, in bytes.</summary>
+    public long At(long bytesPerSecond) =>
+        Data + (Work / MaxWorkSeconds < bytesPerSecond ? Work : bytesPerSecond * MaxWorkSeconds);
+
+    static Effects EffectsOf(IMessage? request) =>
+        request switch
+        {
+            PutRequest put => put.IgnoreValue ? Effects.Puts | Effects.Copies : Effects.Puts,
+            TxnRequest txn => EffectsOf(txn.Success) | EffectsOf(txn.Failure),
+            LeaseGrantRequest or LockRequest or CampaignRequest or ProclaimRequest or RestoreRequest => Effects.Puts,
+            null => Effects.None,
+            _ => Effects.Deletes,
+        };
+
+    static Effects EffectsOf(RepeatedField<RequestOp> operations)
+    {
+        var effects = Effects.None;
+        for (var i = 0; i < operations.Count; i++)
+            effects |= EffectsOf(
+                operations[i].RequestPut ?? operations[i].RequestDeleteRange ?? (IMessage?)operations[i].RequestTxn
+            );
+        return effects;
+    }
+}
