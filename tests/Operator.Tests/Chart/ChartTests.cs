@@ -128,7 +128,7 @@ public sealed class ChartTests
         var written = Yaml.Read<V1CustomResourceDefinition>(CrdBuilder.Yaml<StoreCluster>());
         Assert.Equal("keep", written.Metadata.Annotations[policy]);
         var definitions = (await RenderAsync("--set", "crds.keep=false")).OfType<V1CustomResourceDefinition>().ToList();
-        Assert.Equal(4, definitions.Count);
+        Assert.Equal(CrdFiles.All.Count, definitions.Count);
         Assert.All(definitions, definition => Assert.False(definition.Metadata.Annotations.ContainsKey(policy)));
     }
 
