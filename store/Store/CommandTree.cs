@@ -10,6 +10,7 @@ using Store.Commands.Salvage;
 using Store.Commands.Snapshots;
 using Store.Config;
 using Store.History.Cli;
+using Store.History.Cli.Tenants;
 using Store.Node.Versioning;
 
 namespace Store;
@@ -46,6 +47,7 @@ static class CommandTree
             SnapshotCommand.Create(),
             AgentCommand.Create(),
             .. HistoryCommands.Create(),
+            TenantCommands.Create(),
             DebugCommand.Create(),
             InspectCommand.Create(),
             MigrateCommand.Create(),

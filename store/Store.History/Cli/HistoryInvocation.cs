@@ -9,8 +9,12 @@ using Store.Rpc.Json;
 
 namespace Store.History.Cli;
 
-/// <summary>The arguments, connection and output of one invocation of a history command.</summary>
+/// <summary>An invocation of a history command, with the keys that it selects.</summary>
 public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Connection, KeySelection Keys)
+    : Invocation(Parsed, Connection);
+
+/// <summary>The arguments, connection and output of one invocation of a command that calls a member.</summary>
+public abstract record Invocation(ParseResult Parsed, HistoryConnection Connection)
 {
     public TextWriter Out => Parsed.InvocationConfiguration.Output;
 
@@ -52,6 +56,14 @@ public sealed record HistoryInvocation(ParseResult Parsed, HistoryConnection Con
         ?? throw new ConfigurationException(
             $"{option.Name} is required: specify a revision (48212), an age (10m) or a time (2026-11-27T20:34:00Z)"
         );
+
+    /// <summary>Prompts for confirmation. The end of the input counts as no.</summary>
+    public bool Confirm(string question)
+    {
+        Out.Write($"{question} [y/N] ");
+        Out.Flush();
+        return Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
 
     /// <summary>Prints a message in the gateway's JSON encoding.</summary>
     public void WriteJson(IMessage message)

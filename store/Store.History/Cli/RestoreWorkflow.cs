@@ -98,9 +98,7 @@ sealed class RestoreWorkflow(
 
     bool Confirm()
     {
-        run.Out.Write("Apply these changes as one revision? [y/N] ");
-        run.Out.Flush();
-        if (Console.ReadLine()?.Trim().ToUpperInvariant() is "Y" or "YES")
+        if (run.Confirm("Apply these changes as one revision?"))
             return true;
         run.Out.WriteLine("Nothing was written.");
         return false;

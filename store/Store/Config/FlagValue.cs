@@ -33,7 +33,7 @@ sealed class FlagValue(Flag flag, string? specified, ICollection<string> notices
 
     public TimeSpan Duration => GoDuration.Parse(Text)!.Value;
 
-    public long Size => FlagSyntax.Size(Text)!.Value;
+    public long Size => ByteSize.Parse(Text)!.Value;
 
     public ImmutableArray<string> List =>
         [.. Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];

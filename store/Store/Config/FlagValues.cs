@@ -139,7 +139,7 @@ sealed class FlagValues
             FlagKind.Boolean => (FlagSyntax.Boolean(value) is not null, "true or false"),
             FlagKind.Number => (FlagSyntax.Number(value) is not null, "an integer"),
             FlagKind.Duration => (GoDuration.Parse(value) is not null, "a duration such as 500ms, 5s or 1h30m"),
-            FlagKind.Size => (FlagSyntax.Size(value) is not null, "a size such as 512MiB or 2GiB"),
+            FlagKind.Size => (ByteSize.Parse(value) is not null, "a size such as 512MiB or 2GiB"),
             _ => (true, ""),
         };
         if (!valid)

@@ -498,7 +498,7 @@ public class FlagTests
                     FlagKind.Boolean => FlagSyntax.Boolean(flag.Default) is not null,
                     FlagKind.Number => FlagSyntax.Number(flag.Default) is not null,
                     FlagKind.Duration => GoDuration.Parse(flag.Default) is not null,
-                    FlagKind.Size => FlagSyntax.Size(flag.Default) is not null,
+                    FlagKind.Size => ByteSize.Parse(flag.Default) is not null,
                     _ => true,
                 },
                 flag.Name

@@ -1,6 +1,7 @@
 using Store.Config;
 using Store.Node.Memory;
 using Store.Protocol;
+using Store.Telemetry.Logging;
 using Xunit;
 
 namespace Store.Server.Tests;
@@ -23,7 +24,7 @@ public sealed class MemoryBudgetTests
     [InlineData("GiB", null)]
     [InlineData("", null)]
     public void Sizes_are_parsed_in_common_notation_and_in_Kubernetes_notation(string text, long? bytes) =>
-        Assert.Equal(bytes, FlagSyntax.Size(text));
+        Assert.Equal(bytes, ByteSize.Parse(text));
 
     /// <summary>The .NET runtime reports three quarters of the container's memory limit as available.</summary>
     [Theory]

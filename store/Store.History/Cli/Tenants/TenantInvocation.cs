@@ -1,0 +1,83 @@
+using System.CommandLine;
+using Grpc.Core;
+using Store.Agent;
+using Store.History.Connections;
+using Store.Protocol;
+using Store.Protocol.Tenants;
+
+namespace Store.History.Cli.Tenants;
+
+/// <summary>An invocation of a <c>store tenant</c> command.</summary>
+sealed record TenantInvocation(ParseResult Parsed, HistoryConnection Connection) : Invocation(Parsed, Connection)
+{
+    static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long <see cref="WaitAsync"/> tolerates a member that is restarting or has no leader.</summary>
+    static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(30);
+
+    public string Name => Parsed.GetRequiredValue(TenantCommands.Name);
+
+    /// <summary>Returns the gRPC status code of a failed call, or <c>null</c> for any other exception.</summary>
+    public static StatusCode? CodeOf(Exception exception) =>
+        (exception as RpcException ?? exception.InnerException as RpcException)?.StatusCode;
+
+    /// <summary>Calls a unary method of the tenant service.</summary>
+    /// <exception cref="BackupException">The call failed. See <see cref="CodeOf"/>.</exception>
+    public Task<T> CallAsync<T>(
+        Func<TenantService.TenantServiceClient, CallOptions, AsyncUnaryCall<T>> call,
+        TimeSpan? timeout = null
+    ) =>
+        Connection.Member.InvokeAsync(
+            (channel, headers) =>
+                call(new(channel), new(headers, DateTime.UtcNow + (timeout ?? RequestTimeout))).ResponseAsync,
+            CancellationToken.None
+        );
+
+    public Task<TenantResponse> GetAsync() =>
+        CallAsync((tenants, options) => tenants.GetAsync(new() { Name = Name }, options));
+
+    /// <summary>Polls the tenant until an operation is done. Returns <c>null</c> if the tenant is gone.</summary>
+    public async Task<TenantInfo?> WaitAsync(Func<TenantInfo, bool> isDone)
+    {
+        for (var lastResponse = DateTime.UtcNow; ; await Task.Delay(PollInterval))
+        {
+            try
+            {
+                if ((await GetAsync()).Tenant is var tenant && isDone(tenant))
+                    return tenant;
+                lastResponse = DateTime.UtcNow;
+            }
+            catch (BackupException exception) when (CodeOf(exception) == StatusCode.NotFound)
+            {
+                return null;
+            }
+            catch (BackupException exception)
+                when (CodeOf(exception) is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+            {
+                if (DateTime.UtcNow - lastResponse > MaxOutage)
+                    throw new ConfigurationException(
+                        $"the member is unavailable, but the operation continues; check it with 'store tenant show"
+                            + $" {Name}'"
+                    );
+            }
+        }
+    }
+
+    /// <summary>Prints a warning if the tenants' quotas add up to more than the cluster's quota.</summary>
+    public async Task WarnIfOvercommittedAsync()
+    {
+        var list = await CallAsync((tenants, options) => tenants.ListAsync(new() { Limit = 1 }, options));
+        if (TenantFormat.IsOvercommitted(list))
+            await Error.WriteLineAsync("warning: " + TenantFormat.Commitment(list));
+    }
+
+    public async Task WarnIfManagedAsync(TenantInfo tenant)
+    {
+        if (tenant.Owner.Length > 0)
+            await Error.WriteLineAsync(
+                $"warning: the tenant is managed by {ControlCharacters.Escape(tenant.Owner)}, which may undo this"
+                    + $" change"
+            );
+    }
+}

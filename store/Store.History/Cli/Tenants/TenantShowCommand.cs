@@ -1,0 +1,61 @@
+using System.CommandLine;
+using Store.Protocol;
+using Store.Protocol.Tenants;
+using Store.Telemetry.Logging;
+
+namespace Store.History.Cli.Tenants;
+
+/// <summary>Implements <c>store tenant show</c>.</summary>
+static class TenantShowCommand
+{
+    public static Command Create() =>
+        new Command("show", "Show a tenant's users, usage, limits and most recent operation.")
+        {
+            TenantCommands.Name,
+        }.WithTenantAction(RunAsync);
+
+    static async Task<int> RunAsync(TenantInvocation run)
+    {
+        var response = await run.GetAsync();
+        if (run.IsJson)
+            run.WriteJson(response);
+        else
+            TenantFormat.WriteTable(run.Out, [.. Rows(response.Tenant).Where(row => row[1].Length > 0)]);
+        return 0;
+    }
+
+    static string[][] Rows(TenantInfo tenant) =>
+        [
+            ["Name:", TenantFormat.Name(tenant)],
+            ["State:", $"{tenant.State}"],
+            ["Managed by:", ControlCharacters.Escape(tenant.Owner)],
+            ["Users:", TenantFormat.Users(tenant)],
+            ["Role:", ControlCharacters.Escape(tenant.Role) + (tenant.IsRoleTenant ? " (role tenant)" : "")],
+            ["Prefix for root:", ChangeFormat.Key(tenant.Prefix)],
+            ["Server names:", string.Join(", ", tenant.Endpoint?.ServerNames ?? [])],
+            ["Keys:", $"{tenant.Keys}"],
+            ["Leases:", $"{tenant.Leases}"],
+            ["Used:", ByteSize.FormatBinary(tenant.UsedBytes)],
+            ["History:", ByteSize.FormatBinary(tenant.HistoryBytes)],
+            ["Compaction point:", tenant.CompactRevision > 0 ? $"{tenant.CompactRevision}" : "none"],
+            ["Oldest revision:", $"{tenant.OldestRevision}"],
+            .. TenantFormat.LimitRows(tenant.EffectiveLimits, tenant.Limits),
+            ["Operation:", tenant.Operation is { } operation ? Describe(operation) : ""],
+            ["Failure:", ControlCharacters.Escape(tenant.Operation?.Failure ?? "")],
+        ];
+
+    static string Describe(TenantOperation operation)
+    {
+        var kind = operation.State switch
+        {
+            TenantState.Restoring => $"restore to revision {operation.To?.Revision}",
+            TenantState.Importing => "import",
+            _ => "deletion",
+        };
+        var progress =
+            operation.EndRevision > 0
+                ? $"ended at revision {operation.EndRevision}"
+                : $"started at revision {operation.StartRevision}";
+        return $"{kind}, {progress}, keys changed: {operation.ChangedKeys}";
+    }
+}
