@@ -2,9 +2,11 @@ using Google.Protobuf;
 using Store.Api;
 using Store.History.Backups;
 using Store.History.Service;
+using Store.History.Tenants;
 using Store.Node.Replication;
 using Store.Protocol.Backup;
 using Store.Protocol.History;
+using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Security;
@@ -22,16 +24,17 @@ public static class HistoryMethods
         MemberIdentity identity,
         INode node,
         FlowController flow,
-        AccessControl access
+        AccessControl access,
+        AgentPool agents
     )
     {
-        var agents = new AgentPool(TimeProvider.System);
         var contexts = new HistoryContextFactory(node, identity, flow, agents, options);
         var writer = new RestoreWriter(node, identity, access, flow.Bytes.Responses.Budget, options);
         return
         [
             .. Methods(new(node, identity, access, agents), new(contexts), new(contexts), new(contexts, writer)),
             .. Methods(new BackupService(node, identity, flow, TimeProvider.System), agents),
+            .. Methods(new TenantRestoreHandler(node, new(identity, node, options), new(node, options), agents)),
         ];
     }
 
@@ -74,6 +77,16 @@ public static class HistoryMethods
             )
             {
                 Subject = request => new(request) { Revision = request.Revision, IsDryRun = request.DryRun },
+            },
+        ];
+
+    public static RpcMethod[] Methods(TenantRestoreHandler tenants) =>
+        [
+            new Unary<TenantRestoreRequest>(tenants.RestoreAsync, RootOnly, ManagesAuth | Unmetered, "tenant/restore")
+            {
+                Flow = FlowClass.LongRunning,
+                Validate = TenantRestoreHandler.Validate,
+                Subject = request => new(request) { IsDryRun = request.DryRun },
             },
         ];
 

@@ -70,12 +70,20 @@ sealed class QueryLoop(AgentServices services, AgentState state, TimeProvider ti
                 ? e.Message
                 : BackupException.From(e).Message;
             AgentLog.QueryFailed(logger, reason);
-            await call.RequestStream.WriteAsync(new() { Error = reason }, canceled.Token);
+            await call.RequestStream.WriteAsync(new() { Error = reason, Failure = FailureOf(e) }, canceled.Token);
         }
         await call.RequestStream.CompleteAsync();
         await end;
         return true;
     }
+
+    static QueryFailure FailureOf(Exception e) =>
+        BackupException.From(e) switch
+        {
+            { Failure: BackupFailure.Unreachable or BackupFailure.Member } => QueryFailure.Transient,
+            { Failure: BackupFailure.NotRecoverable or BackupFailure.Damaged } => QueryFailure.Lost,
+            _ => QueryFailure.Unreadable,
+        };
 
     async Task RespondAsync(
         AgentQuery query,

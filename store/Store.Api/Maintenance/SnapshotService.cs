@@ -4,8 +4,10 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Store.Node.Replication;
 using Store.Protocol.Etcdserverpb;
+using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
+using Store.Rpc.Wire;
 using Store.State;
 using Store.Storage;
 using Store.Telemetry.Logging;
@@ -23,13 +25,28 @@ public sealed class SnapshotService(INode node, MemberIdentity identity, FlowCon
     public const int HashBytes = SHA256.HashSizeInBytes;
     const int BlobBytes = 32 * 1024;
 
-    public async Task SnapshotAsync(SnapshotRequest request, RpcCall call)
+    public Task SnapshotAsync(SnapshotRequest request, RpcCall call) =>
+        StreamAsync(call, view => EtcdBackend.Buckets(view));
+
+    /// <summary>Implements <c>TenantService.Export</c>. A fenced tenant has no consistent state to export.</summary>
+    public async Task ExportAsync(TenantExportRequest request, RpcCall call)
+    {
+        (await node.ReadIndexAsync(call)).ThrowIfFailed();
+        await StreamAsync(call, view => view.View.Auth.Tenants.Find(request.Name) switch
+            {
+                null => throw StatusMapping.ToException(StoreError.TenantNotFound),
+                { IsFenced: true } => throw StatusMapping.ToException(StoreError.TenantBusy),
+                var tenant => TenantBackend.Buckets(view, tenant),
+            });
+    }
+
+    async Task StreamAsync(RpcCall call, Func<PinnedView, IReadOnlyList<BackendBucket>> bucketsOf)
     {
         var started = Stopwatch.GetTimestamp();
         using var permit = await call.AcquireAsync(flow.Work.Snapshots);
         using var view = flow.PinnedViews.Pin(node, call.Http);
         call.Stream!.ThrowIfRevoked();
-        var buckets = EtcdBackend.Buckets(view);
+        var buckets = await Task.Run(() => bucketsOf(view), call.Aborted);
         // Computing the file layout reads the whole state, so run it on the thread pool instead of the connection's
         // thread.
         using var layout = await Task.Run(

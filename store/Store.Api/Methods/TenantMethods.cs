@@ -1,3 +1,5 @@
+using Store.Api.Maintenance;
+using Store.Api.Tenants;
 using Store.Protocol.Tenants;
 using Store.Rpc.Calls;
 using static Store.Rpc.Calls.AccessRule;
@@ -19,5 +21,15 @@ public static class TenantMethods
             new Unary<TenantConfigureRequest>(tenants.ConfigureAsync, RootOnly, Write, "tenant/configure"),
             new Unary<TenantGetRequest>(tenants.GetAsync, RootOnly, Unmetered, "tenant/get"),
             new Unary<TenantListRequest>(tenants.ListAsync, RootOnly, Unmetered, "tenant/list"),
+        ];
+
+    public static RpcMethod[] Methods(SnapshotService snapshots, TenantImporter importer) =>
+        [
+            new ServerStream<TenantExportRequest>(snapshots.ExportAsync, RootOnly, ManagesAuth | Unmetered),
+            new Duplex<TenantImportRequest>(importer.ImportAsync, RootOnly, ManagesAuth | Unmetered)
+            {
+                Audit = AuditPolicy.EachRequest,
+                Subject = request => request.Start is { } start ? new(start) { IsDryRun = start.DryRun } : null,
+            },
         ];
 }

@@ -10,9 +10,16 @@ public static class TenantDeletion
 
     public static async Task RunAsync(TenantJob job)
     {
-        while (job.Usage is not { Keys: 0, Leases: 0 })
-            if (await job.WriteAsync(new() { Purge = BatchSize }) != StoreError.None)
-                return;
-        await job.EndAsync();
+        if (await PurgeAsync(job) == StoreError.None)
+            await job.EndAsync();
+    }
+
+    /// <summary>Deletes all keys and leases of the tenant, and stops at the first error.</summary>
+    public static async Task<StoreError> PurgeAsync(TenantJob job)
+    {
+        var error = StoreError.None;
+        while (error == StoreError.None && job.Usage is not { Keys: 0, Leases: 0 })
+            error = await job.WriteAsync(new() { Purge = BatchSize });
+        return error;
     }
 }

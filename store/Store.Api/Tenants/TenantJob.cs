@@ -27,16 +27,19 @@ public sealed class TenantJob(INode node, BatchPacer pacer, Tenant tenant, Cance
 
     /// <summary>Ends the operation, which lifts the fence or removes the deleted tenant.</summary>
     /// <param name="failure">Why the operation was abandoned, or empty if it succeeded.</param>
-    public Task<StoreError> EndAsync(string failure = "")
-    {
-        var end = new EndTenantOperation
+    public Task<StoreError> EndAsync(string failure = "") =>
+        pacer.RunAsync(() => ProposeAsync(new() { End = Ending(failure) }), canceled);
+
+    /// <summary>Abandons a restore. Another job then restores the revision at which the tenant was fenced.</summary>
+    public Task<StoreError> RollBackAsync(string failure) => ProposeAsync(new() { RollBack = Ending(failure) });
+
+    EndTenantOperation Ending(string failure) =>
+        new()
         {
             Tenant = tenant.Id,
             Operation = Operation.Id,
             Failure = failure,
         };
-        return pacer.RunAsync(() => ProposeAsync(new() { End = end }), canceled);
-    }
 
     async Task<StoreError> ProposeAsync(TenantCommand command)
     {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Store.Node.Replication;
+using Store.Protocol.History;
 using Store.Protocol.Tenants;
 using Store.State;
 using Store.Telemetry.Throttling;
@@ -8,7 +9,8 @@ namespace Store.Api.Tenants;
 
 /// <summary>
 /// Runs a job for each fenced tenant while this member is the leader. The replicated state is the only record of what
-/// remains to be done, so a new leader resumes an operation by starting its job again. Jobs must be idempotent.
+/// remains to be done, so a new leader resumes an operation by starting its job again. Jobs must be idempotent. A
+/// restore from backups is started on every member, because it needs a backup agent that the leader may not have.
 /// </summary>
 /// <param name="jobs">
 /// The job for each state. A job that returns or throws before its operation has ended is retried.
@@ -16,6 +18,7 @@ namespace Store.Api.Tenants;
 public sealed partial class TenantJobRunner(
     INode node,
     IReadOnlyDictionary<TenantState, Func<TenantJob, Task>> jobs,
+    BatchPacer pacer,
     TimeProvider time,
     ILogger logger
 )
@@ -25,13 +28,12 @@ public sealed partial class TenantJobRunner(
 
     static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
-    /// <summary>The running jobs by operation ID.</summary>
-    readonly Dictionary<ulong, (CancellationTokenSource Cancel, Task Done)> running = [];
+    /// <summary>The running jobs by tenant and operation ID.</summary>
+    readonly Dictionary<(uint, ulong), (CancellationTokenSource Cancel, Task Done)> running = [];
 
     /// <summary>Runs until <paramref name="stopping"/> is canceled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        var pacer = new BatchPacer(time);
         var changed = new SemaphoreSlim(0);
         var published = TenantDirectory.Empty;
         node.Published += view =>
@@ -42,19 +44,20 @@ public sealed partial class TenantJobRunner(
         };
         while (!stopping.IsCancellationRequested)
         {
-            await SynchronizeAsync(node.IsLeader ? node.View.Auth.Tenants : TenantDirectory.Empty, pacer);
+            await SynchronizeAsync(node.View.Auth.Tenants);
             await ((Task)changed.WaitAsync(CheckInterval, stopping)).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing
             );
         }
-        await SynchronizeAsync(TenantDirectory.Empty, pacer);
+        await SynchronizeAsync(TenantDirectory.Empty);
     }
 
-    async Task SynchronizeAsync(TenantDirectory tenants, BatchPacer pacer)
+    async Task SynchronizeAsync(TenantDirectory tenants)
     {
         var wanted = tenants
             .All.Where(tenant => tenant.IsFenced && jobs.ContainsKey(tenant.State))
-            .ToDictionary(tenant => tenant.Record.Operation.Id);
+            .Where(tenant => node.IsLeader || tenant.Record.Operation is { To.Source: Source.Backup, Failure: "" })
+            .ToDictionary(tenant => (tenant.Id, tenant.Record.Operation.Id));
         foreach (var (id, (cancel, done)) in running.Where(job => !wanted.ContainsKey(job.Key)).ToList())
         {
             await cancel.CancelAsync();

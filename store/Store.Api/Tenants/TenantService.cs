@@ -90,14 +90,18 @@ public sealed class TenantService(MemberIdentity identity, INode node, ApiOption
     public async ValueTask<RpcResult> ProposeAsync(TenantCommand command, string name, RpcCall call)
     {
         var result = await ProposeAsync(command, call);
-        if (result.Failed)
-            return result;
+        return result.Failed ? result : RpcResult.Of(Describe(name));
+    }
+
+    /// <summary>Describes a tenant that a command has just changed.</summary>
+    public TenantResponse Describe(string name)
+    {
         var view = node.View;
         var info = view.Auth.Tenants.Find(name) is { } tenant
             ? TenantDescriber.Describe(view, tenant)
             // A deletion has already finished.
             : new() { Name = name, State = TenantState.Deleting };
-        return RpcResult.Of(new TenantResponse { Header = Header(view), Tenant = info });
+        return new() { Header = Header(view), Tenant = info };
     }
 
     async ValueTask<RpcResult> ProposeAsync(TenantCommand tenant, RpcCall call)

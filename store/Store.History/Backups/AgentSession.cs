@@ -44,7 +44,11 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
             do
             {
                 yield return stream.Current.ResultCase == AgentResponse.ResultOneofCase.Error
-                    ? throw (HidesErrors ? AgentErrors.Hidden : AgentErrors.Failed(stream.Current.Error))
+                    ? throw (
+                        HidesErrors
+                            ? AgentErrors.Hidden
+                            : new AgentException(stream.Current.Failure, stream.Current.Error)
+                    )
                     : stream.Current;
             } while (await ReceiveAsync(stream.MoveNextAsync(timeout.Token)));
         }
@@ -91,6 +95,12 @@ public sealed class AgentSession(AgentPool agents, Client client, bool mayReadDa
             throw AgentErrors.Disconnected;
         }
     }
+}
+
+/// <summary>The exception that is thrown when the backup agent reports that a query has failed.</summary>
+sealed class AgentException(QueryFailure failure, string message) : RpcException(new(StatusCode.OutOfRange, message))
+{
+    public QueryFailure Failure => failure;
 }
 
 /// <summary>Creates the errors for failed queries to the backup agent.</summary>

@@ -152,7 +152,7 @@ public sealed partial class ReplicaLoop : INode, IDisposable
         replica.State.PrepareProposal(command, new(Random.Shared.NextInt64(1, long.MaxValue)));
         // Encode on the caller's thread, because the replica thread is the throughput bottleneck.
         var size = command.CalculateSize();
-        if (size > options.MaxRequestBytes)
+        if (size > options.MaxRequestBytes + (command.Tenant?.Batch is null ? 0 : TenantBatcher.OverheadBytes))
             return Task.FromResult(new Reply(id, StoreError.RequestTooLarge, null));
         var bytes = EntryMemory.Allocate(size);
         command.WriteTo(bytes.Span);

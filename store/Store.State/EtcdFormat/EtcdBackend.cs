@@ -123,7 +123,7 @@ public static class EtcdBackend
     }
 
     /// <summary>Encodes a lease as leasepb.Lease.</summary>
-    static BackendPair Lease(LeaseInfo lease)
+    internal static BackendPair Lease(LeaseInfo lease)
     {
         var value = new byte[3 * MaxNumberFieldBytes];
         var left = value.AsSpan();

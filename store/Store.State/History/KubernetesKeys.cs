@@ -27,6 +27,12 @@ public static class KubernetesKeys
 
     public static ReadOnlySpan<byte> Prefix => "/registry/"u8;
 
+    /// <summary>
+    /// The key in which API servers record their last compaction. Its value is a revision of one particular history, so
+    /// it is never restored or imported.
+    /// </summary>
+    public static ReadOnlySpan<byte> CompactRevision => "compact_rev_key"u8;
+
     public static bool Contains(ReadOnlySpan<byte> key) => Keyspace.WithoutPrefix(key).StartsWith(Prefix);
 
     public static bool IsEphemeral(ReadOnlySpan<byte> key)

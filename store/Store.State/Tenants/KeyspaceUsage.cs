@@ -28,6 +28,12 @@ public readonly record struct KeyspaceUsage(
     /// <summary>The memory that trimming history cannot free, in bytes.</summary>
     public long ResidentBytes => IndexBytes + Leases * ResidentCost.Lease;
 
+    /// <summary>Returns the <see cref="Bytes"/> of a tenant that has only the content of an import.</summary>
+    public static long BytesOf(Protocol.Tenants.TenantImportStart import, bool isRoleTenant) =>
+        import.Bytes
+        + import.Keys * SpaceUsage.CostOf(isRoleTenant ? 0 : Keyspace.PrefixBytes, 0)
+        + import.Leases * LeaseTable.Cost;
+
     /// <summary>Adds or subtracts a live key.</summary>
     internal KeyspaceUsage Count(int sign, int keyBytes, in KeyChange change) =>
         this with

@@ -46,6 +46,21 @@ public sealed class Tenant(TenantRecord record)
     /// <summary>The approximate memory usage, in bytes.</summary>
     public long Bytes { get; } = 1_500 + 2L * record.CalculateSize();
 
+    /// <summary>The lowest revision to which the tenant can be restored, given enough history or backups.</summary>
+    public long FirstRestorable => Math.Max(record.CreatedRevision, record.ForgottenUntil);
+
+    /// <summary>
+    /// Returns the revision itself, unless the tenant was fenced at that revision. In that case, its keys may have been
+    /// partially restored or imported, and the result is the revision at which it was fenced.
+    /// </summary>
+    public long LastVisible(long revision) =>
+        IsFenced && revision > record.Operation.StartRevision
+            ? record.Operation.StartRevision
+            : record
+                .Fences.FirstOrDefault(fence => fence.StartRevision < revision && revision < fence.EndRevision)
+                ?.StartRevision
+                ?? revision;
+
     public static bool IsValidName(string name) =>
         name.Length is > 0 and <= MaxNameLength
         && char.IsAsciiLetterOrDigit(name[0])

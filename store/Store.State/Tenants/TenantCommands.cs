@@ -36,6 +36,7 @@ sealed class TenantCommands
             Kind.Begin => operations.Begin(command.Begin, index),
             Kind.Batch => operations.Write(command.Batch),
             Kind.End => operations.End(command.End),
+            Kind.RollBack => operations.RollBack(command.RollBack, index),
             _ => StoreError.UnknownMethod,
         };
         response = new TenantResponse { Header = Responses.Header(store.Reader.Current) };

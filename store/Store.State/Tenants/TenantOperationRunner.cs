@@ -22,6 +22,8 @@ sealed class TenantOperationRunner(
     /// <summary>The maximum number of keys or leases that one batch purges.</summary>
     const int MaxPurged = 10_000;
 
+    const int MaxFences = 100;
+
     /// <summary>Starts an operation. It replaces a running restore or import, but not a deletion.</summary>
     public StoreError Begin(BeginTenantOperation begin, LogIndex index)
     {
@@ -39,6 +41,7 @@ sealed class TenantOperationRunner(
             Id = index.Value,
             Token = begin.Token,
             To = begin.To,
+            MemberId = begin.MemberId,
             // If the tenant is already fenced, its last consistent state is the one before the first operation.
             StartRevision = tenant.IsFenced ? tenant.Record.Operation!.StartRevision : store.Revision,
         };
@@ -47,7 +50,7 @@ sealed class TenantOperationRunner(
         return StoreError.None;
     }
 
-    /// <summary>Applies a batch in one revision. Puts whose lease no longer exists are skipped.</summary>
+    /// <summary>Applies a batch in one revision. A put whose lease no longer exists deletes the key.</summary>
     public StoreError Write(TenantBatch batch)
     {
         if (Running(batch.Tenant, batch.Operation) is not { } tenant)
@@ -71,15 +74,31 @@ sealed class TenantOperationRunner(
             writer.Grant(grant, tenant.Id);
         foreach (var key in batch.Deletes)
             writer.DeleteRange(new() { Key = key });
-        foreach (var put in batch.Puts.Where(put => put.Lease == 0 || leases.Find(new(put.Lease))?.Tenant == tenant.Id))
-            writer.Put(
-                new Protocol.Etcdserverpb.PutRequest
-                {
-                    Key = put.Key,
-                    Value = put.Value,
-                    Lease = put.Lease,
-                }
-            );
+        foreach (var put in batch.Puts)
+            if (put.Lease != 0 && leases.Find(new(put.Lease))?.Tenant != tenant.Id)
+                writer.DeleteRange(new() { Key = put.Key });
+            else
+                writer.Put(
+                    new Protocol.Etcdserverpb.PutRequest
+                    {
+                        Key = put.Key,
+                        Value = put.Value,
+                        Lease = put.Lease,
+                    }
+                );
+    }
+
+    /// <summary>
+    /// Abandons a restore. The operation gets a new ID, so that no delayed batch of the restore follows the rollback.
+    /// </summary>
+    public StoreError RollBack(EndTenantOperation abandon, LogIndex index)
+    {
+        if (Running(abandon.Tenant, abandon.Operation) is not { State: TenantState.Restoring } tenant)
+            return StoreError.TenantOperationEnded;
+        auth.SaveTenant(
+            tenant.With(record => (record.Operation.Id, record.Operation.Failure) = (index.Value, abandon.Failure))
+        );
+        return StoreError.None;
     }
 
     /// <summary>
@@ -104,9 +123,21 @@ sealed class TenantOperationRunner(
                 (record.Operation.EndRevision, record.Operation.Failure) = (store.Revision, end.Failure);
                 record.Operation.ChangedKeys = usage[tenant.Id].OperationChanges;
                 record.Since = auth.View.Revision + 1;
+                AddFence(record);
             })
         );
         return StoreError.None;
+    }
+
+    static void AddFence(TenantRecord record)
+    {
+        var (start, end) = (record.Operation.StartRevision, record.Operation.EndRevision);
+        if (end > start + 1)
+            record.Fences.Add(new TenantFence { StartRevision = start, EndRevision = end });
+        if (record.Fences.Count <= MaxFences)
+            return;
+        record.ForgottenUntil = record.Fences[0].EndRevision;
+        record.Fences.RemoveAt(0);
     }
 
     StoreError Check(BeginTenantOperation begin, Tenant tenant) =>
@@ -116,6 +147,7 @@ sealed class TenantOperationRunner(
                 ? StoreError.None
                 : StoreError.TenantNotEmpty,
             TenantState.Restoring when begin.To is { } to => to.Revision > store.Revision ? StoreError.FutureRevision
+            : to.Revision < tenant.FirstRestorable ? StoreError.Compacted
             : to.Source == Source.Store && to.Revision < store.Floors.HighestIn(tenant.Keys) ? StoreError.Compacted
             : StoreError.None,
             _ => StoreError.UnknownMethod,

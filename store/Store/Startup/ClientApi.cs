@@ -17,6 +17,8 @@ using Store.Api.Watches;
 using Store.Config;
 using Store.Debugging;
 using Store.History;
+using Store.History.Backups;
+using Store.History.Tenants;
 using Store.History.WebConsole;
 using Store.Node;
 using Store.Node.Replication;
@@ -64,8 +66,15 @@ static class ClientApi
         );
         host.Lifetime.ApplicationStopped.Register(leaderLoss.Dispose);
 
-        var table = new MethodTable(Methods(options, member, flow, access, tokens, logger));
-        StartTenantJobs(node, logger, host.Lifetime.ApplicationStopping);
+        var (agents, pacer) = (new AgentPool(Time), new BatchPacer(Time));
+        var table = new MethodTable(Methods(options, member, flow, access, tokens, agents, pacer, logger));
+        StartTenantJobs(
+            node,
+            new(node, agents, OptionsOf(options), Time),
+            pacer,
+            logger,
+            host.Lifetime.ApplicationStopping
+        );
         var running = new RunningRequests();
         var settings = new PipelineOptions(
             options.MaxRequestBytes,
@@ -117,6 +126,8 @@ static class ClientApi
         FlowController flow,
         AccessControl access,
         ITokens tokens,
+        AgentPool agents,
+        BatchPacer pacer,
         ILogger logger
     )
     {
@@ -146,30 +157,40 @@ static class ClientApi
             CompactionHashes.Create(node, Time),
             flow
         );
+        var snapshots = new SnapshotService(node, identity, flow, logger);
+        var tenants = new TenantService(identity, node, api);
         return
         [
             .. EtcdMethods.Methods(kv, new(node, identity, api, flow)),
             .. EtcdMethods.Methods(new WatchService(feed, node, identity, api, Time, flow)),
             .. EtcdMethods.Methods(leases),
             .. EtcdMethods.Methods(new ClusterService(identity, node, peers)),
-            .. EtcdMethods.Methods(maintenance, new(node, identity, flow, logger)),
+            .. EtcdMethods.Methods(maintenance, snapshots),
             .. EtcdMethods.Methods(auth),
             .. EtcdMethods.Methods(new LockService(queue), new(queue), new(queue, node, identity, flow)),
             .. EtcdMethods.Methods(
                 new HealthService(node, EtcdMethods.Services.Select(service => service.FullName), Time)
             ),
-            .. TenantMethods.Methods(new(identity, node, api)),
-            .. HistoryMethods.Create(api, identity, node, flow, access),
+            .. TenantMethods.Methods(tenants),
+            .. TenantMethods.Methods(snapshots, new(node, tenants, new(node, api), pacer, api)),
+            .. HistoryMethods.Create(api, identity, node, flow, access, agents),
         ];
     }
 
-    static void StartTenantJobs(INode node, ILogger logger, CancellationToken stopping)
+    static void StartTenantJobs(
+        INode node,
+        TenantRestoreJob restore,
+        BatchPacer pacer,
+        ILogger logger,
+        CancellationToken stopping
+    )
     {
         Dictionary<TenantState, Func<TenantJob, Task>> jobs = new()
         {
             [TenantState.Deleting] = TenantDeletion.RunAsync,
+            [TenantState.Restoring] = restore.RunAsync,
         };
-        _ = new TenantJobRunner(node, jobs, Time, logger).RunAsync(stopping);
+        _ = new TenantJobRunner(node, jobs, pacer, Time, logger).RunAsync(stopping);
     }
 
     static HttpRoute[] ProbeRoutes(HealthChecks health, INode node) =>
