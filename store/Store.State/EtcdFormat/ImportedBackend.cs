@@ -42,6 +42,8 @@ public sealed class ImportedBackend
     /// <summary>The revision of the backend.</summary>
     public long Revision { get; }
 
+    public int Keys => live.Count;
+
     /// <summary>The number of current keys that are outside the imported span.</summary>
     public int SkippedKeys { get; }
 
@@ -70,7 +72,7 @@ public sealed class ImportedBackend
         new()
         {
             Name = tenant,
-            Keys = live.Count,
+            Keys = Keys,
             Leases = leases.Count,
             Bytes = live.Values.Sum(key => (long)key.Bytes),
             LargestBytes = live.Values.Select(key => key.Bytes).DefaultIfEmpty().Max(),

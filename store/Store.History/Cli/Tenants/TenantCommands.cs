@@ -26,6 +26,9 @@ public static class TenantCommands
             TenantShowCommand.Create(),
             TenantEditCommands.UpdateCommand(),
             TenantDeleteCommand.Create(),
+            TenantRestoreCommand.Create(),
+            TenantExportCommand.Create(),
+            TenantImportCommand.Create(),
             TenantConfigureCommand.Create(),
         };
 
