@@ -38,7 +38,7 @@ sealed class BackedUpMachine : IDisposable
     /// The state machine. It keeps only a few recent events in memory, so most backups read from both memory and the
     /// storage engine.
     /// </summary>
-    public Machine Machine { get; } = new(new() { EventTailBytes = 2_000 });
+    public Machine Machine { get; init; } = new(new() { EventTailBytes = 2_000 });
 
     public ScratchSpace Scratch { get; }
 
@@ -79,20 +79,22 @@ sealed class BackedUpMachine : IDisposable
     }
 
     /// <summary>Takes an incremental backup, or a full backup if no existing chain can be continued.</summary>
-    public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken)
+    public async Task<Manifest> TakeNextAsync(CancellationToken cancellationToken, bool withHash = true)
     {
         var newest = RecoveryPlan
             .Newest((await Catalog.ReadAsync(DirectoryPath, cancellationToken)).Backups)
             ?.Chain[^1];
         return await TakeAsync(
-            newest is null || newest.To < Machine.View.Compacted.Value ? null : newest,
+            newest is null || newest.To < Machine.View.HistoryFloors.Highest ? null : newest,
+            withHash,
             cancellationToken
         );
     }
 
-    public Task<Manifest> TakeFullAsync(CancellationToken cancellationToken) => TakeAsync(null, cancellationToken);
+    public Task<Manifest> TakeFullAsync(CancellationToken cancellationToken) =>
+        TakeAsync(null, withHash: true, cancellationToken);
 
-    async Task<Manifest> TakeAsync(Manifest? after, CancellationToken cancellationToken)
+    async Task<Manifest> TakeAsync(Manifest? after, bool withHash, CancellationToken cancellationToken)
     {
         using var view = Machine.View.Pin();
         using var image = new SnapshotImage(EtcdBackend.Buckets(view, new(after?.To ?? 0)), cancellationToken);
@@ -108,10 +110,10 @@ sealed class BackedUpMachine : IDisposable
             MemberId = "0000000000000001",
             From = after?.To ?? 0,
             To = view.View.Revision.Value,
-            Compacted = view.View.Compacted.Value,
+            Compacted = view.View.CompactionPoints.Highest,
             AppliedIndex = view.View.Applied.Value,
             RevisionChecksum = view.RevisionChecksum(view.View.Revision),
-            KvHash = view.HashKv(),
+            KvHash = withHash ? view.HashKv() : null,
             Points = [new(view.View.Revision.Value, Now)],
             PlainBytes = image.Bytes,
             Parts = [],

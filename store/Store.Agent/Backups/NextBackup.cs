@@ -120,11 +120,27 @@ public abstract record NextBackup
     {
         var newest = RecoveryPlan.Newest(backups);
         return inProgress is null || newest?.Chain[^1].History == inProgress.History
-            ? newest?.Chain[^1]
+            ? (newest?.Chain is [var full] ? FindGapStart(backups, full) : null) ?? newest?.Chain[^1]
             : RecoveryPlan
                 .Newest([.. backups.Where(backup => backup.History == inProgress.History), inProgress])!
                 .Chain[^1];
     }
+
+    /// <summary>
+    /// Returns the backup before a full backup if the revisions between them are missing from both. That happens when
+    /// a client compacts revisions as soon as they are written. The member still retains them, so the next incremental
+    /// backup can close the gap. A much older full backup does not count, because the backups after it have expired.
+    /// </summary>
+    static Manifest? FindGapStart(IReadOnlyCollection<Manifest> backups, Manifest full) =>
+        backups
+            .Where(backup => backup.History == full.History && backup.To < full.To)
+            .MaxBy(backup => (backup.To, backup.AppliedIndex))
+            is { } before
+        && before.To < full.Compacted
+        && (!before.IsFull || full.Time - before.Time < RecoveryWindow.MinGap)
+        && !backups.Any(backup => backup.History == full.History && !backup.IsFull && backup.To == full.To)
+            ? before
+            : null;
 
     /// <summary>
     /// Returns whether the member's state is ahead of or behind the last backup in the chain. A member that is behind

@@ -61,7 +61,7 @@ public sealed record RecoveryWindow(DateTimeOffset From, DateTimeOffset Until)
     {
         /// <summary>
         /// Returns whether this segment continues the previous segment without a gap. A new history starts when a
-        /// cluster is restored. A new history also starts if the cluster was compacted past its latest backup while no
+        /// cluster is restored. A new history also starts if history was trimmed past the latest backup while no
         /// agent was running. Only in that second case are writes missing between the segments.
         /// </summary>
         public bool Follows(Segment last) =>

@@ -100,8 +100,8 @@ public sealed record Manifest
     public required long To { get; init; }
 
     /// <summary>
-    /// The member's compaction revision, or -1 if no compaction has occurred. A full backup contains every change after
-    /// this revision.
+    /// The member's highest compaction point, or -1 if no compaction has occurred. A full backup contains every change
+    /// after this revision. An incremental backup contains every change in its range, regardless of this revision.
     /// </summary>
     public required long Compacted { get; init; }
 

@@ -38,6 +38,10 @@ public sealed class UnpackedBackups : IDisposable
     /// </summary>
     public BackendChain History => new(links, new(Plan.Until)) { KeepsHistory = true };
 
+    /// <summary>Returns a backend like <see cref="Backend"/>. See <see cref="BackendChain.Compacted"/>.</summary>
+    public BackendChain CompactedAt(long revision) =>
+        new(links, new(Plan.Until)) { Compacted = new Revision(revision) };
+
     /// <summary>Downloads and opens the backups of a plan.</summary>
     /// <param name="scratch">The scratch space in which a directory is created for the unpacked content.</param>
     public static async Task<UnpackedBackups> OpenAsync(

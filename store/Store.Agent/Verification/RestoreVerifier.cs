@@ -17,8 +17,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
     /// <summary>Runs a restore verification.</summary>
     /// <param name="reference">
     /// A backup that was taken for this verification and includes the member's hash. The hashes are compared at this
-    /// backup's revision, even if the latest backup ends at a different revision. The exception is when a compaction
-    /// occurred between the two backups.
+    /// backup's revision, even if the latest backup ends at a different revision. The exception is when a later full
+    /// backup lacks the history that the hash covers.
     /// </param>
     public async Task<VerificationResult> RunAsync(
         string cluster,
@@ -42,7 +42,7 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
             end.KvHash is not null ? end
             : reference is { KvHash: not null }
             && reference.History == end.History
-            && reference.Compacted == end.Compacted
+            && reference.Compacted >= plan.Chain[0].Compacted
             && reference.To <= plan.Until
                 ? reference
             : null;
@@ -88,7 +88,8 @@ public sealed class RestoreVerifier(BackupCatalog catalog, BackupReader reader, 
         var storage = data.OpenStorage(new(1, new(1)), new(), new());
         using var engine = storage.Engine;
         using var log = storage.Log;
-        var backend = unpacked.Backend;
+        // The hash depends on the compacted revision, which may have risen since the member computed the hash.
+        var backend = compared is null ? unpacked.Backend : unpacked.CompactedAt(compared.Compacted);
         StateRestore.Run(
             bucket => ReadBackups(backend.Read(bucket), cancellationToken),
             new(BumpRevision: 0, MarkCompacted: false) { FormerLeases = backend.FormerLeases },

@@ -94,9 +94,10 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
         }
     }
 
+    /// <summary>Checks that the member still has every row after the revision, whether compacted or not.</summary>
     static StoreError CheckBase(StateView view, Revision after) =>
         after > view.Revision ? StoreError.FutureRevision
-        : after.Value > 0 && after < view.Compacted ? StoreError.Compacted
+        : after.Value > 0 && after.Value < view.HistoryFloors.Highest ? StoreError.Compacted
         : StoreError.None;
 
     CopyHeader CreateHeader(PinnedView pinned, BoltLayout layout, TimedRevision now)
@@ -108,7 +109,7 @@ public sealed class BackupService(INode node, MemberIdentity identity, FlowContr
             MemberId = identity.MemberId.Value,
             AppliedIndex = view.Applied.Value,
             Revision = view.Revision.Value,
-            CompactRevision = view.Compacted.Value,
+            CompactRevision = view.CompactionPoints.Highest,
             Checksum = pinned.RevisionChecksum(view.Revision),
             SizeBytes = layout.SizeBytes + SnapshotService.HashBytes,
             TimeMs = now.TimeMs,

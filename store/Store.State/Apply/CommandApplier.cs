@@ -155,10 +155,11 @@ sealed class CommandApplier
 
     bool TryRunAuth(Command command, LogIndex index, out StoreError error, out IMessage? response)
     {
+        var before = auth.View;
         if (!auth.TryRun(command, index, store.Revision, out error, out response))
             return false;
         if (error == StoreError.None)
-            tenants.Roles.OnApplied(command);
+            tenants.Roles.OnApplied(command, before);
         return true;
     }
 

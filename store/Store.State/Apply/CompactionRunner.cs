@@ -46,6 +46,7 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
         store.RaiseFloors(target.Min(Holds()));
         if (store.Floors != before)
             usage.Trim(store.Floors);
+        auth.Removals.Trim(store.Floors);
         if (store.Floors.Lowest > before.Lowest)
             times.Compact(new(store.Floors.Lowest));
     }

@@ -18,9 +18,12 @@ sealed class AuthTable(AppliedBatch batch)
 
     public AuthView View { get; private set; } = AuthView.Initial;
 
+    public RemovalLog Removals { get; } = new(batch);
+
     public void Restore(IKeyValueEngine engine)
     {
         IEnumerable<EngineRow> Rows(byte[] kind) => engine.Scan(Table.Meta, kind, MetaKeys.EndOf(kind));
+        Removals.Restore(engine);
         if (engine.Get(Table.Meta, MetaKeys.Auth) is not { } row)
             return;
         if (row.Length == 0 || row[0] != Format)

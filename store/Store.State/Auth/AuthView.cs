@@ -121,6 +121,10 @@ public sealed record AuthView(
 
     public IEnumerable<AuthRole> RolesInOrder => Roles.Values.OrderBy(role => role.Name, NameOrder);
 
+    /// <summary>Returns the users other than root who hold a role, in no particular order.</summary>
+    internal IEnumerable<AuthUser> HoldersOf(string role) =>
+        Users.Values.Where(user => !user.IsRoot && user.Roles.Contains(role));
+
     /// <summary>Returns whether a user who authenticated at the given auth revision is still authenticated.</summary>
     public bool IsAuthenticated(string user, ulong revision) =>
         Enabled

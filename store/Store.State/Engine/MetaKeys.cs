@@ -53,7 +53,8 @@ public static class MetaKeys
         RevisionTimeKind = 22,
         DiskKind = 23,
         TenantKind = 24,
-        UsageKind = 25;
+        UsageKind = 25,
+        RemovedTenantKind = 30;
 
     public static readonly byte[] Leases = [LeaseKind];
     public static readonly byte[] Members = [MemberKind];
@@ -64,6 +65,7 @@ public static class MetaKeys
     public static readonly byte[] Roles = [RoleKind];
     public static readonly byte[] Tenants = [TenantKind];
     public static readonly byte[] Usages = [UsageKind];
+    public static readonly byte[] RemovedTenants = [RemovedTenantKind];
 
     /// <summary>The key prefix of revision timestamps. See <see cref="RevisionTimeReader"/>.</summary>
     public static readonly byte[] RevisionTimes = [RevisionTimeKind];
@@ -86,6 +88,9 @@ public static class MetaKeys
     public static byte[] Tenant(uint id) => CreateKey(TenantKind, id);
 
     public static byte[] Usage(uint id) => CreateKey(UsageKind, id);
+
+    public static byte[] RemovedTenant(Revision removed, uint id) =>
+        [.. CreateKey(RemovedTenantKind, (ulong)removed.Value), .. BigEndian.GetBytes((long)id)];
 
     public static byte[] RevisionTime(Revision revision) => CreateKey(RevisionTimeKind, (ulong)revision.Value);
 

@@ -10,7 +10,7 @@ namespace Store.State;
 /// </summary>
 static class AuthRestore
 {
-    public static void Run(Func<string, IEnumerable<BackendPair>> read, AppliedBatch batch)
+    public static AuthView Read(Func<string, IEnumerable<BackendPair>> read)
     {
         var (enabled, revision) = (false, AuthView.Initial.Revision);
         foreach (var (key, value) in read(BackendKeys.Auth))
@@ -29,22 +29,37 @@ static class AuthRestore
                         : throw BackendRows.Malformed(BackendKeys.Auth, key.Span);
         }
         var users = read(BackendKeys.AuthUsers)
-            .Select(pair => AuthUser.FromMessage(Parse(User.Parser, pair.Value), revision))
-            .ToList();
-        var roles = read(BackendKeys.AuthRoles)
-            .Select(pair => AuthRole.FromMessage(Parse(Role.Parser, pair.Value)))
-            .ToList();
-        var view = AuthView.Initial with { Enabled = enabled, Revision = revision, EnabledSince = revision };
-        if (!enabled && users.Count == 0 && roles.Count == 0 && view.Revision == AuthView.Initial.Revision)
+            .Select(pair => AuthUser.FromMessage(Parse(User.Parser, pair.Value), revision));
+        var roles = read(BackendKeys.AuthRoles).Select(pair => AuthRole.FromMessage(Parse(Role.Parser, pair.Value)));
+        return new(
+            enabled,
+            revision,
+            EnabledSince: revision,
+            AuthView.Initial.Users.SetItems(users.Select(user => KeyValuePair.Create(user.Name, user))),
+            AuthView.Initial.Roles.SetItems(roles.Select(role => KeyValuePair.Create(role.Name, role)))
+        );
+    }
+
+    /// <summary>Writes the rows that <see cref="AuthTable.Restore"/> reads.</summary>
+    public static void Write(AuthView view, AppliedBatch batch)
+    {
+        if (
+            view is { Enabled: false, Users.IsEmpty: true, Roles.IsEmpty: true }
+            && view.Revision == AuthView.Initial.Revision
+        )
             return;
-        foreach (var user in users)
+        foreach (var user in view.UsersInOrder)
             batch.Put(Table.Meta, MetaKeys.User(user.Name), user.Encode());
-        foreach (var role in roles)
+        foreach (var role in view.RolesInOrder)
             batch.Put(Table.Meta, MetaKeys.Role(role.Name), role.Encode());
+        foreach (var tenant in view.Tenants.All)
+            batch.Put(Table.Meta, MetaKeys.Tenant(tenant.Id), tenant.Record.ToByteArray());
+        if (view.Tenants.Catalog.ToByteArray() is { Length: > 0 } catalog)
+            batch.Put(Table.Meta, MetaKeys.TenantCatalog, catalog);
         batch.Put(Table.Meta, MetaKeys.Auth, AuthTable.Encode(view));
     }
 
-    static TMessage Parse<TMessage>(MessageParser<TMessage> parser, ReadOnlyMemory<byte> value)
+    public static TMessage Parse<TMessage>(MessageParser<TMessage> parser, ReadOnlyMemory<byte> value)
         where TMessage : IMessage<TMessage>
     {
         try
@@ -54,7 +69,7 @@ static class AuthRestore
         catch (InvalidProtocolBufferException e)
         {
             throw new BackendFormatException(
-                $"a row in the auth buckets is not a valid {typeof(TMessage).Name}: {e.Message}"
+                $"a row in the auth or tenant buckets is not a valid {typeof(TMessage).Name}: {e.Message}"
             );
         }
     }

@@ -18,6 +18,7 @@ public sealed record ChainLink(Func<string, IEnumerable<BackendPair>> Read, Revi
 /// Keys are restored exactly at every revision. Leases, users and roles have no revisions. They are small and are
 /// stored in full in each backup, so they reflect the time at which that backup was taken. A key at an earlier revision
 /// can therefore reference a lease that the backup no longer contains (see <see cref="RestoreOptions.FormerLeases"/>).
+/// Tenants are also stored in full, and <see cref="TenantRestore"/> rewinds them to the revision.
 /// <code>
 ///   full          to 100   rows 1..100     leases at 100
 ///   incremental   to 130   rows 101..130   leases at 130
@@ -40,6 +41,7 @@ public sealed class BackendChain
         BackendKeys.Members,
         BackendKeys.MembersRemoved,
         BackendKeys.Meta,
+        BackendKeys.Tenants,
     ];
 
     readonly IReadOnlyList<ChainLink> links;
@@ -61,8 +63,18 @@ public sealed class BackendChain
     /// </summary>
     public bool KeepsHistory { get; init; }
 
+    /// <summary>
+    /// The compacted revision to report instead of the recorded one. It must be between the compacted revisions of the
+    /// first and the last backup.
+    /// </summary>
+    public Revision? Compacted { get; init; }
+
     public IReadOnlyList<BackendBucket> Buckets =>
-        [.. NamesInOrder.Select(name => new BackendBucket(name, Read(name)))];
+        [
+            .. NamesInOrder
+                .Where(name => name != BackendKeys.Tenants || Read(name).Any())
+                .Select(name => new BackendBucket(name, Read(name))),
+        ];
 
     /// <summary>
     /// The leases from earlier backups in the chain, for use as <see cref="RestoreOptions.FormerLeases"/>.
@@ -86,6 +98,7 @@ public sealed class BackendChain
         {
             BackendKeys.Key => ReadRows(),
             BackendKeys.Meta => Meta(),
+            BackendKeys.Tenants => TenantBucket.Combine(links, until),
             _ => links[^1].Read(bucket),
         };
 
@@ -114,9 +127,12 @@ public sealed class BackendChain
     /// </summary>
     IEnumerable<BackendPair> Meta()
     {
-        var compacted = KeepsHistory
-            ? CompactRevisionOf(links[0])
-            : links.Select(CompactRevisionOf).LastOrDefault(revision => revision <= until);
+        var compacted = Compacted
+            ?? (
+                KeepsHistory
+                    ? CompactRevisionOf(links[0])
+                    : links.Select(CompactRevisionOf).LastOrDefault(revision => revision <= until)
+            );
         var times = RevisionTimes().ToList();
         foreach (var pair in links[^1].Read(BackendKeys.Meta))
         {

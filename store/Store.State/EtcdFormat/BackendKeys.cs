@@ -18,6 +18,9 @@ static class BackendKeys
         MembersRemoved = "members_removed",
         Meta = "meta";
 
+    /// <summary>The only bucket that etcd does not have. See <see cref="TenantBucket"/>.</summary>
+    public const string Tenants = "tenants";
+
     public static ReadOnlySpan<byte> ConsistentIndex => "consistent_index"u8;
     public static ReadOnlySpan<byte> Term => "term"u8;
     public static ReadOnlySpan<byte> ConfState => "confState"u8;

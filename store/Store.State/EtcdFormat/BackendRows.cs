@@ -15,24 +15,29 @@ public static class BackendRows
     /// <summary>The highest accepted revision, which is low enough that later writes cannot overflow.</summary>
     internal const long MaxRevision = long.MaxValue / 2;
 
+    /// <summary>
+    /// The tag of the field that StoreCluster adds to leasepb.Lease for the tenant ID. etcd ignores it.
+    /// </summary>
+    internal const byte LeaseOwnerTag = 15 << 3;
+
     /// <summary>The end of the year 9999, in milliseconds since the Unix epoch.</summary>
     const long MaxTimeMs = 253_402_300_799_999;
 
     /// <summary>
-    /// Validates every row that a restore uses. Memory usage is constant, except for users and roles.
+    /// Validates every row that a restore uses. Memory usage is constant, except for users, roles and tenants.
     /// </summary>
     /// <param name="read">
     /// Returns the pairs of a bucket in order, or an empty sequence if the bucket does not exist.
     /// </param>
     public static void Validate(Func<string, IEnumerable<BackendPair>> read)
     {
-        _ = Meta(read(BackendKeys.Meta));
+        var (compacted, _) = Meta(read(BackendKeys.Meta));
         foreach (var (id, tombstone, value) in Changes(read(BackendKeys.Key)))
             if (!value.IsEmpty)
                 _ = Fields(id, tombstone, value.Span);
         foreach (var pair in read(BackendKeys.Lease))
             _ = Lease(pair);
-        AuthRestore.Run(read, new());
+        _ = new TenantRestore(read, RestoreOptions.Default, compacted);
     }
 
     /// <summary>Decodes the meta bucket and validates the rows that <see cref="RevisionTimes"/> returns.</summary>
@@ -112,7 +117,7 @@ public static class BackendRows
     {
         const uint TtlTag = 2 << 3,
             RemainingTag = 3 << 3;
-        var (ttl, remaining) = (0L, 0L);
+        var (ttl, remaining, tenant) = (0L, 0L, 0u);
         try
         {
             using var input = new CodedInputStream(pair.Value.ToArray());
@@ -121,6 +126,8 @@ public static class BackendRows
                     ttl = input.ReadInt64();
                 else if (tag == RemainingTag)
                     remaining = input.ReadInt64();
+                else if (tag == LeaseOwnerTag)
+                    tenant = input.ReadUInt32();
                 else
                     input.SkipLastField();
         }
@@ -130,7 +137,7 @@ public static class BackendRows
         }
         var id = pair.Key.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(pair.Key.Span) : 0;
         return id != 0 && IsTtl(ttl) && IsTtl(remaining)
-            ? new(new(id), ttl, remaining)
+            ? new(new(id), ttl, remaining) { Tenant = tenant }
             : throw Malformed(BackendKeys.Lease, pair.Key.Span);
     }
 

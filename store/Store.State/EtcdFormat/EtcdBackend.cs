@@ -31,7 +31,7 @@ public static class EtcdBackend
     /// </summary>
     /// <param name="after">
     /// The revision after which an incremental backup starts (see <see cref="BackendChain"/>). If it is set, it must
-    /// not be lower than the compacted revision.
+    /// not be below any history floor.
     /// </param>
     public static IReadOnlyList<BackendBucket> Buckets(PinnedView view, Revision after = default) =>
         [
@@ -80,6 +80,7 @@ public static class EtcdBackend
                 Sorted(view.View.Cluster.Removed.Select(id => new BackendPair(Hexadecimal(id), "removed"u8.ToArray())))
             ),
             new(BackendKeys.Meta, Meta(view, after)),
+            .. TenantBucket.Export(view, after),
         ];
 
     /// <summary>
@@ -92,17 +93,19 @@ public static class EtcdBackend
         );
 
     /// <summary>
-    /// Returns the rows that survive compaction, regardless of this member's physical compaction progress. At or below
-    /// the compacted revision, only the latest row of each key is kept. A tombstone is kept only if it is not older
-    /// than the compacted revision.
+    /// Returns every row of an incremental backup, or the rows of a full snapshot that survive compaction. etcd has one
+    /// compacted revision, so the highest compaction point applies to all keys. At or below it, only the latest row of
+    /// each key is kept, and a tombstone only if it is not older. Retained history is omitted, because administrators
+    /// rely on compaction to remove secrets. The result does not depend on this member's physical compaction progress.
     /// </summary>
     static IEnumerable<BackendPair> Rows(PinnedView view, Revision after)
     {
         var reader = view.Reader;
+        var compacted = after == Revision.None ? reader.Compacted.Highest : RevisionMap.Never;
         foreach (var (id, row) in view.Rows(after))
         {
             var tombstone = Row.IsTombstone(row.Span);
-            if (id.Main.Value <= reader.Compacted.Highest && !IsRetained(reader, id, tombstone, row.Span))
+            if (id.Main.Value <= compacted && !IsRetained(reader, id, tombstone, row.Span))
                 continue;
             var encoded = Row.KeyValue(row);
             yield return new(
@@ -125,18 +128,19 @@ public static class EtcdBackend
     /// <summary>Encodes a lease as leasepb.Lease.</summary>
     internal static BackendPair Lease(LeaseInfo lease)
     {
-        var value = new byte[3 * MaxNumberFieldBytes];
+        var value = new byte[4 * MaxNumberFieldBytes];
         var left = value.AsSpan();
         KeyValueCodec.WriteNumber(ref left, 1 << 3, lease.Id.Value);
         KeyValueCodec.WriteNumber(ref left, 2 << 3, lease.GrantedSeconds);
         KeyValueCodec.WriteNumber(ref left, 3 << 3, lease.RemainingSeconds);
+        KeyValueCodec.WriteNumber(ref left, BackendRows.LeaseOwnerTag, lease.Tenant);
         return new(BigEndian.GetBytes(lease.Id.Value), value.AsMemory(0, value.Length - left.Length));
     }
 
     static IEnumerable<BackendPair> Meta(PinnedView view, Revision after)
     {
-        var compacted = BackendKeys.Revision(new(view.View.Compacted, 0));
-        var wasCompacted = view.View.Compacted > Revision.None;
+        var highest = new Revision(view.View.CompactionPoints.Highest);
+        var (compacted, wasCompacted) = (BackendKeys.Revision(new(highest, 0)), highest > Revision.None);
         yield return new(BackendKeys.ConfState.ToArray(), ConfState(view.View.Cluster));
         yield return new(BackendKeys.ConsistentIndex.ToArray(), BigEndian.GetBytes(view.View.Applied.Value));
         if (wasCompacted)
@@ -206,7 +210,7 @@ public static class EtcdBackend
     static byte[] Hexadecimal(NodeId id) =>
         Encoding.ASCII.GetBytes(id.Value.ToString("x", CultureInfo.InvariantCulture));
 
-    static List<BackendPair> Sorted(IEnumerable<BackendPair> pairs)
+    internal static List<BackendPair> Sorted(IEnumerable<BackendPair> pairs)
     {
         var sorted = pairs.ToList();
         sorted.Sort((a, b) => a.Key.Span.SequenceCompareTo(b.Key.Span));

@@ -49,7 +49,18 @@ public readonly record struct RestoredState(
     long Rows,
     int Leases,
     int DroppedAlarms
-);
+)
+{
+    public int Tenants { get; init; }
+
+    /// <summary>The number of tenants whose unfinished restore or import was rolled back.</summary>
+    public int RolledBackTenants { get; init; }
+
+    /// <summary>
+    /// The number of tenants that are fenced because their restore, import or deletion is unfinished.
+    /// </summary>
+    public int FencedTenants { get; init; }
+}
 
 /// <summary>
 /// Builds a StoreCluster state from the buckets of an etcd backend. The state includes the key rows, leases and state
@@ -62,6 +73,7 @@ public sealed class StateRestore
     const long BatchBytes = 4 << 20;
 
     readonly IKeyValueEngine engine;
+    readonly TenantRestore tenants;
     readonly AppliedBatch batch = new();
     readonly Dictionary<byte[], LatestPut> keys = new(KeyComparer.Instance);
     long compacted;
@@ -69,7 +81,7 @@ public sealed class StateRestore
     long rows;
     SpaceUsage space;
 
-    StateRestore(IKeyValueEngine engine) => this.engine = engine;
+    StateRestore(IKeyValueEngine engine, TenantRestore tenants) => (this.engine, this.tenants) = (engine, tenants);
 
     /// <summary>Restores a backend into an engine.</summary>
     /// <param name="read">
@@ -83,17 +95,29 @@ public sealed class StateRestore
     )
     {
         var (compacted, incarnations) = BackendRows.Meta(read(BackendKeys.Meta));
-        var restore = new StateRestore(engine) { compacted = compacted };
+        var tenants = new TenantRestore(read, options, compacted);
+        var restore = new StateRestore(engine, tenants) { compacted = compacted };
         foreach (var (id, tombstone, value) in BackendRows.Changes(read(BackendKeys.Key)))
             restore.Add(id, tombstone, value.Span, options);
-        var leases = restore.AddLeases(read(BackendKeys.Lease), options.FormerLeases);
-        AuthRestore.Run(read, restore.batch);
+        // The keys that a rollback brings back may have lost their leases.
+        var leases = restore.AddLeases(
+            read(BackendKeys.Lease),
+            options.FormerLeases ?? (tenants.Rollbacks > 0 ? [] : null)
+        );
+        AuthRestore.Write(tenants.Auth, restore.batch);
         if (!options.MarkCompacted)
             foreach (var time in BackendRows.RevisionTimes(read(BackendKeys.Meta)))
                 restore.batch.Writes.Put(Table.Meta, MetaKeys.RevisionTime(time.Revision), time.Encode());
         if (incarnations is not null)
             restore.batch.Writes.Put(Table.Meta, MetaKeys.FormerIncarnations, incarnations);
-        return restore.Finish(options) with { Leases = leases, DroppedAlarms = read(BackendKeys.Alarm).Count() };
+        return restore.Finish(options) with
+        {
+            Leases = leases,
+            DroppedAlarms = read(BackendKeys.Alarm).Count(),
+            Tenants = tenants.Auth.Tenants.All.Length,
+            RolledBackTenants = tenants.Rollbacks,
+            FencedTenants = tenants.Auth.Tenants.All.Count(tenant => tenant.IsFenced),
+        };
     }
 
     void Add(RowId id, bool tombstone, ReadOnlySpan<byte> value, RestoreOptions options)
@@ -102,7 +126,10 @@ public sealed class StateRestore
         latest = id.Main.Value;
         if (value.IsEmpty)
             return;
-        Put(id, BackendRows.Fields(id, tombstone, value), tombstone);
+        var fields = BackendRows.Fields(id, tombstone, value);
+        if (tenants.IsRolledBack(fields.Key, id.Main))
+            return;
+        Put(id, fields, tombstone);
         rows++;
         if (batch.Writes.SizeBytes > BatchBytes)
             Write();
@@ -147,19 +174,20 @@ public sealed class StateRestore
         if (former is not null)
         {
             var before = former.Select(BackendRows.Lease).ToDictionary(lease => lease.Id);
-            foreach (
-                var id in keys
-                    .Values.Where(newest => newest.Lease != 0)
-                    .Select(newest => new LeaseId(newest.Lease))
-                    .Where(id => !leases.ContainsKey(id))
-                    .ToHashSet()
-            )
-                leases[id] = before.GetValueOrDefault(id) ?? new(id, RestoreOptions.LostLeaseSeconds, 0);
+            foreach (var (key, id) in keys.Select(each => (each.Key, new LeaseId(each.Value.Lease))))
+                if (id.Value != 0 && !leases.ContainsKey(id))
+                    leases[id] = before.GetValueOrDefault(id) ?? LostLease(id, key);
         }
         foreach (var lease in leases.Values.OrderBy(lease => lease.Id.Value))
-            LeaseTable.Save(batch, lease);
+            LeaseTable.Save(
+                batch,
+                new(lease.Id, lease.GrantedSeconds, lease.RemainingSeconds) { Tenant = tenants.OwnerOf(lease) }
+            );
         return leases.Count;
     }
+
+    LeaseInfo LostLease(LeaseId id, byte[] key) =>
+        new(id, RestoreOptions.LostLeaseSeconds, 0) { Tenant = tenants.Auth.Tenants.OwnerOf(key)?.Id ?? 0 };
 
     RestoredState Finish(RestoreOptions options)
     {
@@ -171,10 +199,10 @@ public sealed class StateRestore
             );
         var revision = floor + options.BumpRevision;
         if (options.MarkCompacted)
-        {
             compacted = revision;
+        // See MvccStore.DiscountHistory.
+        if (options.MarkCompacted || tenants.Auth.Tenants.IsInUse)
             space = space with { CompactedBytes = space.SupersededBytes };
-        }
         batch.Writes.Put(
             Table.Meta,
             MetaKeys.Applied,

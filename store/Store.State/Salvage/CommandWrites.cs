@@ -11,7 +11,7 @@ namespace Store.State;
 /// </summary>
 sealed class CommandWrites
 {
-    public CommandWrites(Command? command)
+    public CommandWrites(Command? command, TenantDirectory tenants)
     {
         switch (command?.OperationCase)
         {
@@ -23,6 +23,9 @@ sealed class CommandWrites
                 break;
             case Operation.Txn:
                 Add(command.Txn);
+                break;
+            case Operation.Tenant when command.Tenant.Batch is { } batch:
+                Add(batch, tenants.KeysOf(batch.Tenant));
                 break;
             case Operation.Restore:
                 Ranges.Add((command.Restore.Key, command.Restore.RangeEnd));
@@ -43,6 +46,14 @@ sealed class CommandWrites
     {
         Ranges.Add((put.Key, ByteString.Empty));
         IsConditional |= put.IgnoreValue || put.IgnoreLease || put.Lease != 0;
+    }
+
+    void Add(TenantBatch batch, KeySpan tenant)
+    {
+        if (batch.Purge > 0)
+            Ranges.Add((tenant.From, tenant.RangeEnd));
+        Ranges.AddRange(batch.Puts.Select(put => put.Key).Concat(batch.Deletes).Select(key => (key, ByteString.Empty)));
+        IsConditional = true;
     }
 
     void Add(TxnRequest txn)

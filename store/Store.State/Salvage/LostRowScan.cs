@@ -5,13 +5,14 @@ namespace Store.State;
 /// <summary>
 /// Finds the rows that are missing from a checkpoint and the keys that they affect, using the following evidence:
 /// <list type="bullet">
-/// <item>Revisions after the compaction revision must be consecutive.</item>
+/// <item>Revisions must be consecutive after the last one from which rows may have been deleted.</item>
 /// <item>The storage engine reports the ranges that it cannot read.</item>
 /// <item>The sizes of the live keys must add up to the total in <see cref="SpaceUsage"/>.</item>
 /// <item>The saved key index identifies the latest row of every key at the time the index was saved.</item>
 /// <item>Each row records the total number of bytes that had been overwritten or deleted before the row was written.
 /// The increase in that total across a gap is an upper bound for the size of any key that was overwritten or deleted in
-/// the gap. The increase is zero if the missing rows only created keys.</item>
+/// the gap. The increase is zero if the missing rows only created keys. Tenants' keys are not part of the total, so
+/// this evidence is not used in a cluster with tenants.</item>
 /// </list>
 /// </summary>
 sealed class LostRowScan
@@ -21,17 +22,27 @@ sealed class LostRowScan
     readonly List<Gap> gaps = [];
 
     /// <summary>
-    /// The revision up to which compaction has deleted superseded rows. See <see cref="Compactor.Reached"/>.
+    /// The revision up to which compaction has deleted all superseded rows. See <see cref="Compactor.Reached"/>.
     /// </summary>
-    readonly long deletedUpTo;
+    readonly long reached = -1;
+
+    /// <inheritdoc cref="Compactor.DeletedUpTo"/>
+    readonly long deletedUpTo = -1;
+
+    /// <summary>Whether the cluster has had tenants, or the rows that would show it are lost.</summary>
+    readonly bool mayHaveTenants;
 
     public LostRowScan(SalvageCheckpoint checkpoint)
     {
         (Checkpoint, stateMetadata) = (checkpoint, checkpoint.Metadata);
         unreadable = checkpoint.Unreadable(Table.Revisions);
         var progress = checkpoint.Meta().FirstOrDefault(row => row.Key.SequenceEqual(MetaKeys.CompactionProgress));
-        deletedUpTo = progress.Value is null ? -1 : Compactor.DecodeReached(progress.Value);
+        if (progress.Value is not null)
+            (reached, deletedUpTo) = Compactor.DecodeProgress(progress.Value);
         Metadata = checkpoint.LostMetadata();
+        mayHaveTenants =
+            Metadata.HasFlag(LostMetadata.Authentication)
+            || checkpoint.Meta().Any(row => row.Key.SequenceEqual(MetaKeys.TenantCatalog));
         var keys = FindGaps();
         if (gaps.Count == 0)
             return;
@@ -67,6 +78,9 @@ sealed class LostRowScan
     /// </summary>
     public bool IsExact => Lost.All(lost => lost.AreKeysKnown) && Metadata == LostMetadata.None;
 
+    /// <summary>The last revision in which a missing row may have been deleted by compaction.</summary>
+    long SparseUpTo => Math.Max(stateMetadata.Compacted, deletedUpTo);
+
     Dictionary<ByteString, LatestRow> FindGaps()
     {
         Dictionary<ByteString, LatestRow> keys = [];
@@ -97,7 +111,12 @@ sealed class LostRowScan
         if (!HasGap(before, after))
             return;
         var last = after.Sub > 0 ? after.Main.Value : after.Main.Value - 1;
-        var gap = new Gap(Math.Min(before.Main.Value + 1, last), last, before, supersededBytes);
+        var gap = new Gap(
+            Math.Min(before.Main.Value + 1, last),
+            last,
+            before,
+            mayHaveTenants ? long.MaxValue : supersededBytes
+        );
         if (gaps is [.., var former] && former.Last + 1 >= before.Main.Value)
             gaps[^1] = gap with { First = former.First, Superseded = Math.Max(former.Superseded, gap.Superseded) };
         else
@@ -108,12 +127,12 @@ sealed class LostRowScan
     {
         if (after == before with { Sub = before.Sub + 1 })
             return false;
-        var next = Math.Max(Math.Max(before.Main.Value, stateMetadata.Compacted), Revision.Initial.Value) + 1;
-        if (after.Main.Value > stateMetadata.Compacted && after != new RowId(new(next), 0))
+        var next = Math.Max(Math.Max(before.Main.Value, SparseUpTo), Revision.Initial.Value) + 1;
+        if (after.Main.Value > SparseUpTo && after != new RowId(new(next), 0))
             return true;
         // Between consecutive revisions, only the last rows of the earlier revision can be missing. In that case an
         // unreadable range starts at that revision.
-        var isSparse = before.Main.Value <= stateMetadata.Compacted;
+        var isSparse = before.Main.Value <= SparseUpTo;
         return unreadable.Exists(range =>
             range.FirstRow.CompareTo(after) < 0
             && range.LastRow.CompareTo(before) > 0
@@ -146,15 +165,15 @@ sealed class LostRowScan
     {
         if (key.Cost == 0)
             return false;
-        // Compaction has removed every superseded row up to deletedUpTo. Such a row can still be present only if the
+        // Compaction has removed every superseded row up to `reached`. Such a row can still be present only if the
         // storage engine lost the record of its removal.
         var mayBeSuperseded = gaps.Exists(gap =>
-            key.Id.CompareTo(gap.After) <= 0 && gap.Last > Math.Max(indexed, deletedUpTo) && key.Cost <= gap.Superseded
+            key.Id.CompareTo(gap.After) <= 0 && gap.Last > Math.Max(indexed, reached) && key.Cost <= gap.Superseded
         );
         return mayBeSuperseded
             || (
                 indexed == 0
-                && key.Id.Main.Value <= stateMetadata.Compacted
+                && key.Id.Main.Value <= SparseUpTo
                 && unreadable.Exists(range =>
                     range.FirstRow.CompareTo(key.Id) <= 0 && key.Id.CompareTo(range.LastRow) <= 0
                 )

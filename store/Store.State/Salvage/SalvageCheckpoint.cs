@@ -80,7 +80,7 @@ sealed record SalvageCheckpoint(ISalvagedTables Tables, StateMetadata Metadata, 
         var lost = State.LostMetadata.None;
         if (IsLost(MetaKeys.Leases))
             lost |= State.LostMetadata.Leases;
-        if (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles))
+        if (IsLost(MetaKeys.Auth, MetaKeys.Users, MetaKeys.Roles, MetaKeys.TenantCatalog, MetaKeys.Tenants))
             lost |= State.LostMetadata.Authentication;
         // Report damage to any other kind of row as a loss, including kinds that are added in the future. The exempt
         // kinds either have been reported above or do not affect the outcome of any command.

@@ -46,6 +46,8 @@ public enum LostMetadata
 {
     None = 0,
     Leases = 1,
+
+    /// <summary>Users, roles, tenants and the authentication setting.</summary>
     Authentication = 2,
 
     /// <summary>

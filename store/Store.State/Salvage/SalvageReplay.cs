@@ -45,8 +45,8 @@ sealed class SalvageReplay(StateMachine state, LostRowScan scan)
     /// <summary>Skips an entry that is too damaged to apply, and marks its keys as unverified.</summary>
     public void Skip(Entry damaged) => Unverified.UnionWith(KeysOf(WritesOf(damaged), State.View));
 
-    static CommandWrites WritesOf(Entry entry) =>
-        new(entry.Kind == EntryKind.Normal ? LoggedCommand.TryRead(entry.Data) : null);
+    CommandWrites WritesOf(Entry entry) =>
+        new(entry.Kind == EntryKind.Normal ? LoggedCommand.TryRead(entry.Data) : null, State.View.Auth.Tenants);
 
     bool ReadsLostValue(Compare compare) =>
         compare.Target == Compare.Types.CompareTarget.Value

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Store.Protocol.Replicated;
 
 namespace Store.State;
 
@@ -12,11 +13,14 @@ sealed class SalvagedRows(IKeyValueEngine engine)
     public StateMachine Load(LostRowScan scan)
     {
         var stateMetadata = scan.Checkpoint.Metadata;
+        List<TenantRecord> tenants = [];
         foreach (var (key, value) in scan.Checkpoint.Meta())
         {
-            // Skip the rows for alarms and disk space status if they may be outdated. They could cause the replay to
-            // reject writes that were originally acknowledged.
-            if (!scan.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
+            if (scan.Metadata.HasFlag(LostMetadata.Authentication) && key.AsSpan().StartsWith(MetaKeys.Tenants))
+                tenants.Add(TenantRecord.Parser.ParseFrom(value));
+            // Skip the rows for alarms, disk space status and usage if they may be outdated. They could cause the
+            // replay to reject writes that were originally acknowledged.
+            else if (!scan.Metadata.HasFlag(LostMetadata.Other) || !RejectsWrites(key, value))
                 Put(Table.Meta, key, value);
         }
         foreach (var (id, row) in scan.Checkpoint.Rows())
@@ -28,6 +32,9 @@ sealed class SalvagedRows(IKeyValueEngine engine)
             Put(Table.Revisions, Row.EngineKey(change.Id), LostValue.RowOf(key.Span, change));
         Write();
         KeepAuthentication();
+        Write();
+        if (scan.Metadata.HasFlag(LostMetadata.Authentication))
+            Reinstate(tenants);
         // Mark the history as compacted up to the last gap, so that no command reads incomplete history.
         return Open(scan.Lost is [.., var last] ? CompactedTo(stateMetadata, last.Last) : stateMetadata);
     }
@@ -59,12 +66,31 @@ sealed class SalvagedRows(IKeyValueEngine engine)
             Put(Table.Meta, MetaKeys.Auth, AuthTable.Encode(AuthView.Initial with { Enabled = hasRoot }));
     }
 
+    /// <summary>Adds the surviving tenants, and repairs the roles and settings that they depend on.</summary>
+    /// <param name="tenants">
+    /// The tenants in ID order, so that each replaces any deleted predecessor that reappeared.
+    /// </param>
+    void Reinstate(List<TenantRecord> tenants)
+    {
+        var repairs = new AppliedBatch();
+        var table = new AuthTable(repairs);
+        table.Restore(engine);
+        var auth = table.View;
+        auth = auth with { Enabled = auth.Enabled || auth.Tenants.Catalog.Settings?.RoleTenants == true };
+        foreach (var tenant in tenants.Select(record => new Tenant(record)))
+            auth = TenantRepair.Reinstate(auth, tenant, [.. table.View.HoldersOf(tenant.Role)]);
+        AuthRestore.Write(auth, repairs);
+        engine.Write(repairs.Writes);
+    }
+
     /// <summary>
     /// Returns whether a metadata row can cause writes to be rejected. An alarm row with a non-empty value concerns
     /// only one member's state and does not block writes.
     /// </summary>
     static bool RejectsWrites(ReadOnlySpan<byte> key, byte[] value) =>
-        key.StartsWith(MetaKeys.Disks) || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
+        key.StartsWith(MetaKeys.Disks)
+        || key.StartsWith(MetaKeys.Usages)
+        || (key.StartsWith(MetaKeys.Alarms) && value.Length == 0);
 
     static StateMetadata CompactedTo(StateMetadata stateMetadata, Revision revision) =>
         stateMetadata with

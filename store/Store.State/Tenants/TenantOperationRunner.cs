@@ -113,7 +113,7 @@ sealed class TenantOperationRunner(
         {
             if (usage[tenant.Id] is not { Keys: 0, Leases: 0 })
                 return StoreError.TenantNotEmpty;
-            tenants.Remove(tenant);
+            tenants.Remove(tenant, auth.View);
             return auth.DeleteRole(tenant.Role);
         }
         store.RaisePoints(tenants.Tenants.MapOf(tenant.Id, store.Revision));

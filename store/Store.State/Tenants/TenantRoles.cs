@@ -30,7 +30,7 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         tenants.Seed(seed);
         auth.SaveCatalog(new(Tenants.Catalog) { Settings = settings });
         foreach (var role in auth.View.RolesInOrder.ToList())
-            Synchronize(role.Name);
+            Synchronize(role.Name, auth.View);
         return StoreError.None;
     }
 
@@ -48,20 +48,21 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
         };
 
     /// <summary>Creates or removes the tenant of the role that a successful command has changed.</summary>
-    public void OnApplied(Command command)
+    /// <param name="before">The users and roles before the command.</param>
+    public void OnApplied(Command command, AuthView before)
     {
         if (RoleOf(command) is { } role)
-            Synchronize(role);
+            Synchronize(role, before);
     }
 
-    void Synchronize(string role)
+    void Synchronize(string role, AuthView before)
     {
         var prefix = IsEnabled && auth.View.Roles.TryGetValue(role, out var found) ? PrefixOf(found) : null;
         var tenant = Tenants.WithRole(role);
         if (tenant is null && prefix is not null)
             tenants.Add(new() { Name = role, RolePrefix = prefix });
         else if (tenant is { IsRoleTenant: true } && prefix is null)
-            tenants.Remove(tenant);
+            tenants.Remove(tenant, before);
     }
 
     StoreError CheckGrant(string user, string role) =>
@@ -86,7 +87,7 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
     StoreError CheckNew(string role, ByteString prefix) =>
         Tenants.Find(role) is not null ? StoreError.TenantExists
         : Tenants.Overlaps(KeySpan.OfPrefix(prefix)) ? StoreError.TenantPrefixOverlap
-        : HoldersOf(role).Any(user => auth.View.TenantOf(user.Name) is not null) ? StoreError.TenantUserTaken
+        : auth.View.HoldersOf(role).Any(user => auth.View.TenantOf(user.Name) is not null) ? StoreError.TenantUserTaken
         : tenants.CheckReservedKeys();
 
     /// <summary>Checks the roles that are about to become tenants against the tenants and against each other.</summary>
@@ -101,13 +102,10 @@ sealed class TenantRoles(AuthTable auth, TenantRunner tenants)
                 return error;
             if (spans.Exists(KeySpan.OfPrefix(prefix).Overlaps))
                 return StoreError.TenantPrefixOverlap;
-            if (!HoldersOf(role.Name).All(user => users.Add(user.Name)))
+            if (!auth.View.HoldersOf(role.Name).All(user => users.Add(user.Name)))
                 return StoreError.TenantUserTaken;
             spans.Add(KeySpan.OfPrefix(prefix));
         }
         return StoreError.None;
     }
-
-    IEnumerable<AuthUser> HoldersOf(string role) =>
-        auth.View.Users.Values.Where(user => !user.IsRoot && user.Roles.Contains(role));
 }

@@ -100,8 +100,10 @@ sealed class TenantRunner(MvccStore store, AuthTable auth, LeaseTable leases, Us
     }
 
     /// <summary>Removes a tenant's definition. Its history is compacted, so that it expires like any other.</summary>
-    public void Remove(Tenant tenant)
+    /// <param name="before">The users and roles as they were while the tenant still had its role.</param>
+    public void Remove(Tenant tenant, AuthView before)
     {
+        auth.Removals.Add(tenant, before, store.Revision);
         store.RaisePoints(Tenants.MapOf(tenant.Id, store.Revision));
         auth.RemoveTenant(tenant);
         // The ledger stays until the history is trimmed. A role tenant's keys rejoin those outside all tenants.

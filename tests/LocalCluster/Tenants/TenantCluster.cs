@@ -95,9 +95,12 @@ public sealed class TenantCluster : IAsyncDisposable
     public Task AddUserAsync(string user, params string[] roles) => AddUserAsync(Root.Auth, user, roles);
 
     /// <summary>Opens a new connection to a member. It is closed when the cluster is disposed.</summary>
-    public async Task<UserClient> ConnectAsync(string user, int member = 0)
+    public Task<UserClient> ConnectAsync(string user, int member = 0) => ConnectAsync(user, Members[member]);
+
+    /// <summary>Connects to a member, which may belong to a cluster that was restored from this one.</summary>
+    public async Task<UserClient> ConnectAsync(string user, MemberProcess member)
     {
-        var client = await UserClient.ConnectAsync(Members[member], user, Members.Certificates, cancellationToken);
+        var client = await UserClient.ConnectAsync(member, user, Members.Certificates, cancellationToken);
         clients.Add(client);
         return client;
     }

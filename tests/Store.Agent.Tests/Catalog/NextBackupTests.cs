@@ -37,6 +37,17 @@ public sealed class NextBackupTests
     }
 
     [Fact]
+    public void An_incremental_backup_covers_the_revisions_that_a_full_backup_lacks_because_they_were_compacted()
+    {
+        Manifest[] earlier = [Full(90, at: -1), Incremental(90, 100, at: -0.5)];
+        var (complete, compacted) = (Full(110, compacted: 100), Full(110, compacted: 105));
+        Assert.Equal(new NextBackup.Incremental(complete), Decide(Member(1, 111), 2, [.. earlier, complete]));
+        Assert.Equal(new NextBackup.Incremental(earlier[1]), Decide(Member(1, 110), 2, [.. earlier, compacted]));
+        Assert.IsType<NextBackup.Nothing>(Decide(Member(1, 110), 99, [.. earlier, compacted, Incremental(100, 110)]));
+        Assert.IsType<NextBackup.Nothing>(Decide(Member(1, 110), 99, earlier[0], compacted));
+    }
+
+    [Fact]
     public void A_change_without_a_new_revision_is_backed_up_after_a_longer_interval()
     {
         Assert.IsType<NextBackup.Nothing>(Decide(Member(1, 100, applied: 101), 29, Full(100)));

@@ -1,4 +1,6 @@
+using Store.Agent.Format;
 using Store.Agent.Verification;
+using Store.State.Tests;
 using Xunit;
 
 namespace Store.Agent.Tests;
@@ -28,6 +30,33 @@ public sealed class RestoreVerifierTests
             verifier.RunAsync(BackedUpMachine.DirectoryPath, null, cancellationToken)
         );
         Assert.Equal(BackupFailure.Full, rejected.Failure);
+    }
+
+    [Fact]
+    public async Task The_hash_is_compared_although_a_tenant_has_compacted_since_it_was_computed()
+    {
+        var cancellationToken = TestContext.Current.CancellationToken;
+        using var backups = new BackedUpMachine { Machine = TenantSteps.Start() };
+        backups.Machine.Create("shop");
+        List<Manifest> taken = [];
+        for (var round = 0; round < 3; round++)
+        {
+            backups.Machine.PutAs("shop", "key");
+            backups.Machine.CompactAs("shop");
+            backups.Machine.PutAs("shop", "key");
+            taken.Add(await backups.TakeNextAsync(cancellationToken, withHash: round == 1));
+        }
+        var verifier = new RestoreVerifier(
+            backups.Catalog,
+            new(backups.Target, null),
+            backups.Scratch,
+            TimeProvider.System
+        );
+
+        var result = await verifier.RunAsync(BackedUpMachine.DirectoryPath, taken[1], cancellationToken);
+        Assert.Equal((true, null), (result.HashCompared, result.Problem));
+        var wrong = taken[1] with { KvHash = taken[1].KvHash + 1 };
+        Assert.NotNull((await verifier.RunAsync(BackedUpMachine.DirectoryPath, wrong, cancellationToken)).Problem);
     }
 
     /// <summary>The sizes do not change, so only the modification times in the listing reveal the change.</summary>

@@ -77,6 +77,10 @@ sealed class Commands : Parser
     {
         using var pinned = view.Pin();
         var buckets = EtcdBackend.Buckets(pinned).ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs);
-        _ = StateRestore.Run(name => buckets[name], new(0, MarkCompacted: false), new MemoryEngine(forgets: false));
+        _ = StateRestore.Run(
+            name => buckets.GetValueOrDefault(name, []),
+            new(0, MarkCompacted: false),
+            new MemoryEngine(forgets: false)
+        );
     }
 }

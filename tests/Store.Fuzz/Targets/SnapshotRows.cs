@@ -10,7 +10,7 @@ namespace Store.Fuzz;
 /// </summary>
 sealed class SnapshotRows : Parser
 {
-    static readonly string[] Buckets = ["alarm", "auth", "authRoles", "authUsers", "key", "lease", "meta"];
+    static readonly string[] Buckets = ["alarm", "auth", "authRoles", "authUsers", "key", "lease", "meta", "tenants"];
     static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
     public override long MaxAllocatedBytes(int inputBytes) => (16 << 20) + 4096L * inputBytes;

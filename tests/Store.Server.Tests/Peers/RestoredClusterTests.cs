@@ -66,7 +66,7 @@ public sealed class RestoredClusterTests
         Directory.Delete(options.DataDirectory, recursive: true);
         var (clusterId, self, members) = InitialMembership.FromOptions(options);
         SnapshotRestore.Run(
-            bucket => snapshot[bucket],
+            bucket => snapshot.GetValueOrDefault(bucket, []),
             options.DataDirectory,
             null,
             new(clusterId, self),

@@ -150,7 +150,7 @@ public sealed class RevisionTimeReaderTests
         var buckets = EtcdBackend
             .Buckets(view, after)
             .ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
-        return new(name => buckets[name], to);
+        return new(name => buckets.GetValueOrDefault(name, []), to);
     }
 
     static Machine Restore(Func<string, IEnumerable<BackendPair>> read, RestoreOptions options)

@@ -71,7 +71,11 @@ public sealed class IncarnationTests
         using var pinned = machine.View.Pin();
         var buckets = EtcdBackend.Buckets(pinned).ToDictionary(bucket => bucket.Name, StringComparer.Ordinal);
         var engine = new MemoryEngine();
-        StateRestore.Run(name => buckets[name].Pairs, new(BumpRevision: 0, MarkCompacted: false), engine);
+        StateRestore.Run(
+            name => buckets.GetValueOrDefault(name)?.Pairs ?? [],
+            new(BumpRevision: 0, MarkCompacted: false),
+            engine
+        );
         return new(engine: engine);
     }
 }

@@ -37,6 +37,97 @@ public sealed class StateSalvageTests
             ReplayPut(new(Table.Meta, MetaKeys.RevisionTime(new(1)), MetaKeys.RevisionTime(new(9)), 0)).Losses.IsEmpty
         );
 
+    [Fact]
+    public void The_rows_that_were_trimmed_for_one_tenant_do_not_count_as_data_loss()
+    {
+        var source = WithTenants();
+        var stored = source.StoredRows;
+        source.Run(
+            new()
+            {
+                Trim = new()
+                {
+                    Keyspace = source.Tenant("a").Id,
+                    Revision = source.View.Revision.Value,
+                    Compact = true,
+                },
+            }
+        );
+        source.CompactAll();
+        Assert.True(source.StoredRows < stored);
+
+        var (salvage, restored) = Salvage(source);
+
+        Assert.True(salvage.Losses.IsEmpty);
+        Assert.Equal(source.Dump(), restored.Dump());
+        Assert.Equal(source.Usage("a").Bytes, restored.Usage("a").Bytes);
+    }
+
+    [Fact]
+    public void A_tenants_key_is_unverified_if_a_lost_row_may_have_overwritten_it()
+    {
+        var source = WithTenants();
+        var lost = source.View.Revision.Next;
+        source.PutAs("a", "key", bytes: 9);
+        source.PutAs("b", "key");
+        Lose(source, Table.Revisions, Row.EngineKey(new(lost, 0)));
+
+        var losses = Salvage(source).Salvage.Losses;
+
+        Assert.Equal(new(lost, lost, AreKeysKnown: false), Assert.Single(losses.Revisions));
+        Assert.Equal(source.Tenant("a").Keyspace.ToStored(Machine.Text("key")), Assert.Single(losses.UnverifiedKeys));
+    }
+
+    [Fact]
+    public void A_tenant_survives_the_loss_of_its_role_and_of_the_catalog()
+    {
+        var source = WithTenants();
+        byte[][] keys = [MetaKeys.Role(source.Tenant("a").Role), MetaKeys.TenantCatalog];
+        Array.ForEach(keys, key => Lose(source, Table.Meta, key));
+
+        var (salvage, restored) = Salvage(
+            source,
+            [.. keys.Select(key => new UnreadableRange(Table.Meta, key, key, 0))]
+        );
+
+        Assert.True(salvage.Losses.Metadata.HasFlag(LostMetadata.Authentication));
+        Assert.Equal(1, restored.RangeAs("a").Count);
+        Assert.Equal(StoreError.None, restored.Create("c"));
+        Assert.Equal(3u, restored.Tenant("c").Id);
+    }
+
+    static Machine WithTenants()
+    {
+        var source = TenantSteps.Start();
+        source.Change(ConfigChangeKind.AddVoter, 1);
+        source.Create("a");
+        source.Create("b");
+        for (var i = 0; i < 6; i++)
+            source.PutAs(i % 2 == 0 ? "a" : "b", "key");
+        return source;
+    }
+
+    static void Lose(Machine source, Table table, byte[] key)
+    {
+        var batch = new EngineBatch();
+        batch.Delete(table, key);
+        source.Engine.Write(batch);
+    }
+
+    static (StateSalvage Salvage, Machine Restored) Salvage(Machine source, params UnreadableRange[] unreadable)
+    {
+        var log = new SalvagedLog([], source.State.Applied, IsEndKnown: true);
+        var salvage = new StateSalvage(new Tables(source.Engine, unreadable), log, new MemoryEngine());
+        using var pinned = salvage.View.Pin();
+        var engine = new MemoryEngine();
+        StateRestore.Run(
+            bucket => salvage.Read(pinned, bucket),
+            new(0, MarkCompacted: !salvage.Losses.IsEmpty),
+            engine
+        );
+        return (salvage, new(engine: engine));
+    }
+
     StateSalvage ReplayPut(UnreadableRange unreadable)
     {
         var put = Machine.Entry(machine.State.Applied.Value + 1, new() { Put = new() { Key = Machine.Text("new") } });

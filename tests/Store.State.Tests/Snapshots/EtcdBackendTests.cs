@@ -234,14 +234,18 @@ public class EtcdBackendTests
         using var view = machine.View.Pin();
         var buckets = EtcdBackend.Buckets(view);
         var engine = new MemoryEngine();
-        summary = StateRestore.Run(name => buckets.Single(bucket => bucket.Name == name).Pairs, options, engine);
+        summary = StateRestore.Run(
+            name => buckets.SingleOrDefault(bucket => bucket.Name == name)?.Pairs ?? [],
+            options,
+            engine
+        );
         return new(engine: engine);
     }
 
     static List<BackendPair> Bucket(Machine machine, string name)
     {
         using var view = machine.View.Pin();
-        return [.. EtcdBackend.Buckets(view).Single(bucket => bucket.Name == name).Pairs];
+        return [.. EtcdBackend.Buckets(view).SingleOrDefault(bucket => bucket.Name == name)?.Pairs ?? []];
     }
 
     static string Text(Machine machine)

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Store.Raft;
 using Store.State;
 using Operation = Store.Protocol.Replicated.Command.OperationOneofCase;
+using TenantCommand = Store.Protocol.Replicated.TenantCommand;
 
 namespace Store.Commands.Inspect;
 
@@ -35,6 +36,9 @@ static class EntryFormatter
             Operation.Compaction => $"{name} up to revision {command.Compaction.Revision}",
             Operation.Restore => $"{name} {Range(command.Restore.Key, command.Restore.RangeEnd)} "
                 + $"to revision {command.Restore.ToRevision}",
+            Operation.Trim => $"{name} history up to revision {command.Trim.Revision}"
+                + (command.Trim.HasKeyspace ? $" in keyspace {command.Trim.Keyspace}" : ""),
+            Operation.Tenant => $"{name} {Describe(command.Tenant)}",
             Operation.Incarnation => "cluster incarnation",
             Operation.RevisionTime => "revision timestamp",
             Operation.LeaseGrant => $"{name} {command.LeaseGrant.ID:x} for {command.LeaseGrant.TTL} s",
@@ -44,6 +48,18 @@ static class EntryFormatter
             _ => name,
         };
     }
+
+    static string Describe(TenantCommand command) =>
+        command switch
+        {
+            { Create: { } create } => $"create {Key(ByteString.CopyFromUtf8(create.Name))}",
+            { Update: { } update } => $"update {Key(ByteString.CopyFromUtf8(update.Name))}",
+            { Begin: { } begin } =>
+                $"{Key(ByteString.CopyFromUtf8(begin.Name))} starts {begin.State.ToString().ToLowerInvariant()}",
+            { Batch: { } batch } => $"{batch.Tenant}: batch of operation {batch.Operation}",
+            { End: { } end } => $"{end.Tenant}: end of operation {end.Operation}",
+            _ => "settings",
+        };
 
     static string ChangeOf(Entry entry) =>
         ConfigChange.Decode(entry.Data).Kind switch

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Store.Protocol;
 using Store.State;
 using Store.Storage;
 
@@ -66,7 +67,7 @@ sealed class InspectionReport(TextWriter output)
         Section(
             "STATE",
             $"applied up to entry {state.Applied}; revision {view.Revision}, "
-                + (view.Compacted.Value < 0 ? "never compacted" : $"compacted up to {view.Compacted}")
+                + History(view.CompactionPoints.At([]), view.HistoryFloors.At([]))
         );
         Line(
             $"{Number(view.KeyCount)} keys; {Number(view.LiveBytes)} bytes count toward the quota, including old"
@@ -94,7 +95,27 @@ sealed class InspectionReport(TextWriter output)
             Line($"{Number(use.Bytes), 14} {Number(use.Keys), 10}  {use.Prefix}");
         if (uses.Count > MaxPrefixes)
             Line($"and {uses.Count - MaxPrefixes} more prefixes");
+        Section(
+            "TENANTS",
+            view.Auth.Tenants.All.OrderBy(tenant => tenant.Name, AuthView.NameOrder)
+                .Select(tenant => Describe(tenant, view))
+        );
     }
+
+    static string Describe(Tenant tenant, StateView view)
+    {
+        var (usage, quota) = (view.UsageOf(tenant.Id), view.Auth.Tenants.LimitsOf(tenant).QuotaBytes);
+        return $"{ControlCharacters.Escape(tenant.Name)} (ID {tenant.Id}):"
+            + $" {tenant.State.ToString().ToLowerInvariant()}; {Number(usage.Keys)} keys, {Number(usage.Leases)}"
+            + $" leases, {Number(usage.Bytes)}"
+            + (quota == EffectiveLimits.None ? " bytes; " : $" of {Number(quota)} bytes; ")
+            + History(view.CompactionPoints.HighestIn(tenant.Keys), view.HistoryFloors.HighestIn(tenant.Keys));
+    }
+
+    static string History(long point, long floor) =>
+        point < 0 ? "never compacted"
+        : floor == point ? $"compacted up to {point}"
+        : $"compacted up to {point}, history retained since {Math.Max(floor, Revision.Initial.Value)}";
 
     /// <summary>Formats a UTC time with a precision of one second.</summary>
     public static string FormatTime(DateTime time) =>

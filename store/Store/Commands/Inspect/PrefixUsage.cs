@@ -36,7 +36,9 @@ sealed record PrefixUsage(string Prefix, long Keys, long Bytes)
             foreach (var row in page.KeyValues)
             {
                 var pair = KeyValue.Parser.ParseFrom(row.Span);
-                var prefix = PrefixOf(pair.Key.ToStringUtf8());
+                var prefix = view.Auth.Tenants.OwnerOf(pair.Key.Span) is { IsRoleTenant: false } tenant
+                    ? $"{PrefixOf(tenant.Keyspace.ToClient(pair.Key).ToStringUtf8())} of tenant {tenant.Name}"
+                    : PrefixOf(pair.Key.ToStringUtf8());
                 var (keys, bytes) = uses.GetValueOrDefault(prefix);
                 uses[prefix] = (keys + 1, bytes + pair.Key.Length + pair.Value.Length);
                 // Appending a zero byte yields the smallest key after this one.

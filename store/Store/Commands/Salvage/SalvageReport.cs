@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Store.Commands.Inspect;
+using Store.Commands.Snapshots;
 using Store.State;
 using Store.Storage;
 
@@ -62,6 +63,7 @@ sealed record SalvageReport(
             $"up to term {Salvage.State.Term}, index {Salvage.State.Index}, revision {View.Revision}",
             $"{Keys} keys, {Restored.Leases} leases, {View.Auth.Users.Count} users, {View.Auth.Roles.Count} roles;"
                 + $" authentication is {(View.Auth.Enabled ? "enabled" : "disabled")}",
+            .. SnapshotReport.DescribeTenants(Restored),
         ];
 
     IEnumerable<string> Lost()
@@ -88,7 +90,8 @@ sealed record SalvageReport(
             yield return $"possibly leases; keys attached to a lost lease expire after"
                 + $" {RestoreOptions.LostLeaseSeconds} s";
         if (Losses.Metadata.HasFlag(LostMetadata.Authentication))
-            yield return "possibly users, roles and the authentication setting; verify them before clients connect";
+            yield return "possibly users, roles, tenants and the authentication setting; verify them before clients"
+                + " connect";
         if (Losses.Metadata.HasFlag(LostMetadata.Other))
             yield return "possibly alarms and other metadata; writes that the cluster rejected may have been applied";
         foreach (var line in ListKeys(Losses.LostKeys, "lost their latest value and were omitted"))
@@ -113,9 +116,11 @@ sealed record SalvageReport(
     IEnumerable<string> Result() =>
         [
             $"{Salvage.Output}: {Identity}, named {Member.Name}, at {string.Join(',', Member.PeerUrls)}",
-            IsCompacted
-                ? $"The new revision is {Restored.Revision}. It is marked as compacted so that watchers resync."
-                : $"The revision is {Restored.Revision}, and the history is unchanged.",
+            IsCompacted ? $"The new revision is {Restored.Revision}. It is marked as compacted so that watchers resync."
+            : View.CompactionPoints.Highest > View.HistoryFloors.Lowest
+                ? $"The revision is {Restored.Revision}, and the history before {View.CompactionPoints.Highest} is"
+                    + $" removed."
+            : $"The revision is {Restored.Revision}, and the history is unchanged.",
             $"The full report is in {SavedAt}.",
             $"Start the member with its usual flags and --data-dir {Salvage.Output}, without --wal-dir.",
             "Keep all former members stopped, even if the cluster and member IDs are unchanged.",

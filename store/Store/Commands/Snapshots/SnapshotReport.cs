@@ -70,10 +70,21 @@ static class SnapshotReport
             )
                 + $"restored {directory} for {member}: {restored.Rows} rows and {restored.Leases} leases; the revision"
                 + $" was {restored.SnapshotRevision} and is now {restored.Revision}"
-                + (
-                    restored.DroppedAlarms > 0 ? $"; dropped {restored.DroppedAlarms} alarms of the former members" : ""
-                ),
+                + (restored.DroppedAlarms > 0 ? $"; dropped {restored.DroppedAlarms} alarms of the former members" : "")
+                + string.Concat(DescribeTenants(restored).Select(line => "\n" + line)),
         };
+
+    /// <summary>Returns the number of restored tenants, and a line for each kind that needs attention.</summary>
+    public static IEnumerable<string> DescribeTenants(RestoredState restored)
+    {
+        if (restored.Tenants > 0)
+            yield return $"restored {restored.Tenants} tenants";
+        if (restored.RolledBackTenants > 0)
+            yield return $"rolled back the unfinished restore or import of {restored.RolledBackTenants} tenants";
+        if (restored.FencedTenants > 0)
+            yield return $"{restored.FencedTenants} tenants are fenced by an unfinished operation; check them with"
+                + " 'store tenant list'";
+    }
 
     static List<(string Header, string Value)> Row(SnapshotStatus status)
     {
@@ -127,6 +138,12 @@ static class SnapshotReport
             ["leases"] = restored.Leases,
             ["droppedAlarms"] = restored.DroppedAlarms,
         };
+        if (restored.Tenants > 0)
+            (json["tenants"], json["rolledBackTenants"], json["fencedTenants"]) = (
+                restored.Tenants,
+                restored.RolledBackTenants,
+                restored.FencedTenants
+            );
         if (plan is not null)
             (json["backup"], json["incrementals"], json["backupTime"]) = (
                 plan.Chain[0].Id,
