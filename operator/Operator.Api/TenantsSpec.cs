@@ -4,21 +4,31 @@ namespace Operator.Api;
 
 public sealed record TenantsSpec
 {
+    public const int DefaultMaxPerNamespace = 10;
+
     [Doc(
         "The namespaces whose StoreTenants may use this cluster, in addition to the cluster's own namespace. If a"
             + " namespace is no longer allowed, its tenants keep their data, but their credentials are revoked."
     )]
     public AllowedNamespacesSpec? AllowedNamespaces { get; init; }
 
+    [Doc(
+        "The maximum number of tenants of each namespace other than the cluster's own. Tenants whose data was retained"
+            + " count too. Lowering the value does not affect existing tenants."
+    )]
+    [Default(DefaultMaxPerNamespace)]
+    [Range(1, 10_000)]
+    public int MaxPerNamespace { get; init; } = DefaultMaxPerNamespace;
+
     [Doc("The quota of a tenant that does not set one, such as 500Mi. Default: maxQuota, or the store's default.")]
     [Size("1Mi", "500Mi")]
     public Quantity? DefaultQuota { get; init; }
 
-    [Doc("The largest quota that a StoreTenant may request, such as 2Gi. If omitted, any quota is allowed.")]
+    [Doc("The largest quota that a StoreTenant may request, such as 2Gi. Default: the default quota.")]
     [Size("1Mi", "2Gi")]
     public Quantity? MaxQuota { get; init; }
 
-    [Doc("The limits of a tenant that does not set its own. Omitted fields use the store's defaults.")]
+    [Doc("The limits of a tenant that does not set its own. Default: maxLimits, or the store's defaults.")]
     public TenantLimitsSpec? DefaultLimits { get; init; }
 
     [Doc("The highest limits that a StoreTenant may request. For an omitted field, the default limit is the maximum.")]

@@ -5,7 +5,7 @@ metadata:
   name: storeclusters.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "36c46999be9c5bde"
+    storecluster.io/schema-hash: cd3479a7fa8d4bc6
 spec:
   group: storecluster.io
   names:
@@ -1052,6 +1052,12 @@ spec:
                           nullable: true
                       description: The namespaces whose StoreTenants may use this cluster, in addition to the cluster's own namespace. If a namespace is no longer allowed, its tenants keep their data, but their credentials are revoked.
                       nullable: true
+                    maxPerNamespace:
+                      type: integer
+                      format: int32
+                      description: "The maximum number of tenants of each namespace other than the cluster's own. Tenants whose data was retained count too. Lowering the value does not affect existing tenants. Default: 10."
+                      minimum: 1
+                      maximum: 10000
                     defaultQuota:
                       anyOf:
                         - enum:
@@ -1074,7 +1080,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: The largest quota that a StoreTenant may request, such as 2Gi. If omitted, any quota is allowed.
+                      description: "The largest quota that a StoreTenant may request, such as 2Gi. Default: the default quota."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 2Gi
@@ -1112,7 +1118,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Ki')) && !q.isGreaterThan(quantity('1Pi')))"
                               message: must be a size between 1Ki and 1Pi, such as 4Mi
-                      description: The limits of a tenant that does not set its own. Omitted fields use the store's defaults.
+                      description: "The limits of a tenant that does not set its own. Default: maxLimits, or the store's defaults."
                       nullable: true
                     maxLimits:
                       type: object

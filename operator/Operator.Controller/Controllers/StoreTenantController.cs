@@ -93,21 +93,23 @@ sealed partial class StoreTenantController(
             );
         }
 
-        if (steps.AddOrUpdate(key, 1, (_, count) => count + 1) > MaxSteps)
+        // The version is recorded in any case, because the step would otherwise be repeated forever.
+        var count = steps.AddOrUpdate(key, 1, (_, before) => before + 1);
+        if (step is TenantStep.SaveUser { PasswordVersion: { } version })
         {
-            var reverted = new TenantRevertedError();
-            return await FailAsync(
-                view,
-                ConditionValue.False(Reason.ChangeReverted, reverted.Message),
-                reverted,
-                cancellation
-            );
+            var status = (tenant.Status ?? new()) with { PasswordVersion = version };
+            return await statuses.WriteAsync(tenant with { Status = status }, cancellation) ?? Result.Soon;
         }
 
-        if (step is not TenantStep.SaveUser { PasswordVersion: { } version })
+        if (count <= MaxSteps)
             return Result.Soon;
-        var status = (tenant.Status ?? new()) with { PasswordVersion = version };
-        return await statuses.WriteAsync(tenant with { Status = status }, cancellation) ?? Result.Soon;
+        var reverted = new TenantRevertedError();
+        return await FailAsync(
+            view,
+            ConditionValue.False(Reason.ChangeReverted, reverted.Message),
+            reverted,
+            cancellation
+        );
     }
 
     async Task<Result> FailAsync(

@@ -53,7 +53,7 @@ sealed class Executor(
         {
             (null, _) => new NoMemberAvailableError(),
             (_, ConfigureTenants configure) => await client.ConfigureAsync(configure.Settings),
-            (_, RevokeTenantUser revoke) => await client.Users.DeleteAsync(revoke.User),
+            (_, RevokeTenantUsers revoke) => await client.Users.DeleteAsync(revoke.Users),
             _ => throw new InvalidOperationException($"no executor handles {step.GetType().Name}"),
         };
 }

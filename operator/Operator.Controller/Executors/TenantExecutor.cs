@@ -52,6 +52,7 @@ sealed class TenantExecutor(KubeApi api, Caches caches, TenantHosts hosts, Fence
     ) =>
         step switch
         {
+            TenantStep.Create create => await client.CreateAsync(tenant.StoreName, create.Limits),
             TenantStep.Save save => await client.SaveAsync(tenant.StoreName, save),
             TenantStep.SaveUser { IsNew: false } save => await client.Users.SetPasswordAsync(save.User, save.Password!),
             TenantStep.SaveUser save => await client.Users.RecreateAsync(save.User, save.Password)

@@ -10,8 +10,14 @@ namespace Operator.Controller.Members;
 /// <summary>Manages tenants through one member.</summary>
 sealed class TenantClient(MemberSession member)
 {
-    /// <summary>The maximum size of a response, in bytes. It is enough for a list of about 8,000 tenants.</summary>
-    public const int MaxResponseBytes = 4 << 20;
+    /// <summary>The maximum size of a response, in bytes.</summary>
+    public const int MaxResponseBytes = 2 << 20;
+
+    /// <summary>The number of tenants in one page of a list. A tenant with the longest names takes 800 bytes.</summary>
+    const int PageSize = 500;
+
+    /// <summary>The maximum size of a whole list, in bytes. The store cannot hold that many StoreTenants.</summary>
+    const int MaxListBytes = 16 << 20;
 
     public UserClient Users => new(member);
 
@@ -27,7 +33,7 @@ sealed class TenantClient(MemberSession member)
         member.TryAsync<(TenantsObservation, IReadOnlyList<TenantRecord>)?>(
             async () =>
             {
-                var list = await member.Tenants.ListAsync(new(), member.ShortTimeout);
+                var list = await ListAsync(prefix: "", int.MaxValue);
                 var settings = new ClusterSettings(list.Settings.RoleTenants, Read(list.ConfiguredDefaultLimits));
                 var summary = new TenantsObservation(settings, Read(list.Settings.DefaultLimits))
                 {
@@ -39,6 +45,46 @@ sealed class TenantClient(MemberSession member)
             },
             _ => null
         );
+
+    /// <summary>
+    /// Returns the names of up to <paramref name="limit"/> tenants of a namespace, or <c>null</c> if the member does
+    /// not respond.
+    /// </summary>
+    public Task<IReadOnlyList<string>?> ListNamesAsync(string @namespace, int limit) =>
+        member.TryAsync<IReadOnlyList<string>?>(
+            async () => [.. (await ListAsync($"{@namespace}.", limit)).Tenants.Select(tenant => tenant.Name)],
+            _ => null
+        );
+
+    /// <summary>Joins the pages of the tenants whose names extend the prefix.</summary>
+    async Task<TenantListResponse> ListAsync(string prefix, int limit)
+    {
+        List<TenantInfo> tenants = [];
+        for (var bytes = 0; bytes <= MaxListBytes; )
+        {
+            var request = new TenantListRequest
+            {
+                After = tenants.LastOrDefault()?.Name ?? prefix,
+                Limit = Math.Min(PageSize, limit - tenants.Count),
+            };
+            var page = await member.Tenants.ListAsync(request, member.ShortTimeout);
+            var matches = page
+                .Tenants.TakeWhile(tenant => tenant.Name.StartsWith(prefix, StringComparison.Ordinal))
+                .ToList();
+            tenants.AddRange(matches);
+            if (!page.More || matches.Count < request.Limit || tenants.Count >= limit)
+            {
+                page.Tenants.Clear();
+                page.Tenants.AddRange(tenants);
+                return page;
+            }
+
+            // Even an empty entry takes memory after it has been parsed.
+            bytes += page.CalculateSize() + matches.Count * 128;
+        }
+
+        throw new InvalidDataException("the list of tenants is too large");
+    }
 
     public Task<ReconcileError?> ConfigureAsync(ClusterSettings settings)
     {
@@ -52,6 +98,17 @@ sealed class TenantClient(MemberSession member)
         );
     }
 
+    public Task<ReconcileError?> CreateAsync(string name, LimitValues limits)
+    {
+        var request = new TenantCreateRequest
+        {
+            Name = name,
+            Limits = Write(limits),
+            Owner = StoreTenant.StoreOwner,
+        };
+        return member.ChangeAsync(async () => await member.Tenants.CreateAsync(request, member.LongTimeout));
+    }
+
     public Task<ReconcileError?> SaveAsync(string name, TenantStep.Save step)
     {
         var endpoint = new TenantEndpoint
@@ -61,31 +118,13 @@ sealed class TenantClient(MemberSession member)
             KeyPem = ByteString.CopyFromUtf8(step.KeyPem),
             ClientCaPem = ByteString.CopyFromUtf8(step.Tls.ClientCAPem),
         };
-        var limits = Write(step.Limits);
-        return member.ChangeAsync(async () =>
-            await (
-                step.IsNew
-                    ? member.Tenants.CreateAsync(
-                        new()
-                        {
-                            Name = name,
-                            Limits = limits,
-                            Endpoint = endpoint,
-                            Owner = StoreTenant.StoreOwner,
-                        },
-                        member.LongTimeout
-                    )
-                    : member.Tenants.UpdateAsync(
-                        new()
-                        {
-                            Name = name,
-                            Limits = limits,
-                            Endpoint = endpoint,
-                        },
-                        member.LongTimeout
-                    )
-            )
-        );
+        var request = new TenantUpdateRequest
+        {
+            Name = name,
+            Limits = Write(step.Limits),
+            Endpoint = endpoint,
+        };
+        return member.ChangeAsync(async () => await member.Tenants.UpdateAsync(request, member.LongTimeout));
     }
 
     /// <summary>Assigns an existing user to the tenant.</summary>

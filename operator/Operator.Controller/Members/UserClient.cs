@@ -100,10 +100,12 @@ sealed class UserClient(MemberSession member)
             await member.Auth.UserChangePasswordAsync(new() { Name = user, Password = password }, member.LongTimeout)
         );
 
-    public Task<ReconcileError?> DeleteAsync(string user) =>
-        member.ChangeAsync(() =>
-            IgnoringAsync(Unknown, member.Auth.UserDeleteAsync(new() { Name = user }, member.LongTimeout))
-        );
+    public Task<ReconcileError?> DeleteAsync(params IReadOnlyList<string> users) =>
+        member.ChangeAsync(async () =>
+        {
+            foreach (var user in users)
+                await IgnoringAsync(Unknown, member.Auth.UserDeleteAsync(new() { Name = user }, member.LongTimeout));
+        });
 
     /// <summary>
     /// Recreates the accounts, revokes the root role from all other users, and enables authentication.

@@ -16,6 +16,9 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         var view = await LocateAsync(tenant, cancellation);
         if (view is not { IsAllowed: true, Failure: null, Cluster: { } cluster })
             return view;
+        // The deletion of a namespace also removes the RoleBinding that lets the operator read its Secrets.
+        if (tenant.Metadata.DeletionTimestamp is not null)
+            return await AddCAAsync(view, cancellation);
         if (view.Stored?.Users.Contains(view.User) != true && cluster.Spec.IsAuthRequested)
         {
             if (
@@ -26,7 +29,11 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
             view = view with { UserRoles = roles };
         }
 
-        return await AddObjectsAsync(view, cancellation);
+        if (view.Stored is null && cluster.Spec.IsAuthRequested)
+            view = await AddTenantsAheadAsync(view, cancellation);
+        if (view.Failure is null)
+            view = await AddObjectsAsync(view, cancellation);
+        return view.Failure is null ? await AddCAAsync(view, cancellation) : view;
     }
 
     /// <summary>
@@ -72,6 +79,40 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
             };
     }
 
+    /// <summary>Earlier StoreTenants are counted too, because their reconciles may be creating their tenants.</summary>
+    async Task<TenantView> AddTenantsAheadAsync(TenantView view, CancellationToken cancellation)
+    {
+        var (tenant, @namespace) = (view.Tenant, view.Tenant.Namespace());
+        if (TenantPolicy.MaxTenants(view.Cluster!, @namespace) is not { } max)
+            return view;
+        if (
+            hosts.Connect(view.Cluster!, cancellation) is not { } client
+            || await client.ListNamesAsync(@namespace, max) is not { } stored
+        )
+            return Unavailable(view);
+        bool IsEarlier(StoreTenant other) =>
+            other.CreationTimestamp() == tenant.CreationTimestamp()
+                ? string.CompareOrdinal(other.Name(), tenant.Name()) < 0
+                : other.CreationTimestamp() < tenant.CreationTimestamp();
+        var earlier =
+            from other in caches.TenantsOf(ObjectKey.ClusterOf(tenant))
+            where other.Namespace() == @namespace && IsEarlier(other)
+            select other.StoreName;
+        return view with { TenantsAhead = stored.Union(earlier).Take(max).Count() };
+    }
+
+    async Task<TenantView> AddCAAsync(TenantView view, CancellationToken cancellation)
+    {
+        var key = new ObjectKey(view.Tenant.ClusterNamespace, TenantNames.CASecret(view.Tenant));
+        var (live, error) = await api.GetAsync<V1Secret>(key, cancellation);
+        return error is { NotFound: false }
+            ? Unreadable(view, $"Secret {key} cannot be read: {error}")
+            : view with
+            {
+                CASecret = live,
+            };
+    }
+
     async Task<TenantView> AddObjectsAsync(TenantView view, CancellationToken cancellation)
     {
         var tenant = view.Tenant;
@@ -92,7 +133,6 @@ sealed class StoreTenantObserver(KubeApi api, Caches caches, TenantHosts hosts, 
         view = view with
         {
             Service = caches.Services.Get(service) ?? await ReadAsync<V1Service>(service),
-            CASecret = await ReadAsync<V1Secret>(new(tenant.ClusterNamespace, TenantNames.CASecret(tenant))),
             Secrets = [.. secrets.OfType<V1Secret>()],
         };
         return failure is null ? view : Unreadable(view, failure);

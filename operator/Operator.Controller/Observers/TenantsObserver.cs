@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
@@ -11,8 +13,20 @@ namespace Operator.Controller.Observers;
 /// <summary>Lists the tenants for the reconcile of a StoreCluster, and updates <see cref="TenantHosts"/>.</summary>
 sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, TenantHosts hosts)
 {
-    /// <summary>The maximum number of StoreTenants whose deletion one reconcile confirms with the API server.</summary>
+    /// <summary>The maximum number of StoreTenants that one scan reads from the API server.</summary>
     const int MaxLookups = 20;
+
+    /// <summary>
+    /// The minimum time between scans for orphaned users. A reconcile makes only one change, so a user who keeps
+    /// recreating StoreTenants could otherwise starve every rule of the cluster that runs after the revocation.
+    /// </summary>
+    static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// The time of each cluster's last scan, and the last tenant that it read. The next scan continues after that
+    /// tenant, so that tenants that are always candidates cannot hide the others.
+    /// </summary>
+    readonly ConcurrentDictionary<ObjectKey, (DateTime At, string Tenant)> scans = new();
 
     /// <param name="view">The cluster view, including the members' reports and the state of authentication.</param>
     public async Task<ClusterView> AddToAsync(ClusterView view, CancellationToken cancellation)
@@ -29,37 +43,69 @@ sealed class TenantsObserver(KubeApi api, Caches caches, MemberClient members, T
         }
 
         hosts.Publish(new TenantHost(cluster, member, summary.EffectiveDefaults));
-        var orphans = await FindOrphanedUsersAsync(ObjectKey.Of(cluster), tenants, cancellation);
+        var orphans = await FindOrphanedUsersAsync(view, tenants, cancellation);
         return view.With(summary with { OrphanedUsers = orphans });
     }
 
-    public void Forget(ObjectKey cluster) => hosts.Forget(cluster);
+    public void Forget(ObjectKey cluster)
+    {
+        hosts.Forget(cluster);
+        scans.TryRemove(cluster, out _);
+    }
 
     /// <summary>
-    /// Returns the users of the first tenant whose StoreTenant is gone. The API server must confirm the deletion,
-    /// because the cache also lacks objects that exceed its quota or are in a namespace that is not watched.
+    /// Returns the users that must be revoked and that no reconcile of a StoreTenant is certain to handle. The API
+    /// server must confirm each case, because the cache lacks objects that exceed its quota or are in an unwatched
+    /// namespace.
     /// </summary>
     async Task<IReadOnlyList<string>> FindOrphanedUsersAsync(
-        ObjectKey cluster,
+        ClusterView view,
         IReadOnlyList<TenantRecord> tenants,
         CancellationToken cancellation
     )
     {
-        bool RefersToCluster(StoreTenant? resource) => resource is not null && ObjectKey.ClusterOf(resource) == cluster;
+        var cluster = ObjectKey.Of(view.Cluster);
+        var (scannedAt, last) = scans.GetValueOrDefault(cluster, (DateTime.MinValue, ""));
+        if ((view.ObservedAt - scannedAt).Duration() < ScanInterval)
+            return [];
         var candidates =
             from tenant in tenants
             let parts = tenant.Name.Split('.', 2)
-            where parts.Length == 2 && tenant.ManagedUsers.Any()
+            where parts.Length == 2
             let key = new ObjectKey(parts[0], parts[1])
-            where !RefersToCluster(caches.Tenants.Get(key))
+            let cached = caches.Tenants.UnreadableAt(key) is null ? caches.Tenants.Get(key) : null
+            where UsersNotOf(cached, tenant, cluster).Any()
+            orderby string.CompareOrdinal(tenant.Name, last) <= 0
             select (key, tenant);
+        List<string> orphans = [];
         foreach (var (key, tenant) in candidates.Take(MaxLookups))
         {
+            last = tenant.Name;
             var (live, error) = await api.GetAsync<StoreTenant>(key, cancellation);
-            if (error is null or { NotFound: true } && !RefersToCluster(live))
-                return [.. tenant.ManagedUsers];
+            if (error is { NotFound: true } || await IsWithdrawnAsync(view.Cluster, key.Namespace, cancellation))
+                orphans.AddRange(tenant.ManagedUsers);
+            else if (live is not null)
+                orphans.AddRange(UsersNotOf(live, tenant, cluster));
         }
 
-        return [];
+        scans[cluster] = (view.ObservedAt, last);
+        return orphans;
+    }
+
+    /// <summary>
+    /// Returns the operator's users of a tenant that do not belong to the StoreTenant. A terminating StoreTenant has no
+    /// user, because its author can keep it forever with a finalizer.
+    /// </summary>
+    static IEnumerable<string> UsersNotOf(StoreTenant? resource, TenantRecord tenant, ObjectKey cluster) =>
+        resource is { Metadata.DeletionTimestamp: null } && ObjectKey.ClusterOf(resource) == cluster
+            ? tenant.ManagedUsers.Except([TenantNames.User(resource)])
+            : tenant.ManagedUsers;
+
+    async Task<bool> IsWithdrawnAsync(StoreCluster cluster, string @namespace, CancellationToken cancellation)
+    {
+        if (TenantPolicy.Allows(cluster, @namespace, labels: null) is { } isAllowed)
+            return !isAllowed;
+        var (live, _) = await api.GetClusterWideAsync<V1Namespace>(@namespace, cancellation);
+        return TenantPolicy.Allows(cluster, @namespace, live?.Metadata.EnsureLabels()) == false;
     }
 }

@@ -26,7 +26,7 @@ public static class TenantPlanner
         // A value above the maximum must not stop certificate renewal, so an existing tenant keeps its limits.
         var requested = LimitValues.Of(tenant.Spec.Quota, tenant.Spec.Limits);
         var excess = TenantPolicy.CheckLimits(requested, view.Cluster!.Spec.Tenants, view.Defaults);
-        if (excess is { } rejected && view.Stored is null)
+        if (view.Stored is null && (excess ?? TenantPolicy.CheckCount(view)) is { } rejected)
             return rejected;
         if (deletesData && !hasFinalizer)
             return new TenantStep.SetFinalizer(true);
@@ -79,16 +79,19 @@ public static class TenantPlanner
 
     /// <summary>
     /// Returns the next step toward a usable tenant. The store gets a CA before the Secrets do, so that members already
-    /// trust every certificate that a client can read.
+    /// trust every certificate that a client can read. The tenant is created first, so that every CA in the cluster's
+    /// namespace counts toward the maximum number of tenants.
     /// </summary>
     static TenantStep? Provision(TenantView view, LimitValues limits)
     {
+        if (view.Stored is not { } stored)
+            return new TenantStep.Create(limits);
         if ((Revoke(view, view.User) ?? TenantObjects.EnsureService(view) ?? TenantCA.Reconcile(view)) is { } step)
             return step;
         var (ca, server) = (CertificateAuthority.Read(view.CASecret)!, CertificateSecret.Leaf(view.CASecret)!);
         var tls = new TenantTls(TenantTls.Join(server.Names), server.Pem, view.UsesPassword ? "" : ca.Bundle);
-        if (view.Stored is not { } stored || stored.Limits != limits || stored.Tls != tls)
-            return new TenantStep.Save(IsNew: view.Stored is null, limits, tls, server.KeyPem!);
+        if (stored.Limits != limits || stored.Tls != tls)
+            return new TenantStep.Save(limits, tls, server.KeyPem!);
         if (TenantSecrets.Reconcile(view, ca) is { } write)
             return write;
         var (isNew, version) = (!stored.Users.Contains(view.User), TenantSecrets.PasswordVersion(view));

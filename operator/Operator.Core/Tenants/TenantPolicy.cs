@@ -42,19 +42,35 @@ public static class TenantPolicy
     /// <param name="defaults">The default limits that are in effect in the store.</param>
     public static ConditionValue? CheckLimits(LimitValues requested, TenantsSpec? spec, LimitValues defaults)
     {
-        var max = LimitValues.Of(spec?.MaxQuota, spec?.MaxLimits);
-        long Max(Func<LimitValues, long> limit) => limit(max) > 0 ? limit(max) : limit(defaults);
+        var max = LimitValues.Of(spec?.MaxQuota, spec?.MaxLimits).Or(defaults);
         return Check("quota", requested.QuotaBytes, max.QuotaBytes, ByteSize.Format)
-            ?? Check("limits.leases", requested.Leases, Max(limits => limits.Leases))
-            ?? Check("limits.watches", requested.Watches, Max(limits => limits.Watches))
-            ?? Check("limits.connections", requested.Connections, Max(limits => limits.Connections))
+            ?? Check("limits.leases", requested.Leases, max.Leases)
+            ?? Check("limits.watches", requested.Watches, max.Watches)
+            ?? Check("limits.connections", requested.Connections, max.Connections)
             ?? Check(
                 "limits.writeBytesPerSecond",
                 requested.WriteBytesPerSecond,
-                Max(limits => limits.WriteBytesPerSecond),
+                max.WriteBytesPerSecond,
                 ByteSize.Format
             );
     }
+
+    /// <summary>
+    /// Returns the maximum number of tenants of a namespace, or <c>null</c> if there is none. A ResourceQuota cannot
+    /// enforce it, because a retained tenant has no StoreTenant.
+    /// </summary>
+    public static int? MaxTenants(StoreCluster cluster, string @namespace) =>
+        @namespace == cluster.Namespace() ? null : cluster.Spec.Tenants?.MaxPerNamespace;
+
+    /// <summary>Returns why the namespace cannot get another tenant, or <c>null</c> if it can.</summary>
+    internal static ConditionValue? CheckCount(TenantView view) =>
+        MaxTenants(view.Cluster!, view.Tenant.Namespace()) is { } max && view.TenantsAhead >= max
+            ? ConditionValue.False(
+                TenantReasons.TooManyTenants,
+                $"the namespace has reached the cluster's maximum of {max} tenants, including retained ones; delete a"
+                    + " tenant with its data, or have the cluster's administrator raise spec.tenants.maxPerNamespace"
+            )
+            : null;
 
     static ConditionValue? Check(string field, long requested, long max, Func<long, string>? format = null) =>
         max > 0 && requested > max

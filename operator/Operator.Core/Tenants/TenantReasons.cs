@@ -22,5 +22,6 @@ public static class TenantReasons
         LimitNotAllowed = Reason.Named(),
         NamespaceNotAllowed = Reason.Named(),
         TenantConflict = Reason.Named(),
-        TlsRequired = Reason.Named();
+        TlsRequired = Reason.Named(),
+        TooManyTenants = Reason.Named();
 }

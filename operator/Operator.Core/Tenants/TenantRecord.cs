@@ -69,6 +69,19 @@ public sealed record LimitValues(
             Bytes(limits?.WriteBytesPerSecond)
         );
 
+    /// <summary>Returns these values, and those of <paramref name="fallback"/> for the ones that are 0.</summary>
+    public LimitValues Or(LimitValues fallback)
+    {
+        long Choose(Func<LimitValues, long> limit) => limit(this) == 0 ? limit(fallback) : limit(this);
+        return new(
+            Choose(limits => limits.QuotaBytes),
+            Choose(limits => limits.Leases),
+            Choose(limits => limits.Watches),
+            Choose(limits => limits.Connections),
+            Choose(limits => limits.WriteBytesPerSecond)
+        );
+    }
+
     static long Bytes(Quantity? quantity) => (long)(quantity?.ToResourceQuantity().ToDecimal() ?? 0);
 }
 
@@ -76,6 +89,13 @@ public sealed record LimitValues(
 public sealed record ClusterSettings(bool RoleTenants, LimitValues Defaults)
 {
     /// <summary>Returns the settings for spec.tenants. Without that field, they are the store's defaults.</summary>
+    /// <remarks>
+    /// A maximum also serves as the default, as in a LimitRange. A StoreTenant could otherwise exceed it by omitting
+    /// the field.
+    /// </remarks>
     public static ClusterSettings Of(TenantsSpec? spec) =>
-        new(spec?.RoleTenants == true, LimitValues.Of(spec?.DefaultQuota ?? spec?.MaxQuota, spec?.DefaultLimits));
+        new(
+            spec?.RoleTenants == true,
+            LimitValues.Of(spec?.DefaultQuota, spec?.DefaultLimits).Or(LimitValues.Of(spec?.MaxQuota, spec?.MaxLimits))
+        );
 }

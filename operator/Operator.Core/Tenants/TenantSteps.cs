@@ -40,9 +40,11 @@ public abstract record TenantStep(string Description)
     /// <summary>Generates a password and writes the Secret that <paramref name="Store"/> builds for it.</summary>
     public sealed record CreatePassword(Func<string, V1Secret> Store) : TenantStep("generating a password");
 
-    /// <summary>Creates the tenant in the store, or sets its limits and endpoint.</summary>
-    public sealed record Save(bool IsNew, LimitValues Limits, TenantTls Tls, string KeyPem)
-        : TenantStep($"{(IsNew ? "creating" : "updating")} the tenant");
+    /// <summary>Creates the tenant in the store, without an endpoint or users.</summary>
+    public sealed record Create(LimitValues Limits) : TenantStep("creating the tenant");
+
+    /// <summary>Sets the tenant's limits and endpoint.</summary>
+    public sealed record Save(LimitValues Limits, TenantTls Tls, string KeyPem) : TenantStep("updating the tenant");
 
     /// <summary>Creates the user and assigns it to the tenant, or sets the password of the tenant's user.</summary>
     /// <param name="Password">The password, or <c>null</c> for a user that authenticates by certificate.</param>

@@ -31,6 +31,12 @@ public sealed record TenantView(StoreTenant Tenant, DateTime ObservedAt, string 
     /// <summary>The roles of the StoreTenant's user. They are read only if the user is not in the tenant.</summary>
     public IReadOnlyList<string> UserRoles { get; init; } = [];
 
+    /// <summary>
+    /// The number of the namespace's tenants that exist or were requested earlier. They are counted only up to the
+    /// cluster's maximum, and only if <see cref="Stored"/> is <c>null</c>.
+    /// </summary>
+    public int TenantsAhead { get; init; }
+
     public V1Service? Service { get; init; }
 
     /// <summary>The Secret with the name <see cref="TenantNames.CASecret"/>.</summary>

@@ -8,7 +8,8 @@ public abstract record TenantsChange(string Description) : Step(Description);
 
 public sealed record ConfigureTenants(ClusterSettings Settings) : TenantsChange("applying spec.tenants");
 
-public sealed record RevokeTenantUser(string User) : TenantsChange($"deleting user {User} of a deleted StoreTenant");
+public sealed record RevokeTenantUsers(IReadOnlyList<string> Users)
+    : TenantsChange($"revoking {Users.Count} tenant users, starting with {Users[0]}");
 
 /// <summary>Applies spec.tenants and reports on all tenants. <see cref="TenantPlanner"/> plans each one.</summary>
 sealed class TenantsFeature : Feature
@@ -28,10 +29,9 @@ sealed class TenantsFeature : Feature
             yield return "spec.auth cannot be removed while the store has tenants; delete the tenants first";
         else if (spec.Tenants?.RoleTenants == true && !spec.IsAuthRequested)
             yield return "spec.tenants.roleTenants requires spec.auth; add spec.auth or remove roleTenants";
-        var max = LimitValues.Of(spec.Tenants?.MaxQuota, limits: null).QuotaBytes;
-        if (max > 0 && ClusterSettings.Of(spec.Tenants).Defaults.QuotaBytes > max)
-            yield return "spec.tenants.defaultQuota exceeds spec.tenants.maxQuota; lower the default or raise the"
-                + " maximum";
+        if (TenantPolicy.CheckLimits(ClusterSettings.Of(spec.Tenants).Defaults, spec.Tenants, new()) is not null)
+            yield return "spec.tenants.defaultQuota or defaultLimits exceeds maxQuota or maxLimits; lower the default"
+                + " or raise the maximum";
     }
 
     public override IEnumerable<(string Type, ConditionValue? Value)> ReportConditions(
@@ -49,12 +49,10 @@ sealed class TenantsFeature : Feature
     /// Revokes the credentials of deleted StoreTenants. A finalizer could not guarantee this, because the author of a
     /// StoreTenant can remove it, and it would block the deletion of a namespace while the cluster is down.
     /// </summary>
-    static Decision.Act? Revoke(Diagnosis diagnosis) =>
-        diagnosis.View.NextStep(
-            (diagnosis.View.Observed<TenantsObservation>()?.OrphanedUsers ?? []).Select(user => new RevokeTenantUser(
-                user
-            ))
-        );
+    static Decision? Revoke(Diagnosis diagnosis) =>
+        diagnosis.View.Observed<TenantsObservation>()?.OrphanedUsers is [_, ..] users
+            ? new RevokeTenantUsers(users)
+            : null;
 
     static Decision? Configure(Diagnosis diagnosis) =>
         HasPendingSettings(diagnosis.View)

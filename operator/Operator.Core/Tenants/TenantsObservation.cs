@@ -13,6 +13,6 @@ public sealed record TenantsObservation(ClusterSettings Settings, LimitValues Ef
 
     public long ClusterQuotaBytes { get; init; }
 
-    /// <summary>The operator's users of tenants whose StoreTenant has been deleted.</summary>
+    /// <summary>Some of the operator's users that no StoreTenant entitles to access anymore.</summary>
     public IReadOnlyList<string> OrphanedUsers { get; init; } = [];
 }

@@ -68,6 +68,9 @@ public sealed class FieldTests
         ["spec.tenants.allowedNamespaces.selector.matchExpressions"] = nameof(
             TenantPolicyTests.A_selector_works_as_in_Kubernetes
         ),
+        ["spec.tenants.maxPerNamespace"] = nameof(
+            TenantAbuseTests.Retained_tenants_count_toward_the_maximum_of_a_namespace
+        ),
         ["spec.tenants.defaultQuota"] = TenantSettings,
         ["spec.tenants.maxQuota"] = TenantMaximums,
         ["spec.tenants.defaultLimits.leases"] = TenantSettings,

@@ -23,7 +23,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
         method switch
         {
             "Get" => Describe(Find(TenantGetRequest.Parser.ParseFrom(body).Name)),
-            "List" => List(),
+            "List" => List(TenantListRequest.Parser.ParseFrom(body)),
             "Create" => Create(TenantCreateRequest.Parser.ParseFrom(body)),
             "Update" => Update(TenantUpdateRequest.Parser.ParseFrom(body)),
             "Delete" => Delete(TenantDeleteRequest.Parser.ParseFrom(body).Name),
@@ -46,15 +46,18 @@ sealed class SimulatedTenants(SimulatedUsers users)
         return new() { Tenant = tenant };
     }
 
-    TenantListResponse List()
+    TenantListResponse List(TenantListRequest request)
     {
         var tenants = All.Values.Select(tenant => Describe(tenant).Tenant).ToList();
+        var remaining = tenants.Where(tenant => string.CompareOrdinal(tenant.Name, request.After) > 0).ToList();
+        var limit = request.Limit > 0 ? request.Limit : remaining.Count;
         var settings = Settings.Clone();
         if (settings.DefaultLimits.MaxWatches == 0)
             settings.DefaultLimits.MaxWatches = DefaultWatches;
         return new()
         {
-            Tenants = { tenants },
+            Tenants = { remaining.Take(limit) },
+            More = remaining.Count > limit,
             Settings = settings,
             ConfiguredDefaultLimits = Settings.DefaultLimits,
             CommittedBytes = tenants.Sum(tenant => Math.Max(0, tenant.EffectiveLimits.QuotaBytes)),

@@ -61,8 +61,30 @@ public sealed class TenantPolicyTests
             new(WriteBytesPerSecond: 1025),
         ];
         Assert.All(above, requested => Assert.False(Allows(spec, requested)));
-        Assert.True(Allows(null, new(1L << 40, 10, 10, 10, 1L << 40)));
+        Assert.True(Allows(null, new(1 << 20, 10, 10, 10, 1L << 40)));
+        Assert.False(Allows(null, new((1 << 20) + 1)));
         Assert.False(Allows(null, new(Watches: 11)));
+    }
+
+    [Fact]
+    public void A_maximum_cannot_be_exceeded_by_omitting_the_field()
+    {
+        var spec = new TenantsSpec
+        {
+            DefaultLimits = new() { Leases = 5 },
+            MaxLimits = new()
+            {
+                Leases = 20,
+                Watches = 30,
+                Connections = 40,
+                WriteBytesPerSecond = new("1Ki"),
+            },
+        };
+        Assert.Equal(new(0, 5, 30, 40, 1024), ClusterSettings.Of(spec).Defaults);
+        Assert.Null(SpecValidation.Check(Planner.Features, Cluster(spec)));
+        Assert.NotNull(
+            SpecValidation.Check(Planner.Features, Cluster(spec with { DefaultLimits = new() { Leases = 21 } }))
+        );
     }
 
     [Fact]

@@ -265,8 +265,8 @@ public sealed class TenantTests
     [InlineData(false)]
     public void Setup_completes_after_a_crash_at_any_write(bool before)
     {
-        using var world = new TenantWorld(Allowing);
-        for (var write = 0; write < 11; write++)
+        using var world = new TenantWorld(Allowing with { MaxPerNamespace = 12 });
+        for (var write = 0; write < 12; write++)
         {
             var name = $"app{write}";
             world.Simulation.Writes.CrashAt = (world.Simulation.Writes.Writes.Count + write, before);
@@ -276,7 +276,7 @@ public sealed class TenantTests
             Assert.Equal(OwnedSecret.Text(world.Get<V1Secret>(name), "password"), world.Users.Users[user].Password);
         }
 
-        Assert.InRange(world.Simulation.Crashes, 10, 11);
+        Assert.InRange(world.Simulation.Crashes, 11, 12);
     }
 
     static void Provision(TenantWorld world, StoreTenantSpec spec)
