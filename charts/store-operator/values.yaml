@@ -82,7 +82,8 @@ networkPolicies:
   # Create a NetworkPolicy for each StoreCluster.
   enabled: true
   # Namespaces that are allowed to scrape members. If empty, pods in any namespace are allowed if they have the label
-  # app.kubernetes.io/name=prometheus.
+  # app.kubernetes.io/name=prometheus. For a cluster with spec.tenants, such pods must run in the cluster's namespace or
+  # in the namespace "monitoring".
   monitoringNamespaces: []
 
 # Optional ValidatingAdmissionPolicies; see operator/docs/threat-model.md. They require Kubernetes 1.30, or 1.29 with

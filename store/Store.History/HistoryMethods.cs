@@ -59,7 +59,7 @@ public static class HistoryMethods
             new ServerStream<RestoreRequest>(
                 restores.RestoreAsync,
                 Require<RestoreRequest>(AccessOf),
-                Unmetered,
+                Unmetered | Writes,
                 "history/restore"
             )
             {
@@ -72,7 +72,7 @@ public static class HistoryMethods
             new ServerStream<RevertRequest>(
                 restores.RevertAsync,
                 Require(RequiredAccess.ReadAnyKey),
-                Unmetered,
+                Unmetered | Writes,
                 "history/revert"
             )
             {

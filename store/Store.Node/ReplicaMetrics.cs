@@ -3,6 +3,7 @@ using Store.Node.Configuration;
 using Store.Node.Maintenance;
 using Store.Node.Replication;
 using Store.Node.Versioning;
+using Store.State;
 using Store.Telemetry.Metrics;
 
 namespace Store.Node;
@@ -90,6 +91,7 @@ public static class ReplicaMetrics
             "The revision of the last compaction in store.",
             () => loop.View.Compacted.Value
         );
+        ObserveHistory(options, loop);
         MetricRegistry.Gauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", () => loop.View.KeyCount);
         MetricRegistry.Gauge(
             "etcd_debugging_mvcc_total_put_size_in_bytes",
@@ -136,6 +138,27 @@ public static class ReplicaMetrics
         );
         MetricRegistry.Add("etcd_network_known_peers", "gauge", "The current number of known peers.", () =>
             KnownPeers(loop, id)
+        );
+    }
+
+    static void ObserveHistory(NodeOptions options, INode loop)
+    {
+        MetricRegistry.Gauge(
+            "storecluster_history_retention_seconds",
+            "The value of --history-retention in seconds.",
+            () => options.HistoryRetention.TotalSeconds
+        );
+        MetricRegistry.Gauge(
+            "storecluster_history_retained_bytes",
+            "Estimated size in bytes of the history that counts toward --history-retention-bytes.",
+            () => RetentionPolicy.RetainedBytes(loop.View)
+        );
+        MetricRegistry.Add(
+            "storecluster_history_window_seconds",
+            "gauge",
+            "Age in seconds of the oldest readable revision of the keys outside all tenants. Absent until history has"
+                + " been removed.",
+            () => HistoryWindow.SecondsOf(loop.View.HistoryFloors.At([]), loop) is { } seconds ? [new("", seconds)] : []
         );
     }
 

@@ -301,6 +301,90 @@ groups:
             At 87.5%, new keys and leases are rejected. Delete keys and compact, or increase
             spec.resources.limits.memory.
           runbook_url: operator/docs/runbooks.md#storememorylow
+  - name: store-tenants
+    # Every member reports the replicated state of a tenant, so the expressions aggregate across members.
+    rules:
+      - alert: StoreTenantQuotaLow
+        expr: max by (job, tenant) (storecluster_tenant_used_bytes{job=~"etcd/.*"}) / max by (job, tenant) (storecluster_tenant_quota_bytes{job=~"etcd/.*"}) > 0.8
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Tenant {{ $labels.tenant }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of its quota.
+          description: At 100%, the tenant cannot create keys. Delete keys, or increase the tenant's quota.
+          runbook_url: operator/docs/runbooks.md#storetenantquotalow
+      - alert: StoreTenantQuotaExceeded
+        # Usage usually stays just below the quota, because the write that would exceed it is rejected.
+        expr: max by (job, tenant) (storecluster_tenant_used_bytes{job=~"etcd/.*"}) / max by (job, tenant) (storecluster_tenant_quota_bytes{job=~"etcd/.*"}) >= 1 or max by (job, tenant) (storecluster_tenant_used_bytes{job=~"etcd/.*"}) / max by (job, tenant) (storecluster_tenant_quota_bytes{job=~"etcd/.*"}) > 0.8 and sum by (job, tenant) (rate(storecluster_tenant_request_failures_total{job=~"etcd/.*",reason="NoSpace"}[5m])) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Tenant {{ $labels.tenant }} of {{ $labels.job }} has reached its quota.
+          description: >-
+            The tenant cannot create keys. Other tenants are not affected. Delete keys, or increase the tenant's quota.
+          runbook_url: operator/docs/runbooks.md#storetenantquotaexceeded
+      - alert: StoreTenantFenced
+        expr: max by (job, tenant, state) (storecluster_tenant_state{job=~"etcd/.*",state!="Active"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Tenant {{ $labels.tenant }} of {{ $labels.job }} has been in the state {{ $labels.state }} for 30 minutes.
+          description: The tenant is not served until the operation ends. Run "store tenant show" to check its progress.
+          runbook_url: operator/docs/runbooks.md#storetenantfenced
+      - alert: StoreTenantThrottled
+        expr: sum by (job, tenant, limit) (rate(storecluster_tenant_throttled_total{job=~"etcd/.*"}[5m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Tenant {{ $labels.tenant }} of {{ $labels.job }} has been at its {{ $labels.limit }} limit for 15 minutes.
+          description: >-
+            The tenant's requests are delayed or rejected. Find the client that causes the load, or increase the limit.
+          runbook_url: operator/docs/runbooks.md#storetenantthrottled
+      - alert: StoreTenantLeaseLimit
+        expr: max by (job, tenant) (storecluster_tenant_leases{job=~"etcd/.*"}) / max by (job, tenant) (storecluster_tenant_max_leases{job=~"etcd/.*"}) > 0.9
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Tenant {{ $labels.tenant }} of {{ $labels.job }} is using {{ $value | humanizePercentage }} of its lease
+            limit.
+          description: >-
+            At 100%, the tenant cannot grant leases. Find the client that leaks leases, or increase the limit.
+          runbook_url: operator/docs/runbooks.md#storetenantleaselimit
+      - alert: StoreTenantsOvercommitted
+        # Overcommitting is allowed. It becomes a risk when the tenants start to use their quotas.
+        expr: max by (job) (sum by (job, pod) (storecluster_tenant_used_bytes{job=~"etcd/.*"}) / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"}) > 0.7 and max by (job) (storecluster_tenants_committed_bytes{job=~"etcd/.*"} / on (job, pod) etcd_server_quota_backend_bytes{job=~"etcd/.*"}) > 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The tenants of {{ $labels.job }} are using {{ $value | humanizePercentage }} of an overcommitted cluster.
+          description: >-
+            The tenants' quotas add up to more than the cluster's quota, so the cluster can fill up and reject the
+            writes of all tenants. Increase the cluster's quota, or reduce the tenants' quotas.
+          runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
+      - alert: StoreUndoWindowShort
+        # Without tenants, the alert has no tenant label. The delay lets the window recover after a defragmentation.
+        expr: (max by (job, tenant) (storecluster_tenant_history_window_seconds{job=~"etcd/.*"}) or max by (job) (storecluster_history_window_seconds{job=~"etcd/.*"})) < on (job) group_left () min by (job) (storecluster_history_retention_seconds{job=~"etcd/.*"}) / 2
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The history of {{ with $labels.tenant }}tenant {{ . }} of {{ end }}{{ $labels.job }} reaches back only
+            {{ $value | humanizeDuration }}.
+          description: >-
+            History is removed before half of its retention period has passed, so older changes can be undone only from
+            backups. Reduce the write rate, or increase --history-retention-bytes.
+          runbook_url: operator/docs/runbooks.md#storeundowindowshort
   - name: store-backup
     # Every backup agent reports on the whole backup target, so the expressions use the best value across agents. Agents
     # use the separate job backup/NAMESPACE/CLUSTER, because the etcd mixin counts every target of an etcd job as a

@@ -11,7 +11,7 @@ namespace Operator.Core.Network;
 /// <param name="Operator">The operator's own namespace.</param>
 /// <param name="Monitoring">
 /// The namespaces that Prometheus runs in. If the list is empty, pods with the Prometheus name label are allowed from
-/// any namespace.
+/// any namespace, unless the cluster has tenants.
 /// </param>
 public sealed record NetworkPolicyPeers(string Operator, IReadOnlyList<string> Monitoring);
 
@@ -22,6 +22,9 @@ public sealed record NetworkPolicyPeers(string Operator, IReadOnlyList<string> M
 public static class MemberNetworkPolicy
 {
     const string NamespaceName = "kubernetes.io/metadata.name";
+
+    /// <summary>The namespace into which kube-prometheus installs Prometheus.</summary>
+    const string DefaultMonitoringNamespace = "monitoring";
 
     public static V1NetworkPolicy Build(ClusterView view, NetworkPolicyPeers peers)
     {
@@ -51,7 +54,7 @@ public static class MemberNetworkPolicy
                                 Ports.AgentControl,
                             ]
                         ),
-                        Rule(Monitoring(peers), Ports.Metrics, Ports.Agent),
+                        Rule(Monitoring(view, peers), Ports.Metrics, Ports.Agent),
                         Rule(Clients(view), Ports.Client),
                     ],
                 },
@@ -104,20 +107,25 @@ public static class MemberNetworkPolicy
         };
     }
 
-    static List<V1NetworkPolicyPeer> Monitoring(NetworkPolicyPeers peers) =>
-        peers.Monitoring.Count > 0
-            ? [.. peers.Monitoring.Select(NamespacePeer)]
-            :
-            [
-                new V1NetworkPolicyPeer
-                {
-                    NamespaceSelector = new V1LabelSelector(),
-                    PodSelector = new V1LabelSelector
-                    {
-                        MatchLabels = new Dictionary<string, string> { ["app.kubernetes.io/name"] = "prometheus" },
-                    },
-                },
-            ];
+    /// <summary>
+    /// Returns the sources that may scrape the members. The metrics describe all tenants, and a tenant can give its
+    /// pods any label. A cluster that serves other namespaces therefore does not accept the label from every namespace.
+    /// </summary>
+    static List<V1NetworkPolicyPeer> Monitoring(ClusterView view, NetworkPolicyPeers peers) =>
+        peers.Monitoring.Count > 0 ? [.. peers.Monitoring.Select(NamespacePeer)]
+        : view.Spec.Tenants is null ? [PrometheusIn(new V1LabelSelector())]
+        : [PrometheusIn(null), PrometheusIn(NamespacePeer(DefaultMonitoringNamespace).NamespaceSelector)];
+
+    /// <summary>Selects Prometheus pods in some namespaces, or in the cluster's namespace for <c>null</c>.</summary>
+    static V1NetworkPolicyPeer PrometheusIn(V1LabelSelector? namespaces) =>
+        new()
+        {
+            NamespaceSelector = namespaces,
+            PodSelector = new V1LabelSelector
+            {
+                MatchLabels = new Dictionary<string, string> { ["app.kubernetes.io/name"] = "prometheus" },
+            },
+        };
 
     static V1NetworkPolicyPeer NamespacePeer(string @namespace) =>
         new()

@@ -94,6 +94,8 @@ public sealed class RestoreWriter(
             RequireAllowed(plan.WritesKubernetesObjects && !isRaw, plan.IsOutdated);
             RequireWithinLimit(plan.Bytes, plan.Totals.Deleted);
             await context.ReserveAsync(plan.Bytes);
+            // The request is tiny, so the tenant's write rate is charged with the work that it causes.
+            context.Call.Share?.Additions.Charge(plan.Examined.Bytes + plan.Examined.Keys * ChangeOverheadBytes);
             if (restore.PlannedRevision == 0)
                 restore.PlannedRevision = context.Revision.Value;
             var command = new Command { Restore = restore };
@@ -122,6 +124,7 @@ public sealed class RestoreWriter(
             foreach (var txn in BackupRestorePlan.Transactions(all, options.MaxRequestBytes))
             {
                 var command = new Command { Txn = txn };
+                context.Call.Share?.Additions.Charge(txn.CalculateSize());
                 var result = await ProposeAsync<TxnResponse>(context, command, RequiredAccess.For(txn));
                 if (!result.Succeeded)
                     throw response.Revisions.Count == 0

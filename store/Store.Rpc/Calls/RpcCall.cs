@@ -49,6 +49,11 @@ public sealed class RpcCall(HttpContext http, RpcMethod method)
     public Status Status { get; set; }
 
     /// <summary>
+    /// The error from which <see cref="Status"/> was derived, if a stage or the handler returned one.
+    /// </summary>
+    public StoreError Error { get; set; }
+
+    /// <summary>
     /// The token that is canceled when the handler must stop. Kestrel allocates it on first use, so most unary handlers
     /// avoid reading it.
     /// </summary>

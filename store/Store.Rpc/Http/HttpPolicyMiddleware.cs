@@ -19,6 +19,8 @@ public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard gua
     readonly FrozenSet<string> origins = options.Origins.ToFrozenSet(StringComparer.Ordinal);
     readonly FrozenSet<string> hosts = options.Hosts.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
+    public bool HasTenants => access.HasTenants;
+
     /// <summary>
     /// Passes the request on if the caller has the root role or the member serves anonymous clients. Otherwise,
     /// responds with 401 or 403.
@@ -41,7 +43,8 @@ public sealed class HttpPolicyMiddleware(HttpOptions options, CrossSiteGuard gua
             isDenied ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized,
             PlainResponse.Text,
             $"{StatusMapping.ToStatus(error).Detail}: this path requires the root role. Send a token from"
-                + $" /v3/auth/authenticate in the Authorization header, or run 'store debug' on the member's host\n"
+                + $" /v3/auth/authenticate in the Authorization header, or run 'store debug' on the member's host."
+                + " Metrics need no token on --listen-metrics-urls\n"
         );
     }
 

@@ -30,7 +30,10 @@ public enum Endpoints
     /// </summary>
     Profiles = 1 << 4,
 
-    /// <summary>The /metrics endpoint. It is public, because Prometheus does not have a token.</summary>
+    /// <summary>
+    /// The /metrics endpoint. It is public, because Prometheus does not have a token. Once the cluster has had a
+    /// tenant, it requires the root role on the ports that serve clients, because it counts the keys of all tenants.
+    /// </summary>
     Metrics = 1 << 5,
 }
 
@@ -40,7 +43,9 @@ public sealed record HttpRoute(string Path, Endpoints Group, RequestDelegate Han
     /// <summary>Whether the route also matches every path that starts with <see cref="Path"/>.</summary>
     public bool IsPrefix { get; init; }
 
-    public bool IsPublic => Group is Endpoints.Web or Endpoints.Probes or Endpoints.Metrics;
+    public bool IsPublicOn(Listener listener, bool hasTenants) =>
+        Group is Endpoints.Web or Endpoints.Probes
+        || (Group is Endpoints.Metrics && !(hasTenants && listener.Serves(Endpoints.Web)));
 
     public bool Matches(string path) => IsPrefix ? path.StartsWith(Path, StringComparison.Ordinal) : path == Path;
 }

@@ -53,7 +53,7 @@ public sealed class RequestRouter(
     {
         var route = routes.FirstOrDefault(route => route.Matches(http.Request.Path.Value!));
         // Probes are public and frequent, so they are not audited even if they fail.
-        var audited = route?.Group is Endpoints.Probes or Endpoints.Metrics ? null : audit?.Begin(http);
+        var audited = route?.Group is Endpoints.Probes ? null : audit?.Begin(http);
         try
         {
             if (route is not null && listener.Serves(route.Group))
@@ -78,7 +78,7 @@ public sealed class RequestRouter(
     {
         RequestDelegate serve = http => policy.InvokeAsync(http, route.Handler);
         var activity = http.Features.GetRequiredFeature<ConnectionSlot>().Activity;
-        return route.IsPublic || listener == Listener.Debug
+        return route.IsPublicOn(listener, policy.HasTenants) || listener == Listener.Debug
             ? activity.ServeAsync(http, serve)
             : activity.ServeAsync(http, http => policy.RequireRootAsync(http, serve));
     }

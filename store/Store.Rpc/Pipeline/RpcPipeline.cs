@@ -6,6 +6,7 @@ using Store.Node.Replication;
 using Store.Rpc.Audit;
 using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
+using Store.Rpc.Monitoring;
 using Store.Rpc.Security;
 using Store.Rpc.SlowLog;
 
@@ -33,12 +34,13 @@ public sealed class RpcPipeline(
     AuditLog? audit,
     LeaderLossMonitor leaderLoss,
     RunningRequests running,
+    TenantActivity tenants,
     ILogger logger
 )
 {
     readonly RpcStage[] stages =
     [
-        new TelemetryStage(node, running, new(options.SlowLog, TimeProvider.System, logger)),
+        new TelemetryStage(node, running, tenants, new(options.SlowLog, TimeProvider.System, logger)),
         new AuditStage(audit),
         new FlowControlStage(node, flow),
         new DecodingStage(),
@@ -81,7 +83,7 @@ public sealed class RpcPipeline(
                 if (!result.Failed)
                     await sendResponse(call, result);
             }
-            call.Status = result.Status;
+            (call.Status, call.Error) = (result.Status, result.Error);
         }
         catch (Exception exception)
         {

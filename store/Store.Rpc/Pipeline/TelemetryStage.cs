@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using Store.Node.Replication;
 using Store.Rpc.Calls;
+using Store.Rpc.Monitoring;
 using Store.Rpc.SlowLog;
 
 namespace Store.Rpc.Pipeline;
 
 /// <summary>Records metrics and trace spans, and logs slow requests.</summary>
-sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog slowLog) : RpcStage
+sealed class TelemetryStage(INode node, RunningRequests running, TenantActivity tenants, SlowRequestLog slowLog)
+    : RpcStage
 {
     public override ValueTask<RpcResult> OnStartAsync(RpcCall call)
     {
@@ -35,6 +37,8 @@ sealed class TelemetryStage(INode node, RunningRequests running, SlowRequestLog 
         var (trace, code) = (call.Trace, call.Status.StatusCode);
         var duration = Stopwatch.GetElapsedTime(call.StartedAt);
         call.Method.Metrics?.Ended(duration, code, isReadOnly: trace?.Write is null);
+        if (call.Tenant is { } tenant)
+            tenants.Record(tenant, call, duration);
         trace?.Leaderless = node.Timings.Leaderless;
         if (trace is not null && duration > slowLog.Threshold && call.Method.Flow == FlowClass.Limited)
         {

@@ -26,6 +26,9 @@ public sealed class AccessControl(INode node, ITokens tokens, bool usesCertifica
 
     public bool IsAuthDisabled => !node.View.Auth.Enabled;
 
+    /// <inheritdoc cref="TenantDirectory.IsInUse"/>
+    public bool HasTenants => node.View.Auth.Tenants.IsInUse;
+
     /// <summary>
     /// Returns the error status if <c>--require-auth</c> rejects the request because authentication has not been
     /// enabled yet. Returns <c>null</c> if the request is allowed.

@@ -12,6 +12,7 @@ namespace Store.Telemetry.Metrics;
 public static class MetricRegistry
 {
     static readonly SortedDictionary<string, Family> Families = new(StringComparer.Ordinal);
+    static long scrapes;
 
     /// <summary>Registers a metric, replacing any existing metric with the same name.</summary>
     /// <param name="type">The metric type, which is "counter", "gauge" or "histogram".</param>
@@ -51,9 +52,27 @@ public static class MetricRegistry
         return metric;
     }
 
+    /// <summary>
+    /// Wraps a computation that several metrics share, so that it runs once per scrape and never concurrently.
+    /// </summary>
+    public static Func<T> OncePerScrape<T>(Func<T> compute)
+    {
+        var (gate, computedAt, value) = (new Lock(), -1L, default(T));
+        return () =>
+        {
+            lock (gate)
+            {
+                if (Volatile.Read(ref scrapes) is var scrape && scrape != computedAt)
+                    (value, computedAt) = (compute(), scrape);
+                return value!;
+            }
+        };
+    }
+
     /// <summary>Writes all metrics in the Prometheus text exposition format, version 0.0.4.</summary>
     public static void Write(IBufferWriter<byte> output)
     {
+        Interlocked.Increment(ref scrapes);
         Family[] all;
         lock (Families)
             all = [.. Families.Values];

@@ -27,6 +27,7 @@ using Store.Rpc.Calls;
 using Store.Rpc.FlowControl;
 using Store.Rpc.Gateway;
 using Store.Rpc.Http;
+using Store.Rpc.Monitoring;
 using Store.Rpc.Pipeline;
 using Store.Rpc.Security;
 using Store.Rpc.SlowLog;
@@ -82,7 +83,9 @@ static class ClientApi
             options.Warnings,
             host.Lifetime.ApplicationStopping
         );
-        var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, logger);
+        var tenants = new TenantActivity(node, flow, Time);
+        TenantMetrics.Observe(node, tenants);
+        var pipeline = new RpcPipeline(settings, node, flow, access, audit, leaderLoss, running, tenants, logger);
         var grpc = new GrpcEndpoint(table, pipeline, flow.SendTimeout, host.Services);
 
         var limits = new GatewayLimits(

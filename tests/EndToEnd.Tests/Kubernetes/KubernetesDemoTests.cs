@@ -103,8 +103,8 @@ public sealed class KubernetesDemoTests(KubernetesDemo demo, ITestOutputHelper o
                 Path.Combine(Binaries.RepositoryRoot, "charts/store-operator/monitoring/dashboards"),
                 "*.json"
             )
-            // The demo has no backups. Store.Agent.Tests covers the queries of the backup dashboard.
-            where Path.GetFileName(file) != "backups.json"
+            // The demo has no backups or tenants. Store.Agent.Tests and Store.Server.Tests cover those dashboards.
+            where Path.GetFileName(file) is not ("backups.json" or "tenants.json")
             let dashboard = JsonDocument.Parse(File.ReadAllText(file)).RootElement
             from panel in dashboard.GetProperty("panels").EnumerateArray()
             from target in panel.GetProperty("targets").EnumerateArray()

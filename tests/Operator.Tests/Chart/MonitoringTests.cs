@@ -205,7 +205,9 @@ public sealed partial class MonitoringTests
     [GeneratedRegex(@"\$[a-z]+")]
     private static partial Regex GrafanaVariable();
 
-    [GeneratedRegex(@"\b(storeoperator|store_backup|controller_runtime|workqueue|rest_client|leader_election)_[a-z_]+")]
+    [GeneratedRegex(
+        @"\b(storeoperator|storecluster|store_backup|controller_runtime|workqueue|rest_client|leader_election)_[a-z_]+"
+    )]
     private static partial Regex OwnMetric();
 
     [GeneratedRegex("_(bucket|sum|count)$")]

@@ -574,3 +574,173 @@ tests:
                 run "systemctl status store-agent" on standalone servers. If the agents are running, check that
                 Prometheus can reach port 2385.
               runbook_url: operator/docs/runbooks.md#storebackupnoagent
+  - name: a tenant near its quota warns once for all members, and is critical when its writes are rejected
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 95x40
+      - series: storecluster_tenant_quota_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 100x40
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="b",tenant="shop"}
+        values: 95x40
+      - series: storecluster_tenant_quota_bytes{job="etcd/s",pod="b",tenant="shop"}
+        values: 100x40
+      - series: storecluster_tenant_request_failures_total{job="etcd/s",pod="a",tenant="shop",reason="NoSpace"}
+        values: 0x20 1+1x20
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="a",tenant="blog"}
+        values: 10x40
+      - series: storecluster_tenant_quota_bytes{job="etcd/s",pod="a",tenant="blog"}
+        values: 100x40
+      - series: storecluster_tenant_request_failures_total{job="etcd/s",pod="a",tenant="blog",reason="NoSpace"}
+        values: 0+1x40
+    alert_rule_test:
+      - { alertname: StoreTenantQuotaLow, eval_time: 10m, exp_alerts: [] }
+      - alertname: StoreTenantQuotaLow
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: Tenant shop of etcd/s is using 95% of its quota.
+              description: At 100%, the tenant cannot create keys. Delete keys, or increase the tenant's quota.
+              runbook_url: operator/docs/runbooks.md#storetenantquotalow
+      - { alertname: StoreTenantQuotaExceeded, eval_time: 20m, exp_alerts: [] }
+      - alertname: StoreTenantQuotaExceeded
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: Tenant shop of etcd/s has reached its quota.
+              description: >-
+                The tenant cannot create keys. Other tenants are not affected. Delete keys, or increase the tenant's
+                quota.
+              runbook_url: operator/docs/runbooks.md#storetenantquotaexceeded
+  - name: a tenant above its quota is critical even without writes
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 120x9
+      - series: storecluster_tenant_quota_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 100x9
+    alert_rule_test:
+      - alertname: StoreTenantQuotaExceeded
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: Tenant shop of etcd/s has reached its quota.
+              description: >-
+                The tenant cannot create keys. Other tenants are not affected. Delete keys, or increase the tenant's
+                quota.
+              runbook_url: operator/docs/runbooks.md#storetenantquotaexceeded
+  - name: only a long fence alerts
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_state{job="etcd/s",pod="a",tenant="shop",state="Restoring"}
+        values: 1x40
+      - series: storecluster_tenant_state{job="etcd/s",pod="a",tenant="blog",state="Restoring"}
+        values: 1x10 stale
+      - series: storecluster_tenant_state{job="etcd/s",pod="a",tenant="blog",state="Active"}
+        values: _x11 1x30
+    alert_rule_test:
+      - { alertname: StoreTenantFenced, eval_time: 25m, exp_alerts: [] }
+      - alertname: StoreTenantFenced
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop, state: Restoring }
+            exp_annotations:
+              summary: Tenant shop of etcd/s has been in the state Restoring for 30 minutes.
+              description: >-
+                The tenant is not served until the operation ends. Run "store tenant show" to check its progress.
+              runbook_url: operator/docs/runbooks.md#storetenantfenced
+  - name: sustained throttling alerts, and a burst does not
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_throttled_total{job="etcd/s",pod="a",tenant="shop",limit="WriteRate"}
+        values: 0+60x30
+      - series: storecluster_tenant_throttled_total{job="etcd/s",pod="a",tenant="blog",limit="WriteRate"}
+        values: 0 500x30
+    alert_rule_test:
+      - alertname: StoreTenantThrottled
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop, limit: WriteRate }
+            exp_annotations:
+              summary: Tenant shop of etcd/s has been at its WriteRate limit for 15 minutes.
+              description: >-
+                The tenant's requests are delayed or rejected. Find the client that causes the load, or increase the
+                limit.
+              runbook_url: operator/docs/runbooks.md#storetenantthrottled
+  - name: a tenant near its lease limit alerts
+    interval: 1m
+    input_series:
+      - series: storecluster_tenant_leases{job="etcd/s",pod="a",tenant="shop"}
+        values: 95x20
+      - series: storecluster_tenant_max_leases{job="etcd/s",pod="a",tenant="shop"}
+        values: 100x20
+      - series: storecluster_tenant_leases{job="etcd/s",pod="a",tenant="blog"}
+        values: 5x20
+      - series: storecluster_tenant_max_leases{job="etcd/s",pod="a",tenant="blog"}
+        values: 100x20
+    alert_rule_test:
+      - alertname: StoreTenantLeaseLimit
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: Tenant shop of etcd/s is using 95% of its lease limit.
+              description: >-
+                At 100%, the tenant cannot grant leases. Find the client that leaks leases, or increase the limit.
+              runbook_url: operator/docs/runbooks.md#storetenantleaselimit
+  - name: an overcommitted cluster alerts only when it fills up
+    interval: 1m
+    input_series:
+      - series: etcd_server_quota_backend_bytes{job="etcd/s",pod="a"}
+        values: 100x50
+      - series: storecluster_tenants_committed_bytes{job="etcd/s",pod="a"}
+        values: 300x50
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="a",tenant="shop"}
+        values: 10x20 40x30
+      - series: storecluster_tenant_used_bytes{job="etcd/s",pod="a",tenant="(other)"}
+        values: 35x50
+    alert_rule_test:
+      - { alertname: StoreTenantsOvercommitted, eval_time: 20m, exp_alerts: [] }
+      - alertname: StoreTenantsOvercommitted
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s }
+            exp_annotations:
+              summary: The tenants of etcd/s are using 75% of an overcommitted cluster.
+              description: >-
+                The tenants' quotas add up to more than the cluster's quota, so the cluster can fill up and reject the
+                writes of all tenants. Increase the cluster's quota, or reduce the tenants' quotas.
+              runbook_url: operator/docs/runbooks.md#storetenantsovercommitted
+  - name: an undo window that stays short alerts, and one that recovers after a defragmentation does not
+    interval: 1m
+    input_series:
+      - series: storecluster_history_retention_seconds{job="etcd/s",pod="a"}
+        values: 3600x70
+      - series: storecluster_history_window_seconds{job="etcd/s",pod="a"}
+        values: 600x70
+      - series: storecluster_tenant_history_window_seconds{job="etcd/s",pod="a",tenant="shop"}
+        values: 300x70
+      - series: storecluster_tenant_history_window_seconds{job="etcd/s",pod="a",tenant="blog"}
+        values: 0+60x70
+    alert_rule_test:
+      - { alertname: StoreUndoWindowShort, eval_time: 50m, exp_alerts: [] }
+      - alertname: StoreUndoWindowShort
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: etcd/s, tenant: shop }
+            exp_annotations:
+              summary: The history of tenant shop of etcd/s reaches back only 5m 0s.
+              description: >-
+                History is removed before half of its retention period has passed, so older changes can be undone only
+                from backups. Reduce the write rate, or increase --history-retention-bytes.
+              runbook_url: operator/docs/runbooks.md#storeundowindowshort
+          - exp_labels: { severity: warning, job: etcd/s }
+            exp_annotations:
+              summary: The history of etcd/s reaches back only 10m 0s.
+              description: >-
+                History is removed before half of its retention period has passed, so older changes can be undone only
+                from backups. Reduce the write rate, or increase --history-retention-bytes.
+              runbook_url: operator/docs/runbooks.md#storeundowindowshort

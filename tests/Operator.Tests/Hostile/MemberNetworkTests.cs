@@ -86,6 +86,18 @@ public sealed class MemberNetworkTests
     }
 
     [Fact]
+    public void A_pod_with_the_Prometheus_label_in_a_tenants_namespace_cannot_reach_the_metrics()
+    {
+        var world = new World().Spec(spec => spec with { Tenants = new() });
+        var sources = MemberNetworkPolicy
+            .Build(world.View(), NetworkPolicyPeers)
+            .Spec.Ingress.Where(rule => rule.Ports.Any(port => port.Port.Value is "2381" or "2385"))
+            .SelectMany(rule => rule.FromProperty)
+            .Select(peer => peer.NamespaceSelector is { } others ? others.MatchLabels?.Single().Value : "own");
+        Assert.Equal(["store-system", "own", "monitoring"], sources);
+    }
+
+    [Fact]
     public void Clients_of_listed_namespaces_reach_a_plaintext_cluster()
     {
         var network = new NetworkSpec { ClientNamespaces = [new() { Name = "billing" }] };

@@ -18,6 +18,12 @@ public sealed class KubernetesKeysTests
     [InlineData("/registry/podtemplates/default/web", false)]
     [InlineData("/registry/deployments/default/pods", false)]
     [InlineData("/pods/default/web-1", false)]
-    public void Keys_with_runtime_state_that_Kubernetes_recreates_are_ephemeral(string key, bool isEphemeral) =>
+    public void Keys_with_runtime_state_that_Kubernetes_recreates_are_ephemeral(string key, bool isEphemeral)
+    {
         Assert.Equal(isEphemeral, KubernetesKeys.IsEphemeral(Encoding.UTF8.GetBytes(key)));
+        Assert.Equal(
+            isEphemeral,
+            KubernetesKeys.IsEphemeral([.. Keyspace.PrefixOf(7), .. Encoding.UTF8.GetBytes(key)])
+        );
+    }
 }

@@ -28,7 +28,7 @@ export function describeRange({ key = '', range_end: end }) {
   return to === endOf(from) ? `keys with prefix ${shown(from)}` : `${shown(from)} up to ${shown(to)}`;
 }
 
-const builtIn = { root: 'full access', 'store:backup': 'take backups', 'store:history': 'read compacted history from backups', 'store:readwrite': 'read, write and compact all keys' };
+const builtIn = { root: 'full access', 'store:backup': 'take backups', 'store:history': 'read compacted history', 'store:readwrite': 'read, write and compact all keys' };
 const permissionNames = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
 
 export function Access({ user }) {
@@ -47,6 +47,7 @@ export function Access({ user }) {
         <tbody>
           ${value.roles.flatMap(({ name, perm = [] }) =>
             builtIn[name] ? html`<tr><td>${name}</td><td>${builtIn[name]}</td><td>all keys</td></tr>`
+            : name.startsWith('store:tenant:') ? html`<tr><td>${name}</td><td>read, write and compact</td><td>the tenant's keys</td></tr>`
             : perm.map(one => html`<tr><td>${name}</td><td>${permissionNames[one.permType ?? 'READ']}</td><td><code>${describeRange(one)}</code></td></tr>`))}
         </tbody>
       </table>`}`;

@@ -168,10 +168,13 @@ export async function* permittedRanges(user, signal) {
       yield { key: atob(permission.key ?? ''), isDirectory: !!permission.range_end, permission };
 }
 
-/** Returns the member's metrics by name, summed over their labels. */
+/** Returns the member's metrics by name, summed over their labels. With tenants, only root gets them; others get null. */
 export async function metrics(signal) {
+  const response = await fetch('/metrics', { headers: token ? { Authorization: token } : {}, signal });
+  if ([403, 404].includes(response.status)) return null;
+  if (!response.ok) throw new Error(response.statusText);
   const sums = {};
-  for (const line of (await (await fetch('/metrics', { signal })).text()).split('\n')) {
+  for (const line of (await response.text()).split('\n')) {
     const [, name, value] = /^([a-z_:0-9]+)(?:\{.*\})? (\S+)/i.exec(line) ?? [];
     if (name) sums[name] = (sums[name] ?? 0) + Number(value);
   }

@@ -1,6 +1,6 @@
 import { html, render, useEffect, useState } from './preact.js';
 import { call, logIn, logOut, userName, onSessionExpired } from './api.js';
-import { Dialog, Failure } from './parts.js';
+import { Dialog, Failure, useTask } from './parts.js';
 import { Access } from './access.js';
 import { Backups } from './backups.js';
 import { Changes } from './changes.js';
@@ -8,6 +8,7 @@ import { Compare } from './compare.js';
 import { Keys } from './keys.js';
 import { Leases } from './leases.js';
 import { Overview } from './overview.js';
+import { Tenants } from './tenants.js';
 
 const pages = {
   overview: ['Overview', Overview],
@@ -16,6 +17,7 @@ const pages = {
   compare: ['Point-in-time recovery', Compare],
   backups: ['Backups', Backups],
   leases: ['Leases', Leases],
+  tenants: ['Tenants', Tenants],
   access: ['Access', Access],
 };
 
@@ -81,6 +83,8 @@ function App() {
     () => onSessionExpired(user ? error => new Promise((resolve, reject) => setExpired({ resolve, reject: () => reject(error) })) : null),
     [user],
   );
+  const { value: mayListTenants } = useTask(async signal => user && call('tenant/list', { limit: 1 }, signal), [user]);
+  const links = Object.entries(pages).filter(([name]) => name !== 'tenants' || mayListTenants);
   const resume = name => (setUser(name), setExpired(null), expired.resolve());
   if (user === undefined) return null;
   if (user === null) return html`<${Login} onDone=${setUser} />`;
@@ -88,7 +92,7 @@ function App() {
   return html`
     <nav class="pages" aria-label="Pages">
       <strong>StoreCluster</strong>
-      ${Object.entries(pages).map(([name, [title]]) => html`<a href="#${name}/" aria-current=${name === page && 'page'}>${title}</a>`)}
+      ${links.map(([name, [title]]) => html`<a href="#${name}/" aria-current=${name === page && 'page'}>${title}</a>`)}
       <span />
       <${Theme} />
       ${user && html`<button type="button" onClick=${() => (logOut(), setUser(null))}>Log out ${user}</button>`}

@@ -32,12 +32,12 @@ function BackupRow({ title, backup }) {
     <tr>
       <th scope="row">${title}</th>
       <td class="word">${backup ? html`<${Timestamp} at=${backup.time_ms} />` : 'none'}</td>
-      <td>${backup && html`Revision ${count(backup.revision)}, ${size(backup.bytes)}, ${size(backup.stored_bytes)} stored`}</td>
+      <td>${backup && html`Revision ${count(backup.revision)}${backup.bytes > 0 && `, ${size(backup.bytes)}, ${size(backup.stored_bytes)} stored`}`}</td>
     </tr>`;
 }
 
 const describeVerification = ({ failed, problem, duration_ms: durationMs, revision }) =>
-  failed ? html`<span class="bad">Verification failed. ${problem}</span>` : `Revision ${count(revision)} was restored and verified in ${(durationMs / 1000).toFixed(1)} s`;
+  failed ? html`<span class="bad">Verification failed. ${problem}</span>` : `Revision ${count(revision)} was restored and verified${durationMs > 0 ? ` in ${(durationMs / 1000).toFixed(1)} s` : ''}`;
 
 function BackupStatus({ backups }) {
   const { last_verification: verification, last_failure: failure, unusable = [] } = backups;

@@ -1,4 +1,4 @@
-import { html, useState } from './preact.js';
+import { html, useRef, useState } from './preact.js';
 import { call, metrics } from './api.js';
 import { Window, useBackups } from './backups.js';
 import { Deletions } from './deletions.js';
@@ -20,9 +20,12 @@ const readAll = async signal => {
 /** Samples the metrics and provides counter rates and gauge values for the last two minutes. */
 function useRates() {
   const [samples, setSamples] = useState([]);
+  const isDenied = useRef(false);
   usePolling(SECONDS, async signal => {
+    if (isDenied.current) return;
     const sums = await metrics(signal);
-    setSamples(before => [...before.slice(-POINTS), { at: performance.now(), sums }]);
+    isDenied.current = !sums;
+    setSamples(before => (sums ? [...before.slice(-POINTS), { at: performance.now(), sums }] : []));
   });
   const rate = (...names) =>
     samples.slice(1).map(({ at, sums }, index) => {
@@ -30,7 +33,7 @@ function useRates() {
       return Math.max(0, grown / ((at - samples[index].at) / 1000));
     });
   const level = name => samples.map(({ sums }) => sums[name] ?? 0);
-  return { rate, level };
+  return { rate, level, isDenied: isDenied.current };
 }
 
 export function Overview({ user }) {
@@ -42,7 +45,7 @@ export function Overview({ user }) {
       if (!signal.aborted) setState(before => ({ value: before.value, error: failure, since: before.since ?? Date.now() }));
     }
   });
-  const { rate, level } = useRates();
+  const { rate, level, isDenied } = useRates();
   const { value: backups } = useBackups();
   if (!value) return html`<${Failure} error=${error} />`;
   const { members, status, alarms, bounds } = value;
@@ -51,12 +54,12 @@ export function Overview({ user }) {
     <h1>Overview</h1>
     ${error && html`<p class="failure" role="alert">This member has not responded since ${time(since)}. The data on this page may be stale.</p>`}
     ${alarms.map(alarm => html`<p class="failure" role="alert">Alarm ${alarm.alarm}: ${alarm.alarm === 'NOSPACE' ? 'the storage quota is exhausted and writes are rejected. Compact the history, delete keys or raise the quota, and then run "etcdctl alarm disarm".' : 'the members have inconsistent data. Replace the member that the alarm identifies.'}</p>`)}
-    <div class="charts">
+    ${!isDenied && html`<div class="charts">
       <${Chart} title="Writes" values=${rate('etcd_mvcc_put_total', 'etcd_mvcc_delete_total')} format=${perSecond} />
       <${Chart} title="Reads" values=${rate('etcd_mvcc_range_total')} format=${perSecond} />
       <${Chart} title="Revision" values=${level('etcd_debugging_mvcc_current_revision')} />
       <${Chart} title="Memory" values=${level('process_resident_memory_bytes')} format=${size} />
-    </div>
+    </div>`}
     <${Deletions} user=${user} />
     <h2>Members</h2>
     <table>
