@@ -198,8 +198,8 @@ public sealed class RestoreWriter(
         StatusMapping.ToException(
             StatusCode.ResourceExhausted,
             $"more than {MaxTenantKeys} keys or {MaxTenantBytes >> 20} MiB have changed in this range, which is too"
-                + $" much for one restore by a tenant; restore smaller ranges one at a time, or ask the cluster's"
-                + $" administrator to run 'store tenant restore'"
+                + $" much for one restore by a tenant; restore smaller ranges one at a time, or have the cluster's"
+                + $" administrator run 'store tenant restore'"
         );
 
     static RpcException PartialRestoreError =>

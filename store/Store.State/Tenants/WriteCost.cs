@@ -72,7 +72,8 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
         {
             PutRequest put => put.IgnoreValue ? Effects.Puts | Effects.Copies : Effects.Puts,
             TxnRequest txn => EffectsOf(txn.Success) | EffectsOf(txn.Failure),
-            LeaseGrantRequest or LockRequest or CampaignRequest or ProclaimRequest or RestoreRequest => Effects.Puts,
+            LeaseGrantRequest or LockRequest or CampaignRequest or ProclaimRequest => Effects.Puts,
+            RestoreRequest or RevertRequest => Effects.Puts,
             null => Effects.None,
             _ => Effects.Deletes,
         };

@@ -6,8 +6,8 @@ using Xunit;
 namespace EndToEnd.Tests;
 
 /// <summary>
-/// Tests the web console in a real browser. The scenario is in visit.js, which saves a screenshot of every page in
-/// out/console.
+/// Tests the web console in a real browser. The scenarios are in visit.js and tenants.js, which save a screenshot of
+/// every page in out/console.
 /// </summary>
 public sealed class ConsoleTests
 {
@@ -38,6 +38,22 @@ public sealed class ConsoleTests
             visit.ExitCode == 0 && visit.Output.EndsWith("all checks passed\n", StringComparison.Ordinal),
             visit.ToString()
         );
+    }
+
+    [Fact]
+    public async Task Root_sees_all_tenants_and_a_tenants_user_sees_only_its_own_data()
+    {
+        var directory = await NodeProgram.InstallAsync("Console", Token);
+        await using var cluster = await TenantCluster.StartAsync(1, tls: false, Token);
+        foreach (var (name, bytes) in new[] { ("blog", 20_000), ("shop", 90_000) })
+        {
+            var tenant = await cluster.CreateTenantAsync(name, new() { QuotaBytes = 100 << 10 });
+            await tenant.PutAsync($"{name}-key", new('x', bytes));
+            await tenant.Leases.LeaseGrantAsync(new() { TTL = 3_600 }, cancellationToken: Token);
+        }
+        await cluster.CreateRoleTenantAsync("kamaji");
+        string[] arguments = [Path.Combine(directory, "tenants.js"), cluster.Members[0].ClientUrl, directory];
+        (await Shell.RunAsync("node", arguments, null, TimeSpan.FromMinutes(10), cancellationToken: Token)).Succeeded();
     }
 
     /// <summary>Runs a backup agent for the member for the duration of the test.</summary>
