@@ -5,7 +5,7 @@ metadata:
   name: storerestores.storecluster.io
   annotations:
     helm.sh/resource-policy: keep
-    storecluster.io/schema-hash: "50f23b3a6978b34e"
+    storecluster.io/schema-hash: d26c667eec3c2d67
 spec:
   group: storecluster.io
   names:
@@ -27,6 +27,10 @@ spec:
           type: string
           jsonPath: ".spec.clusterRef.name"
           description: Name of the StoreCluster
+        - name: Tenant
+          type: string
+          jsonPath: ".spec.tenantRef.name"
+          description: Name of the StoreTenant
         - name: Phase
           type: string
           jsonPath: ".status.phase"
@@ -50,7 +54,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: StoreRestore performs a one-time, in-place restore of an existing StoreCluster. It starts only after it is confirmed.
+          description: StoreRestore performs a one-time, in-place restore of an existing StoreCluster or StoreTenant. It starts only after it is confirmed.
           properties:
             apiVersion:
               type: string
@@ -77,6 +81,20 @@ spec:
                   required:
                     - name
                   description: The StoreCluster to restore. It must be in the same namespace.
+                tenantRef:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: "Name of an object in the same namespace. Example: payments."
+                      pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                          message: must have a valid format, such as payments
+                      maxLength: 253
+                  required:
+                    - name
+                  description: The StoreTenant to restore instead of a whole cluster. It must be in the same namespace. The tenant is restored to 'time' or 'revision' from its own history and backups, while other tenants keep running.
                 backupRef:
                   type: object
                   properties:
@@ -322,22 +340,26 @@ spec:
                   maxLength: 63
                 safetyBackup:
                   type: string
-                  description: "Whether to take a full backup of the current state first, so that the restore can be undone. With Required, the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails. None skips the backup. One of: Required, IfPossible, None. Default: Required."
+                  description: "Whether to take a full backup of the current state first, so that the restore can be undone. With Required, the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup fails. None skips the backup. A tenant needs no safety backup, because its history keeps the previous state. One of: Required, IfPossible, None. Default: Required."
                   enum:
                     - Required
                     - IfPossible
                     - None
                 confirm:
                   type: string
-                  description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N. Nothing is changed until it is set. The value includes the epoch that is replaced, so it is valid only once. Example: payments@epoch=1."
-                  pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$"
+                  description: "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N or TENANT@epoch=N.M. Nothing is changed until it is set. The value includes the epoch that is replaced, so it is valid only once. Example: payments@epoch=1."
+                  pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$"
                   x-kubernetes-validations:
-                    - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$')"
+                    - rule: "self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$')"
                       message: "must have a valid format, such as payments@epoch=1"
-                  maxLength: 56
-              required:
-                - clusterRef
+                  maxLength: 94
               x-kubernetes-validations:
+                - rule: "has(self.clusterRef) != has(self.tenantRef)"
+                  message: a restore must set exactly one of 'clusterRef' and 'tenantRef'
+                - rule: "!has(self.tenantRef) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.encryptionKeySecretRef) || has(self.member))"
+                  message: a tenant is restored only from its own history and backups; remove 'backupRef', 'from', 'backupSetID', 'encryptionKeySecretRef' and 'member'
+                - rule: "!has(self.tenantRef) || has(self.time) || has(self.revision)"
+                  message: a restore of a tenant must set 'time' or 'revision'
                 - rule: "!has(self.backupRef) || !has(self.from)"
                   message: a restore can set only one of 'backupRef' and 'from'
                 - rule: "!has(self.backupRef) || !has(self.backupSetID)"
@@ -346,7 +368,7 @@ spec:
                   message: both 'time' and 'revision' are set; set only one, or neither to restore the latest state
                 - rule: "!has(self.member) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) || has(self.time) || has(self.revision))"
                   message: a restore from a member uses all data on its disk; remove 'backupRef', 'from', 'backupSetID', 'time' and 'revision'
-                - rule: "self.clusterRef == oldSelf.clusterRef && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
+                - rule: "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef == oldSelf.clusterRef) && has(self.tenantRef) == has(oldSelf.tenantRef) && (!has(self.tenantRef) || self.tenantRef == oldSelf.tenantRef) && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) || self.safetyBackup == oldSelf.safetyBackup) && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef == oldSelf.backupRef) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.encryptionKeySecretRef) == has(oldSelf.encryptionKeySecretRef) && (!has(self.encryptionKeySecretRef) || self.encryptionKeySecretRef == oldSelf.encryptionKeySecretRef) && has(self.backupSetID) == has(oldSelf.backupSetID) && (!has(self.backupSetID) || self.backupSetID == oldSelf.backupSetID) && has(self.time) == has(oldSelf.time) && (!has(self.time) || self.time == oldSelf.time) && has(self.revision) == has(oldSelf.revision) && (!has(self.revision) || self.revision == oldSelf.revision) && has(self.member) == has(oldSelf.member) && (!has(self.member) || self.member == oldSelf.member)"
                   message: all fields of a StoreRestore except 'confirm' are immutable; create a new one
               description: Specification of the restore. All fields except 'confirm' are immutable.
             status:
@@ -705,6 +727,26 @@ spec:
                       minimum: 1
                       maximum: 9000000000000000000
                   description: The resolved backup location and recovery point.
+                tenant:
+                  type: object
+                  properties:
+                    revision:
+                      type: integer
+                      format: int64
+                      description: The revision that the tenant is restored to.
+                    plannedKeys:
+                      type: integer
+                      format: int64
+                      description: The number of keys that differed from the recovery point when the restore was planned.
+                    changedKeys:
+                      type: integer
+                      format: int64
+                      description: The number of keys that have been written or deleted.
+                    previousRevision:
+                      type: integer
+                      format: int64
+                      description: The last revision before the restore. To undo the restore, restore the tenant to this revision.
+                  description: The recovery point and progress of a tenant's restore.
                 member:
                   type: string
                   description: The member from whose disk the cluster is rebuilt.
@@ -725,7 +767,7 @@ spec:
                 planTime:
                   type: string
                   format: date-time
-                  description: Time at which the restore was planned. The plan is refreshed every 30 seconds until it is confirmed.
+                  description: Time at which the restore was planned. A cluster's plan is refreshed every 30 seconds until confirmed.
                 safetyBackup:
                   type: object
                   properties:

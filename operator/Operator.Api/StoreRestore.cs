@@ -6,15 +6,16 @@ using Operator.Api.Schema;
 namespace Operator.Api;
 
 /// <summary>
-/// Performs a one-time, in-place restore of an existing StoreCluster. To create a new cluster from a backup, use
-/// spec.bootstrap.restore instead.
+/// Performs a one-time, in-place restore of an existing StoreCluster or StoreTenant. To create a new cluster from a
+/// backup, use spec.bootstrap.restore instead.
 /// </summary>
 [Resource("storecluster.io", "v1beta1", "StoreRestore", "storerestores", ShortNames = ["str"])]
 [Doc(
-    "StoreRestore performs a one-time, in-place restore of an existing StoreCluster. It starts only after it is"
-        + " confirmed."
+    "StoreRestore performs a one-time, in-place restore of an existing StoreCluster or StoreTenant. It starts only"
+        + " after it is confirmed."
 )]
 [PrinterColumn("Cluster", "string", ".spec.clusterRef.name", Description = "Name of the StoreCluster")]
+[PrinterColumn("Tenant", "string", ".spec.tenantRef.name", Description = "Name of the StoreTenant")]
 [PrinterColumn(
     "Phase",
     "string",
@@ -43,7 +44,10 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
 
     [Doc("Specification of the restore. All fields except 'confirm' are immutable.")]
     [Cel(
-        "self.clusterRef == oldSelf.clusterRef"
+        "has(self.clusterRef) == has(oldSelf.clusterRef) && (!has(self.clusterRef) || self.clusterRef =="
+            + " oldSelf.clusterRef)"
+            + " && has(self.tenantRef) == has(oldSelf.tenantRef) && (!has(self.tenantRef) || self.tenantRef =="
+            + " oldSelf.tenantRef)"
             + " && has(self.safetyBackup) == has(oldSelf.safetyBackup) && (!has(self.safetyBackup) ||"
             + " self.safetyBackup == oldSelf.safetyBackup)"
             + " && has(self.backupRef) == has(oldSelf.backupRef) && (!has(self.backupRef) || self.backupRef =="
@@ -68,6 +72,17 @@ public sealed record StoreRestore : IKubernetesObject<V1ObjectMeta>, IHasStatus
     object? IHasStatus.Status => Status;
 }
 
+[Cel("has(self.clusterRef) != has(self.tenantRef)", "a restore must set exactly one of 'clusterRef' and 'tenantRef'")]
+[Cel(
+    "!has(self.tenantRef) || !(has(self.backupRef) || has(self.from) || has(self.backupSetID) ||"
+        + " has(self.encryptionKeySecretRef) || has(self.member))",
+    "a tenant is restored only from its own history and backups; remove 'backupRef', 'from', 'backupSetID',"
+        + " 'encryptionKeySecretRef' and 'member'"
+)]
+[Cel(
+    "!has(self.tenantRef) || has(self.time) || has(self.revision)",
+    "a restore of a tenant must set 'time' or 'revision'"
+)]
 [Cel("!has(self.backupRef) || !has(self.from)", "a restore can set only one of 'backupRef' and 'from'")]
 [Cel(
     "!has(self.backupRef) || !has(self.backupSetID)",
@@ -93,11 +108,20 @@ public sealed record StoreRestoreSpec
         None = "None";
 
     [Doc("The StoreCluster to restore. It must be in the same namespace.")]
-    public required ClusterReference ClusterRef { get; init; }
+    public ClusterReference? ClusterRef { get; init; }
 
-    /// <summary>The name of the StoreCluster that <see cref="ClusterRef"/> refers to.</summary>
+    /// <summary>
+    /// The name of the StoreCluster to restore. It is empty for a tenant's restore, which must never match a cluster,
+    /// even if both references are set.
+    /// </summary>
     [JsonIgnore]
-    public string Cluster => ClusterRef.Name;
+    public string Cluster => TenantRef is null ? ClusterRef?.Name ?? "" : "";
+
+    [Doc(
+        "The StoreTenant to restore instead of a whole cluster. It must be in the same namespace. The tenant is"
+            + " restored to 'time' or 'revision' from its own history and backups, while other tenants keep running."
+    )]
+    public LocalReference? TenantRef { get; init; }
 
     [Doc(
         "The StoreBackup to restore, in the same namespace. To restore a different recovery point of the same cluster,"
@@ -154,17 +178,19 @@ public sealed record StoreRestoreSpec
     [Doc(
         "Whether to take a full backup of the current state first, so that the restore can be undone. With Required,"
             + " the restore proceeds only if that backup succeeds. With IfPossible, it proceeds even if the backup"
-            + " fails. None skips the backup."
+            + " fails. None skips the backup. A tenant needs no safety backup, because its history keeps the previous"
+            + " state."
     )]
     [Default(Required)]
     [OneOf(Required, IfPossible, None)]
     public string SafetyBackup { get; init; } = Required;
 
     [Doc(
-        "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N. Nothing"
-            + " is changed until it is set. The value includes the epoch that is replaced, so it is valid only once."
+        "Confirms the restore. Set it to the value of status.confirmation, which has the form CLUSTER@epoch=N or"
+            + " TENANT@epoch=N.M. Nothing is changed until it is set. The value includes the epoch that is replaced, so"
+            + " it is valid only once."
     )]
-    [Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,9}$", "payments@epoch=1", MaxLength = 56)]
+    [Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?@epoch=[0-9]{1,10}([.][0-9]{1,20})?$", "payments@epoch=1", MaxLength = 94)]
     public string? Confirm { get; init; }
 }
 
@@ -205,6 +231,9 @@ public sealed record StoreRestoreStatus
     [Doc("The resolved backup location and recovery point.")]
     public RestoreSpec? Source { get; init; }
 
+    [Doc("The recovery point and progress of a tenant's restore.")]
+    public TenantRestoreStatus? Tenant { get; init; }
+
     [Doc("The member from whose disk the cluster is rebuilt.")]
     public string? Member { get; init; }
 
@@ -229,7 +258,7 @@ public sealed record StoreRestoreStatus
     public long? CurrentRevision { get; init; }
 
     [JsonPropertyName("planTime")]
-    [Doc("Time at which the restore was planned. The plan is refreshed every 30 seconds until it is confirmed.")]
+    [Doc("Time at which the restore was planned. A cluster's plan is refreshed every 30 seconds until confirmed.")]
     public DateTime? PlannedAt { get; init; }
 
     [Doc("The full backup that was taken before the restore.")]
@@ -249,4 +278,19 @@ public sealed record StoreRestoreStatus
     )]
     [ListMap("type")]
     public IReadOnlyList<V1Condition>? Conditions { get; init; }
+}
+
+public sealed record TenantRestoreStatus
+{
+    [Doc("The revision that the tenant is restored to.")]
+    public long? Revision { get; init; }
+
+    [Doc("The number of keys that differed from the recovery point when the restore was planned.")]
+    public long? PlannedKeys { get; init; }
+
+    [Doc("The number of keys that have been written or deleted.")]
+    public long? ChangedKeys { get; init; }
+
+    [Doc("The last revision before the restore. To undo the restore, restore the tenant to this revision.")]
+    public long? PreviousRevision { get; init; }
 }

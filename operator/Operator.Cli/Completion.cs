@@ -81,6 +81,7 @@ static class Completion
         {
             "NAME" => await NamesAsync<StoreCluster>(kubectl),
             "--namespace" or "--operator-namespace" => await NamesAsync<V1Namespace>(kubectl),
+            "TENANT" => await NamesAsync<StoreTenant>(kubectl),
             "--backup" => await NamesAsync<StoreBackup>(kubectl),
             "MEMBER" or "--member" when parsed.GetResult(Invocation.Name)?.Tokens is [var name] => (
                 await kubectl.GetAsync<StoreCluster>(name.Value)

@@ -49,6 +49,12 @@ static class Plugin
         Add("backup", "Take a full backup now", BackupCommands.CreateAsync, waits);
         Add("backups", "Show the recovery window and the StoreBackups", BackupCommands.ListAsync, [name]);
         Add("restore", "Restore a backup in place", RestoreCommand.RunAsync, [.. waits, .. RestoreCommand.Flags, yes]);
+        Add(
+            "restore-tenant",
+            "Restore one StoreTenant to a point in time",
+            RestoreCommand.RunForTenantAsync,
+            [RestoreCommand.Tenant, Progress.Wait, Progress.Timeout, .. RestoreCommand.TenantFlags, yes]
+        );
         Add("check", "Validate manifests with a server-side dry run", CheckCommand.RunAsync, [CheckCommand.Filename]);
         Add("report", "Collect objects, events and logs for a bug report", ReportCommand.RunAsync, [name, system]);
         Add("completion", "Set up completion in bash, zsh and fish", Completion.InstallAsync, [Completion.Destination]);

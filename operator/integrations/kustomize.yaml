@@ -54,6 +54,9 @@ nameReference:
       - { kind: StoreBackupSchedule, path: spec/clusterRef/name }
       - { kind: StoreRestore, path: spec/clusterRef/name }
       - { kind: StoreTenant, path: spec/clusterRef/name }
+  - kind: StoreTenant
+    fieldSpecs:
+      - { kind: StoreRestore, path: spec/tenantRef/name }
   - kind: StoreBackup
     fieldSpecs:
       - { kind: StoreCluster, path: spec/bootstrap/restore/backupRef/name }

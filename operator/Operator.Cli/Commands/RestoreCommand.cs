@@ -46,9 +46,23 @@ static class RestoreCommand
 
     public static readonly Option[] Flags = [Time, Revision, Backup, BackupSetId, Member, SafetyBackup];
 
-    public static async Task RunAsync(Invocation run)
+    public static readonly Argument<string> Tenant = new("TENANT") { Description = "Name of the StoreTenant" };
+
+    public static readonly Option[] TenantFlags = [Time, Revision];
+
+    public static async Task RunAsync(Invocation run) =>
+        await RunAsync(run, CreateRequest(run.Parsed, await run.GetClusterAsync()));
+
+    /// <summary>Restores a tenant. This requires no access to the StoreCluster or its namespace.</summary>
+    public static async Task RunForTenantAsync(Invocation run) =>
+        await RunAsync(
+            run,
+            CreateRequest(run.Parsed, await run.Kubectl.GetAsync<StoreTenant>(run.Parsed.GetRequiredValue(Tenant)))
+        );
+
+    static async Task RunAsync(Invocation run, StoreRestore request)
     {
-        var restore = await run.Kubectl.CreateAsync(CreateRequest(run.Parsed, await run.GetClusterAsync()));
+        var restore = await run.Kubectl.CreateAsync(request);
         string confirmation;
         try
         {
@@ -81,12 +95,27 @@ static class RestoreCommand
         );
         if (planned.Status?.Confirmation is not { } confirmation)
             throw new PluginException($"cannot restore: {planned.Status?.Message}. Nothing was changed");
+        var (kind, name) = restore.Spec.TenantRef is { } tenant
+            ? (StoreTenant.KindText, tenant.Name)
+            : (StoreCluster.KindText, restore.Spec.Cluster);
         await run.ConfirmAsync(
-            $"This replaces the data of StoreCluster {restore.Namespace()}/{restore.Spec.Cluster}.",
+            $"This replaces the data of {kind} {restore.Namespace()}/{name}.",
             $"Plan: {planned.Status.Message}"
         );
         return confirmation;
     }
+
+    static StoreRestore CreateRequest(ParseResult parsed, StoreTenant tenant) =>
+        new()
+        {
+            Metadata = new() { GenerateName = $"{tenant.Name()}-restore-" },
+            Spec = new()
+            {
+                TenantRef = new() { Name = tenant.Name() },
+                Time = parsed.GetValue(Time),
+                Revision = parsed.GetValue(Revision),
+            },
+        };
 
     static StoreRestore CreateRequest(ParseResult parsed, StoreCluster cluster) =>
         new()

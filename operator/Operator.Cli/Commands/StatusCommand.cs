@@ -36,6 +36,11 @@ static class StatusCommand
             Terminal.Print($"Endpoints: {string.Join(' ', endpoints)}");
         if (status.ClientSecretName is { } secret)
             Terminal.Print($"Client certificate: Secret {secret}");
+        if (status.Tenants is { } tenants)
+            Terminal.Print(
+                $"Tenants: {tenants.Count}, with quotas of {tenants.CommittedBytes >> 20} MiB in total; the cluster's"
+                    + $" quota is {tenants.ClusterQuotaBytes >> 20} MiB"
+            );
         Terminal.PrintTable(
             ["MEMBER", "ROLE", "STATE", "NODE", "VERSION"],
             status.Members?.Select(one =>

@@ -1,13 +1,14 @@
 using k8s;
 using k8s.Models;
 using Operator.Api;
+using Operator.Controller.Informers;
 using Operator.Controller.KubernetesApi;
 using Operator.Controller.LeaderElection;
 
 namespace Operator.Controller.Controllers;
 
 /// <summary>Skips objects in namespaces that another installation manages, and records an event.</summary>
-sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, EventRecorder events)
+sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, Caches caches, EventRecorder events)
     : IReconciler<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
@@ -15,8 +16,9 @@ sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership 
 
     public async Task<Result> ReconcileAsync(T entity, CancellationToken cancellation)
     {
-        // A StoreTenant belongs to the installation that manages its cluster.
-        var @namespace = entity is StoreTenant tenant ? tenant.ClusterNamespace : entity.Metadata.NamespaceProperty;
+        // A StoreTenant and its restores belong to the installation that manages its cluster.
+        var tenant = entity is StoreRestore restore ? caches.TenantOf(restore) : entity as StoreTenant;
+        var @namespace = tenant?.ClusterNamespace ?? entity.Metadata.NamespaceProperty;
         if (await leadership.FindConflictAsync(@namespace, cancellation) is not { } conflict)
             return await inner.ReconcileAsync(entity, cancellation);
         events.Warning(entity, "ManagedByAnotherOperator", conflict);

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using k8s;
+using k8s.Models;
 using Operator.Api;
 using Operator.Controller.Errors;
 using Operator.Controller.Executors;
@@ -12,7 +14,8 @@ namespace Operator.Controller.Controllers;
 
 /// <summary>
 /// Reconciles a StoreRestore: queries the agents, decides the next step, writes the status, and requests the safety
-/// backup. All changes to the cluster are made by the StoreCluster's own reconcile.
+/// backup. All changes to the cluster are made by the StoreCluster's own reconcile. A tenant is restored by the
+/// store, without any change to the cluster.
 /// </summary>
 /// <param name="enqueueCluster">Enqueues a StoreCluster for reconciliation.</param>
 sealed class StoreRestoreController(
@@ -20,6 +23,7 @@ sealed class StoreRestoreController(
     Caches caches,
     AgentClient agents,
     FullBackupRequester backups,
+    TenantRestorer tenants,
     Action<ObjectKey> enqueueCluster,
     EventRecorder events,
     TimeProvider time
@@ -38,12 +42,39 @@ sealed class StoreRestoreController(
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.PollInterval);
+        return await (entity.Spec.TenantRef is null ? RestoreClusterAsync(entity, cancellation) : RestoreTenantAsync(entity, cancellation));
+    }
+
+    public void Forget(ObjectKey key)
+    {
+        requestErrors.TryRemove(key, out _);
+        tenants.Forget(key);
+    }
+
+    async Task<Result> RestoreTenantAsync(StoreRestore entity, CancellationToken cancellation)
+    {
+        var others = caches.Restores.All.Where(other => other.Namespace() == entity.Namespace() && other.Spec.TenantRef == entity.Spec.TenantRef);
+        var status = await tenants.AdvanceAsync(entity, FindOtherInProgress(entity, others), cancellation);
+        status = JobConditions.Report(entity, status, cluster: null, time.GetUtcNow().UtcDateTime);
+        if (status != entity.Status)
+        {
+            if (await statuses.WriteAsync(entity with { Status = status }, cancellation) is { } unwritten)
+                return unwritten;
+            if (status.Phase != entity.Status?.Phase)
+                RecordEvent(caches.TenantOf(entity), entity, status);
+        }
+
+        return status.IsFinished ? Result.Done : Result.After(status.IsInProgress ? InProgressInterval : WaitingInterval);
+    }
+
+    async Task<Result> RestoreClusterAsync(StoreRestore entity, CancellationToken cancellation)
+    {
         var (own, key) = (ObjectKey.Of(entity), new ObjectKey(entity.Metadata.NamespaceProperty, entity.Spec.Cluster));
         var pods = caches.MemberPods(key);
         var context = new RestoreContext(
             caches.Clusters.Get(key),
             entity.Spec.Backup is { } named ? caches.Backups.Get(new ObjectKey(key.Namespace, named)) : null,
-            FindOtherInProgress(entity, key),
+            FindOtherInProgress(entity, caches.RestoresOf(key)),
             await agents.GetReportsAsync(key, pods, cancellation)
         )
         {
@@ -74,27 +105,24 @@ sealed class StoreRestoreController(
         return Result.After(run.Status.IsInProgress ? InProgressInterval : WaitingInterval);
     }
 
-    public void Forget(ObjectKey key) => requestErrors.TryRemove(key, out _);
-
-    string? FindOtherInProgress(StoreRestore entity, ObjectKey cluster) =>
-        caches
-            .RestoresOf(cluster)
+    static string? FindOtherInProgress(StoreRestore entity, IEnumerable<StoreRestore> restores) =>
+        restores
             .Where(other => other.Status is { IsInProgress: true } && other.Metadata.Uid != entity.Metadata.Uid)
             .Select(other => other.Metadata.Name)
             .Order(StringComparer.Ordinal)
             .FirstOrDefault();
 
     /// <summary>
-    /// Records the event on the StoreCluster, because that is the object that users inspect during an outage.
+    /// Records the event on the StoreCluster or StoreTenant, because users inspect that object during an outage.
     /// </summary>
-    void RecordEvent(StoreCluster? cluster, StoreRestore restore, StoreRestoreStatus status)
+    void RecordEvent(IKubernetesObject<V1ObjectMeta>? target, StoreRestore restore, StoreRestoreStatus status)
     {
-        if (cluster is null || !(status.IsInProgress || status.IsFinished))
+        if (target is null || !(status.IsInProgress || status.IsFinished))
             return;
         var message = $"StoreRestore {restore.Metadata.Name}: {status.Message}";
         if (status.Phase == StoreRestoreStatus.Failed)
-            events.Warning(cluster, "RestoreFailed", message);
+            events.Warning(target, "RestoreFailed", message);
         else
-            events.Normal(cluster, $"Restore{status.Phase}", message);
+            events.Normal(target, $"Restore{status.Phase}", message);
     }
 }

@@ -132,6 +132,10 @@ sealed class Caches
     public IEnumerable<StoreTenant> TenantsOf(ObjectKey cluster) =>
         Tenants.All.Where(tenant => ObjectKey.ClusterOf(tenant) == cluster);
 
+    /// <summary>Returns the StoreTenant that a restore references, or <c>null</c> if there is none.</summary>
+    public StoreTenant? TenantOf(StoreRestore restore) =>
+        restore.Spec.TenantRef is { } tenant ? Tenants.Get(new ObjectKey(restore.Namespace(), tenant.Name)) : null;
+
     /// <summary>Returns a message for each of the cluster's objects that cannot be read.</summary>
     public IReadOnlyList<string> UnreadableOf(ObjectKey cluster) =>
         [

@@ -72,7 +72,7 @@ sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadli
             ? status.Detail
             : "see the member's log for details";
 
-    CallOptions Options(TimeSpan timeout) =>
+    public CallOptions Options(TimeSpan timeout) =>
         new(
             token is null ? null : new Metadata { { "token", token } },
             deadlines ? DateTime.UtcNow + timeout : null,

@@ -1,7 +1,10 @@
+using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Operator.Api;
 using Operator.Controller.Errors;
+using Operator.Core.Model;
+using Operator.Core.Restore;
 using Operator.Core.Tenants;
 using Store.Protocol.Tenants;
 
@@ -18,6 +21,9 @@ sealed class TenantClient(MemberSession member)
 
     /// <summary>The maximum size of a whole list, in bytes. The store cannot hold that many StoreTenants.</summary>
     const int MaxListBytes = 16 << 20;
+
+    /// <summary>The store reads the recovery point before it responds, which can take minutes from a backup.</summary>
+    static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(30);
 
     public UserClient Users => new(member);
 
@@ -139,10 +145,57 @@ sealed class TenantClient(MemberSession member)
             await member.Tenants.DeleteAsync(new() { Name = name, WithData = true }, member.LongTimeout)
         );
 
+    /// <summary>Plans or starts the restore that <paramref name="restore"/> specifies.</summary>
+    public Task<TenantRestoreResponse> RestoreAsync(string name, StoreRestore restore, TenantRestoreCall kind)
+    {
+        var request = new TenantRestoreRequest
+        {
+            Name = name,
+            Token = restore.Metadata.Uid,
+            DryRun = kind == TenantRestoreCall.DryRun,
+            To = restore.Spec.Time is { } time
+                ? new() { TimeMs = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds() }
+                : new() { Revision = restore.Spec.Revision ?? 0 },
+        };
+        return member.TryAsync<TenantRestoreResponse>(
+            async () =>
+            {
+                var options = request.DryRun ? member.LongTimeout : member.Options(RestoreTimeout);
+                var response = await member.Tenants.RestoreAsync(request, options);
+                return request.DryRun
+                    ? new TenantRestoreResponse.Planned(
+                        response.Plan.To.Revision,
+                        response.Plan.Recreated + response.Plan.Changed + response.Plan.Deleted
+                    )
+                    : new TenantRestoreResponse.Started(Read(response.Tenant.Operation));
+            },
+            error =>
+                error.Code
+                    is StatusCode.OutOfRange
+                        or StatusCode.FailedPrecondition
+                        or StatusCode.ResourceExhausted
+                        or StatusCode.NotFound
+                    ? new TenantRestoreResponse.Rejected(error.Detail)
+                    : new TenantRestoreResponse.Unknown(error.Message)
+        );
+    }
+
+    static TenantOperationRecord Read(TenantOperation operation) =>
+        new(
+            operation.Id,
+            operation.Token,
+            operation.To?.Revision ?? 0,
+            operation.StartRevision,
+            operation.ChangedKeys,
+            IsRunning: operation.EndRevision == 0,
+            BoundedText.Truncate(operation.Failure)
+        );
+
     static TenantRecord Read(TenantInfo tenant) =>
         new(tenant.Name, tenant.Owner)
         {
             Id = tenant.Id,
+            Operation = tenant.Operation is { } operation ? Read(operation) : null,
             Phase = tenant.State switch
             {
                 TenantState.Restoring => TenantPhase.Restoring,

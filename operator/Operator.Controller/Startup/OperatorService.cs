@@ -169,7 +169,7 @@ sealed partial class OperatorService(
         Task Run<T>(WorkQueue queue, ObjectCache<T> cache, IReconciler<T> reconciler, int workers = 1)
             where T : class, IKubernetesObject<V1ObjectMeta> =>
             new ReconcileLoop<T>(queue, cache, time, log, failures).RunAsync(
-                new NamespaceLeaderFilter<T>(reconciler, leadership, events),
+                new NamespaceLeaderFilter<T>(reconciler, leadership, caches, events),
                 workers,
                 fence.Lost
             );
@@ -187,6 +187,7 @@ sealed partial class OperatorService(
             caches,
             agents,
             backupRequester,
+            new TenantRestorer(tenantObserver, hosts, caches, fence, time),
             queues.Clusters.Add,
             events,
             time

@@ -41,7 +41,7 @@ static class RestorePlan
     /// <summary>
     /// Rejects a time in the future. CEL cannot check this, because it has no access to the current time.
     /// </summary>
-    static string? CheckNotInFuture(StoreRestoreSpec spec, DateTime now) =>
+    public static string? CheckNotInFuture(StoreRestoreSpec spec, DateTime now) =>
         spec.Time is { } time && DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).UtcDateTime > now
             ? $"spec.time is {time}, which is in the future"
             : null;

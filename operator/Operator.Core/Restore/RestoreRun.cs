@@ -71,7 +71,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
     /// Returns an error if the confirmation was given for another cluster or before a Velero restore, or <c>null</c>
     /// otherwise.
     /// </summary>
-    static string? StaleConfirmation(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster)
+    internal static string? StaleConfirmation(StoreRestore restore, StoreRestoreStatus status, StoreCluster? cluster)
     {
         if (status.Phase is null && restore.Spec.Confirm is not null && Labels.IsRestoredByVelero(restore.Metadata))
             return "Velero restored this StoreRestore with an earlier confirmation, so it was not executed; create a"
@@ -211,7 +211,7 @@ public sealed record RestoreRun(StoreRestoreStatus Status, MemberName? RequestFr
         status = status with { StartedAt = status.StartedAt ?? now };
         var backup = new StoreBackup
         {
-            Spec = new StoreBackupSpec { ClusterRef = restore.Spec.ClusterRef },
+            Spec = new StoreBackupSpec { ClusterRef = new() { Name = restore.Spec.Cluster } },
             Status = status.SafetyBackup,
         };
         var run = BackupRun.Decide(backup, context.Cluster, context.Agents, now, context.RequestError);

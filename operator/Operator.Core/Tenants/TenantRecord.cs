@@ -14,6 +14,9 @@ public sealed record TenantRecord(string Name, string Owner)
 
     public TenantPhase Phase { get; init; }
 
+    /// <summary>The running or most recent operation, or <c>null</c> if there has been none.</summary>
+    public TenantOperationRecord? Operation { get; init; }
+
     public IReadOnlyList<string> Users { get; init; } = [];
 
     public LimitValues Limits { get; init; } = new();
@@ -42,6 +45,21 @@ public enum TenantPhase
     Importing,
     Deleting,
 }
+
+/// <summary>A restore, import or deletion of a tenant.</summary>
+/// <param name="Token">The value by which the client that started the operation recognizes it.</param>
+/// <param name="Revision">The revision that a restore reverts to.</param>
+/// <param name="StartRevision">The revision at which the tenant was fenced.</param>
+/// <param name="Failure">Why the operation is or was rolled back, or an empty string.</param>
+public sealed record TenantOperationRecord(
+    ulong Id,
+    string Token,
+    long Revision,
+    long StartRevision,
+    long ChangedKeys,
+    bool IsRunning,
+    string Failure
+);
 
 /// <summary>The public part of a tenant's TLS endpoint.</summary>
 /// <param name="ServerNames">The DNS names in ordinal order, separated by spaces.</param>

@@ -126,6 +126,7 @@ public sealed class FieldTests
             "Finished_backups_beyond_the_history_limit_of_their_phase_are_deleted_oldest_first",
         ["StoreBackupSchedule.timeoutSeconds"] = "A_due_run_creates_a_StoreBackup_named_after_the_scheduled_time",
         ["StoreRestore.clusterRef.name"] = "The_restore_is_recorded_in_status_before_anything_is_changed",
+        ["StoreRestore.tenantRef.name"] = "A_tenant_restore_is_planned_once_and_waits_for_its_confirmation",
         ["StoreRestore.backupRef.name"] = "A_time_or_revision_overrides_the_revision_of_the_StoreBackup",
         ["StoreRestore.from"] =
             "A_restore_from_a_shared_target_without_a_backup_set_ID_uses_the_backups_of_the_cluster",

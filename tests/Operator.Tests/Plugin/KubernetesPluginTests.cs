@@ -253,6 +253,34 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_tenant_is_restored_without_access_to_its_cluster()
+    {
+        var tenant = new StoreTenant
+        {
+            Metadata = new() { Name = "shop" },
+            Spec = new()
+            {
+                ClusterRef = new() { Name = "shared", Namespace = "stores" },
+                Secret = new() { Name = "etcd" },
+            },
+        };
+        await plane.Client.CustomObjects.CreateNamespacedCustomObjectAsync(
+            tenant,
+            Group,
+            Version,
+            Namespace,
+            "storetenants",
+            cancellationToken: Cancellation
+        );
+        var restore = plugin.RunAsync("restore-tenant shop --revision 7 --wait=false --yes");
+        var plan = new { phase = "AwaitingConfirmation", confirmation = "shop@epoch=3.0" };
+        await SetStatusAsync(plan, "storerestores", await UntilCreatedAsync("storerestores"));
+        Assert.Equal(0, (await restore).ExitCode);
+        var spec = Assert.Single(await ListAsync("storerestores"))!["spec"]!;
+        Assert.Equal("shop 7 shop@epoch=3.0", $"{spec["tenantRef"]!["name"]} {spec["revision"]} {spec["confirm"]}");
+    }
+
+    [Fact]
     public async Task A_report_omits_secret_values_and_the_logs_of_pods_that_merely_have_matching_labels()
     {
         var cluster = await CreateClusterAsync(
@@ -360,7 +388,7 @@ public sealed class KubernetesPluginTests(ControlPlane plane) : IAsyncLifetime
         Assert.Equal(0, (await plugin.RunAsync("completion")).ExitCode);
         async Task<string> CompleteAsync(string words) =>
             (await PluginSandbox.FinishAsync(plugin.StartShell($"kubectl __complete storecluster {words}"))).Output;
-        Assert.Equal("restart\nrestore\n:4\n", await CompleteAsync("rest"));
+        Assert.Equal("restart\nrestore\nrestore-tenant\n:4\n", await CompleteAsync("rest"));
         Assert.Equal("orders\n:4\n", await CompleteAsync($"status -n {Namespace} ''"));
         Assert.Equal("orders-1\n:4\n", await CompleteAsync($"replace-member orders -n {Namespace} ''"));
     }

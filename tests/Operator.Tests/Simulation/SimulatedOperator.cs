@@ -140,6 +140,7 @@ sealed class SimulatedOperator : IDisposable
             caches,
             agents,
             fullBackups,
+            new TenantRestorer(tenantObserver, hosts, caches, fence, time),
             key => Schedule(due, key, time.GetUtcNow()),
             events,
             time
@@ -169,7 +170,7 @@ sealed class SimulatedOperator : IDisposable
             leadership.Own,
             log
         );
-        controller = new NamespaceLeaderFilter<StoreCluster>(inner, leadership, events);
+        controller = new NamespaceLeaderFilter<StoreCluster>(inner, leadership, caches, events);
         Watch("storeclusters", caches.Clusters);
         Watch("statefulsets", caches.StatefulSets);
         Watch("pods", caches.Pods);

@@ -17,6 +17,9 @@ sealed class SimulatedTenants(SimulatedUsers users)
 
     public SortedDictionary<string, TenantInfo> All { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The requests that started a restore.</summary>
+    public List<TenantRestoreRequest> Restores { get; } = [];
+
     public TenantSettings Settings { get; } = new() { DefaultLimits = new() };
 
     public IMessage Reply(string method, byte[] body) =>
@@ -27,6 +30,7 @@ sealed class SimulatedTenants(SimulatedUsers users)
             "Create" => Create(TenantCreateRequest.Parser.ParseFrom(body)),
             "Update" => Update(TenantUpdateRequest.Parser.ParseFrom(body)),
             "Delete" => Delete(TenantDeleteRequest.Parser.ParseFrom(body).Name),
+            "Restore" => Restore(TenantRestoreRequest.Parser.ParseFrom(body)),
             "Configure" => Configure(TenantConfigureRequest.Parser.ParseFrom(body).Settings),
             _ => throw new SimulatedRejection(12, $"{method} is not simulated"),
         };
@@ -97,6 +101,17 @@ sealed class SimulatedTenants(SimulatedUsers users)
         tenant.State = TenantState.Deleting;
         if (tenant.Keys == 0)
             All.Remove(name);
+        return Describe(tenant);
+    }
+
+    /// <summary>Completes the restore at once. A repeated token is not recognized, so that tests can detect it.</summary>
+    TenantResponse Restore(TenantRestoreRequest request)
+    {
+        var tenant = Find(request.Name);
+        if (request.DryRun)
+            return new() { Plan = new() { To = new() { Revision = 40 }, Recreated = 2, Deleted = 1 } };
+        Restores.Add(request);
+        tenant.Operation = new() { Id = (ulong)Restores.Count, Token = request.Token, StartRevision = 90, EndRevision = 91 };
         return Describe(tenant);
     }
 

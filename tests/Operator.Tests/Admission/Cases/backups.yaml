@@ -133,6 +133,37 @@
   spec: {clusterRef: {name: orders}, from: {}}
   rejected: "one of 's3', 'azure' and 'volume'"
 - kind: StoreRestore
+  spec: {tenantRef: {name: shop}, time: '2026-11-27T20:34:00Z', confirm: shop@epoch=7.120}
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}}
+  rejected: "must set 'time' or 'revision'"
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, clusterRef: {name: orders}, revision: 9}
+  rejected: "one of 'clusterRef' and 'tenantRef'"
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, revision: 9, from: {s3: {bucket: backups}}}
+  rejected: 'its own history'
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, revision: 9, backupRef: {name: monday}}
+  rejected: 'its own history'
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, revision: 9, backupSetID: cafe}
+  rejected: 'its own history'
+- kind: StoreRestore
+  spec: {tenantRef: {name: shop}, revision: 9, encryptionKeySecretRef: {name: key}}
+  rejected: 'its own history'
+- kind: StoreRestore
+  old: {tenantRef: {name: shop}, revision: 9}
+  spec: {tenantRef: {name: shop}, revision: 9, confirm: shop@epoch=7.0}
+- kind: StoreRestore
+  old: {tenantRef: {name: shop}, revision: 9}
+  spec: {tenantRef: {name: blog}, revision: 9}
+  rejected: "except 'confirm' are immutable"
+- kind: StoreRestore
+  old: {tenantRef: {name: shop}, revision: 9}
+  spec: {clusterRef: {name: shop}, revision: 9}
+  rejected: "except 'confirm' are immutable"
+- kind: StoreRestore
   old: {clusterRef: {name: orders}}
   spec: {clusterRef: {name: orders}, confirm: orders@epoch=1}
 - kind: StoreRestore
