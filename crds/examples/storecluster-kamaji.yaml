@@ -1,0 +1,25 @@
+# A cluster for Kamaji. Each control plane that Kamaji creates becomes a tenant with its own quota, limits and metrics.
+# Apply this file in the namespace stores, and then apply operator/integrations/kamaji-datastore.yaml.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: kamaji-root
+stringData:
+  password: change-me
+---
+apiVersion: storecluster.io/v1beta1
+kind: StoreCluster
+metadata:
+  name: kamaji
+spec:
+  replicas: 3
+  storage:
+    size: 8Gi
+  auth:
+    rootSecretRef:
+      name: kamaji-root
+  tenants:
+    roleTenants: true
+    defaultQuota: 500Mi
+    # Creates the Secret kamaji-datastore, which grants full access to the cluster.
+    dataStoreSecret: true
