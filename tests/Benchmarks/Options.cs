@@ -30,8 +30,12 @@ sealed record Options
                                 (about 5 minutes).
           --revisions N         Like --pauses, but with N revisions instead of 1000000.
           --kubernetes          Measure latencies under the load of a large Kubernetes cluster (1 minute per product).
+          --tenants             Measure the isolation, memory and throughput of 100 tenants with TLS (about 5 minutes).
+          --tenant-count N      Like --tenants, but with N tenants (at least 5) instead of 100.
+          --flood-limit BYTES   With --tenants, the write rate limit of the flooding tenant (default: the built-in one).
+          --baseline PATH       With --tenants, also compare the throughput without tenants with another store binary.
           --scale               Run the workloads and all long benchmarks, with --keys 1000000,10000000 (about
-                                40 minutes and 40 GB of disk space).
+                                45 minutes and 40 GB of disk space).
 
         Environment:
           STORE_BIN             Path of the store binary (default: out/store/store).
@@ -56,7 +60,7 @@ sealed record Options
     /// </summary>
     public bool Scale { get; init; }
 
-    public bool MeasuresWorkloads => Scale || (Keys.Count == 0 && Revisions == 0 && !Kubernetes);
+    public bool MeasuresWorkloads => Scale || (Keys.Count == 0 && Revisions == 0 && !Kubernetes && Tenants == 0);
 
     /// <summary>The key counts for the large dataset benchmark.</summary>
     public IReadOnlyList<int> Keys { get; init; } = [];
@@ -64,6 +68,15 @@ sealed record Options
     /// <summary>The number of revisions for the pause benchmark, or zero to skip it.</summary>
     public int Revisions { get; init; }
     public bool Kubernetes { get; init; }
+
+    /// <summary>The number of active tenants for the tenant benchmark, or zero to skip it.</summary>
+    public int Tenants { get; init; }
+
+    /// <summary>The write rate limit of the flooding tenant in bytes per second, or zero for the default.</summary>
+    public long FloodLimit { get; init; }
+
+    /// <summary>The path of an earlier store binary for the tenant benchmark, or <c>null</c>.</summary>
+    public string? Baseline { get; init; }
     public string DirectoryPath { get; init; } = Path.Combine(Binaries.RepositoryRoot, "out/bench");
 
     /// <summary>Parses the command line.</summary>
@@ -98,9 +111,14 @@ sealed record Options
                 WarmUpDuration = TimeSpan.FromSeconds(4),
                 Rounds = 1,
             },
-            "--scale" => With("--pauses")!.With("--kubernetes")! with { Scale = true, Keys = [1_000_000, 10_000_000] },
+            "--scale" => With("--pauses")!.With("--kubernetes")!.With("--tenants")! with
+            {
+                Scale = true,
+                Keys = [1_000_000, 10_000_000],
+            },
             "--pauses" => this with { Revisions = 1_000_000 },
             "--kubernetes" => this with { Kubernetes = true },
+            "--tenants" => this with { Tenants = 100 },
             _ => null,
         };
 
@@ -119,6 +137,19 @@ sealed record Options
             "--warm" => this with { WarmUpDuration = Seconds(value) },
             "--keys" => this with { Keys = Numbers(value) },
             "--revisions" => this with { Revisions = int.Parse(value, CultureInfo.InvariantCulture) },
+            "--tenant-count" => Numbers(value) is [> Disturbances.Count and var tenants]
+                ? this with
+                {
+                    Tenants = tenants,
+                }
+                : throw new FormatException($"--tenant-count must be a number above {Disturbances.Count}."),
+            "--baseline" => File.Exists(value)
+                ? this with
+                {
+                    Baseline = Path.GetFullPath(value),
+                }
+                : throw new FormatException($"--baseline {value} does not exist."),
+            "--flood-limit" => this with { FloodLimit = long.Parse(value, CultureInfo.InvariantCulture) },
             "--load" => this with { LoadAll = value == "all" },
             "--data-dir" => this with { DirectoryPath = value },
             _ => throw new FormatException($"Unknown option {name}."),

@@ -41,6 +41,8 @@ try
         Console.WriteLine(await new PauseBenchmark(options).RunAsync(stop.Token));
     if (options.Kubernetes)
         Console.WriteLine(await new KubernetesBenchmark(options).RunAsync(stop.Token));
+    if (options.Tenants > 0)
+        Console.WriteLine(await new TenantBenchmark(options).RunAsync(stop.Token));
     if (options.Keys.Count > 0)
         Console.WriteLine(await new LargeDatasetBenchmark(options).RunAsync(stop.Token));
 }

@@ -122,6 +122,7 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
             {
                 IEventHistory events = member.Replica.State.View.Events;
                 var ignoresTenants = World.Options.Bug == Bug.WatchIgnoresTenantCompaction;
+                stream.SkipUnchanged(events);
                 more = stream.Pull(ignoresTenants ? new LowestPointOnly(events) : events, responses);
             }
             catch (EngineException)

@@ -11,7 +11,8 @@ namespace Store.Rpc.FlowControl;
 /// </summary>
 /// <remarks>
 /// The limit is checked when a read starts, because only a new read can pin an additional version. The oldest read is
-/// never aborted, because a backup must be able to finish and the limit always allows one copy of the index.
+/// never aborted, because a backup must be able to finish and the limit always allows one copy of the index. Among the
+/// other reads, the client that has the most loses its oldest.
 /// </remarks>
 public sealed class PinnedViewLimit(long maxBytes)
 {
@@ -30,7 +31,7 @@ public sealed class PinnedViewLimit(long maxBytes)
     public PinnedView Pin(INode node, HttpContext http)
     {
         PinnedView? view = null;
-        http.Response.RegisterForDispose(Add(PinNewest, http.Abort));
+        http.Response.RegisterForDispose(Add(PinNewest, http.Abort, ClientConnection.GetClient(http)));
         return view!;
 
         (long, long) PinNewest()
@@ -47,17 +48,17 @@ public sealed class PinnedViewLimit(long maxBytes)
     /// <param name="abort">
     /// A callback that aborts the read. It is not called after the returned object has been disposed.
     /// </param>
-    internal IDisposable Add(Func<(long Changes, long ResidentBytes)> pin, Action abort)
+    internal IDisposable Add(Func<(long Changes, long ResidentBytes)> pin, Action abort, Client? client = null)
     {
         lock (gate)
         {
             var (changes, residentBytes) = pin();
-            var read = new Read(this, changes, residentBytes, abort);
+            var read = new Read(this, changes, residentBytes, abort) { Client = client };
             reads.Add(read);
             while (reads.Count > 2 && reads.Zip(reads.Skip(1), Retained).Sum() > maxBytes)
             {
-                var aborted = reads[1];
-                reads.RemoveAt(1);
+                var aborted = reads[1..^1].GroupBy(each => each.Client).MaxBy(group => group.Count())!.First();
+                reads.Remove(aborted);
                 FlowControlMetrics.ResponsesAborted.Add();
                 aborted.Abort();
             }
@@ -77,6 +78,8 @@ public sealed class PinnedViewLimit(long maxBytes)
 
     sealed class Read(PinnedViewLimit owner, long changes, long bytes, Action abort) : IDisposable
     {
+        public Client? Client { get; init; }
+
         public long Changes => changes;
 
         public long Bytes => bytes;

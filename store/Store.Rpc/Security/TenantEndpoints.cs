@@ -11,9 +11,9 @@ namespace Store.Rpc.Security;
 /// Selects a tenant's TLS identity by server name. Certificates are parsed on first use, and again after the tenant's
 /// endpoint has changed. This class is thread-safe.
 /// </summary>
-/// <param name="current">Returns the latest tenants.</param>
+/// <param name="findTenant">Returns the tenant that currently has a server name.</param>
 /// <param name="capacity">The number of parsed endpoints to keep. The endpoint that was added first is evicted.</param>
-public sealed partial class TenantEndpoints(Func<TenantDirectory> current, ILogger logger, int capacity = 512)
+public sealed partial class TenantEndpoints(Func<string, Tenant?> findTenant, ILogger logger, int capacity = 512)
 {
     readonly Lock gate = new();
     readonly OrderedDictionary<uint, (TenantEndpoint Source, Lazy<VirtualHost> Host)> parsed = [];
@@ -22,7 +22,7 @@ public sealed partial class TenantEndpoints(Func<TenantDirectory> current, ILogg
     /// <summary>Returns the identity for a server name, or <c>null</c> if the name belongs to no tenant.</summary>
     public VirtualHost? Find(string serverName)
     {
-        if (current().WithServerName(serverName) is not { Record.Endpoint: { } endpoint } tenant)
+        if (findTenant(serverName) is not { Record.Endpoint: { } endpoint } tenant)
             return null;
         Lazy<VirtualHost> host;
         lock (gate)

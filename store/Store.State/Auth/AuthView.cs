@@ -89,15 +89,17 @@ public sealed record AuthView(
 
     /// <summary>Returns the tenant that a user belongs to, or <c>null</c>. Root never belongs to a tenant.</summary>
     public Tenant? TenantOf(string? user) =>
-        !Tenants.All.IsEmpty && user is not null && Users.TryGetValue(user, out var known)
-            ? PermissionsOf(known).Tenant
-            : null;
+        Tenants.All.IsEmpty || user is null ? null
+        : permissionCache.TryGetValue(user, out var cached) ? cached.Tenant
+        : Users.TryGetValue(user, out var known) ? PermissionsOf(known).Tenant
+        : null;
 
     /// <summary>Returns the keyspace in which a user's requests are interpreted.</summary>
     public Keyspace KeyspaceOf(string? user) =>
-        !Enabled || !Tenants.IsInUse || (user is not null && Users.GetValueOrDefault(user)?.IsRoot == true)
-            ? Keyspace.Whole
-            : TenantOf(user)?.Keyspace ?? Keyspace.Shared;
+        !Enabled || !Tenants.IsInUse ? Keyspace.Whole
+        : TenantOf(user) is { } tenant ? tenant.Keyspace
+        : user is not null && Users.GetValueOrDefault(user)?.IsRoot == true ? Keyspace.Whole
+        : Keyspace.Shared;
 
     /// <summary>
     /// Returns whether the caller must be authenticated again. As in etcd, this is the case after any change to users

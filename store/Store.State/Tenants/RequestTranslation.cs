@@ -41,20 +41,25 @@ public static class RequestTranslation
 
     static void TranslateTxn(Keyspace keyspace, TxnRequest txn)
     {
-        foreach (var compare in txn.Compare)
+        // Indexing avoids allocating enumerators for every write of an API server.
+        for (var i = 0; i < txn.Compare.Count; i++)
         {
+            var compare = txn.Compare[i];
             (compare.Key, compare.RangeEnd) = keyspace.ToStored(compare.Key, compare.RangeEnd);
             if (compare.Target == Compare.Types.CompareTarget.Lease)
                 compare.LeaseMask = keyspace.LeaseMask;
         }
-        foreach (var operation in txn.Success.Concat(txn.Failure))
-            keyspace.TranslateRequest(
-                operation.RequestRange
-                    ?? operation.RequestPut
-                    ?? operation.RequestDeleteRange
-                    ?? (IMessage?)operation.RequestTxn
-            );
+        for (var i = 0; i < txn.Success.Count; i++)
+            keyspace.TranslateRequest(RequestOf(txn.Success[i]));
+        for (var i = 0; i < txn.Failure.Count; i++)
+            keyspace.TranslateRequest(RequestOf(txn.Failure[i]));
     }
+
+    static IMessage? RequestOf(RequestOp operation) =>
+        operation.RequestRange
+        ?? operation.RequestPut
+        ?? operation.RequestDeleteRange
+        ?? (IMessage?)operation.RequestTxn;
 
     static void TranslateLease(Keyspace keyspace, IMessage? request)
     {

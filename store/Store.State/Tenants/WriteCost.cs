@@ -43,7 +43,7 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
         var effects = EffectsOf(request);
         if (effects == Effects.None)
             return null;
-        var copies = (effects & Effects.Copies) != 0;
+        var copies = (effects & Effects.Copies) != Effects.None;
         var estimate = request switch
         {
             TxnRequest txn => view.EstimateCost(txn, maxCost),
@@ -59,7 +59,7 @@ public readonly record struct WriteCost(long Data, long Work, bool CanAdd)
             request is CompactionRequest
                 ? CompactionBytes + CompactionBytesPerTenant * view.Auth.Tenants.All.Length
                 : BytesPerKey * (estimate.KeyVisits + estimate.Deletions),
-            (effects & Effects.Puts) != 0
+            (effects & Effects.Puts) != Effects.None
         );
     }
 

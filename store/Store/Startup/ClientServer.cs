@@ -53,7 +53,7 @@ sealed class ClientServer(ImmutableArray<WebApplication> applications, ClientPor
             FindShare = connection => flow.Tenants.OfCertificate(connection, member.Loop.View.Auth),
         };
         var endpoints = new TenantEndpoints(
-            () => member.Loop.View.Auth.Tenants,
+            name => member.Loop.View.Auth.Tenants.WithServerName(name),
             logging.CreateLogger("Store.Listener")
         );
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, ports, tls, clients, endpoints));

@@ -15,6 +15,8 @@ sealed class Latencies
 
     public IReadOnlyDictionary<string, Histogram> Kinds => kinds;
 
+    public int Failures => failures.Values.Sum();
+
     /// <summary>Records the latency of a call. Returns its response, or <c>null</c> if the call failed.</summary>
     public async Task<T?> MeasureAsync<T>(string kind, AsyncUnaryCall<T> call)
         where T : class

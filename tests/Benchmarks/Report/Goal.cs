@@ -9,5 +9,5 @@ readonly record struct Goal(double Bound, bool IsUpper)
 
     public bool IsMetBy(double value) => IsUpper ? value <= Bound : value >= Bound;
 
-    public override string ToString() => $"at {(IsUpper ? "most" : "least")} {Bound:#,0.#}";
+    public override string ToString() => $"at {(IsUpper ? "most" : "least")} {Bound:#,0.##}";
 }
