@@ -2,6 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using LocalCluster;
 using Store.Protocol.Etcdserverpb;
@@ -13,7 +14,8 @@ namespace EndToEnd.Tests;
 /// <summary>
 /// Sends any unary request to one member, over gRPC or the JSON gateway, with the auth token of a given user.
 /// </summary>
-sealed class Calls(MemberProcess member) : IDisposable
+/// <param name="tenant">The tenant that sends every request regardless of the user, if any.</param>
+sealed class Calls(MemberProcess member, TenantUnderTest? tenant = null) : IDisposable
 {
     static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
@@ -45,7 +47,9 @@ sealed class Calls(MemberProcess member) : IDisposable
     };
     readonly HttpClient http = new() { BaseAddress = new(member.ClientUrl), Timeout = CallTimeout };
 
-    public GrpcChannel Channel { get; } = member.NewChannel();
+    readonly GrpcChannel channel = member.NewChannel();
+
+    public CallInvoker Invoker => tenant is null ? channel.CreateCallInvoker() : channel.Intercept(tenant.Revisions);
 
     public MemberProcess Member => member;
 
@@ -60,7 +64,7 @@ sealed class Calls(MemberProcess member) : IDisposable
             Marshallers.Create<IMessage>(message => message.ToByteArray(), _ => throw new InvalidOperationException()),
             Marshallers.Create<IMessage>(_ => throw new InvalidOperationException(), method.OutputType.Parser.ParseFrom)
         );
-        var response = await Channel.CreateCallInvoker().AsyncUnaryCall(call, null, Options(user), request);
+        var response = await Invoker.AsyncUnaryCall(call, null, Options(user), request);
         if (response is AuthenticateResponse login)
             tokens[((AuthenticateRequest)request).Name] = login.Token;
         return response;
@@ -77,7 +81,8 @@ sealed class Calls(MemberProcess member) : IDisposable
             response.StatusCode,
             await response.Content.ReadAsStringAsync(),
             method.OutputType,
-            out var login
+ tenant?.Revisions,
+ out var login
         );
         if (login.Length > 0)
             tokens[((AuthenticateRequest)request).Name] = login;
@@ -95,17 +100,18 @@ sealed class Calls(MemberProcess member) : IDisposable
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync());
         var line = await body.ReadLineAsync() ?? "";
         return line.StartsWith(JsonResponse.Result, StringComparison.Ordinal)
-            ? JsonResponse.Read(response.StatusCode, line[JsonResponse.Result.Length..^1], type, out _)
+            ? JsonResponse.Read(response.StatusCode, line[JsonResponse.Result.Length..^1], type, tenant?.Revisions, out _)
             : JsonResponse.Rejection(response.StatusCode, line);
     }
 
     async Task<HttpResponseMessage> PostAsync(string path, IMessage request, string? user)
     {
+        request = tenant?.Revisions.ToCluster(request) ?? request;
         using var message = new HttpRequestMessage(HttpMethod.Post, $"/v3/{path}")
         {
             Content = new StringContent(Formatter.Format(request), Encoding.UTF8, "application/json"),
         };
-        if (user is not null && tokens.TryGetValue(user, out var token))
+        if (TokenOf(user) is { } token)
             message.Headers.TryAddWithoutValidation("Authorization", token);
         return await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead);
     }
@@ -117,11 +123,13 @@ sealed class Calls(MemberProcess member) : IDisposable
     }
 
     public Metadata? AuthHeaders(string? user) =>
-        user is not null && tokens.TryGetValue(user, out var token) ? new Metadata { { "token", token } } : null;
+        TokenOf(user) is { } token ? new Metadata { { "token", token } } : null;
+
+    string? TokenOf(string? user) => tenant?.Token ?? (user is null ? null : tokens.GetValueOrDefault(user));
 
     public void Dispose()
     {
-        Channel.Dispose();
+        channel.Dispose();
         http.Dispose();
     }
 

@@ -6,7 +6,7 @@ namespace EndToEnd.Tests;
 
 /// <summary>Executes steps on one of the clusters under comparison and returns the responses.</summary>
 /// <param name="tamper">A function that alters responses, to prove that differences are detected.</param>
-sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? tamper = null) : IAsyncDisposable
+sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? tamper = null, TenantUnderTest? tenant = null) : IAsyncDisposable
 {
     /// <summary>
     /// The index of the stream for watches that start at a future revision. etcd sends no progress notifications for
@@ -15,11 +15,13 @@ sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? 
     public const int FutureStream = 2;
     public const int Streams = 3;
 
-    readonly Calls calls = new(member);
+    readonly Calls calls = new(member, tenant);
     readonly WatchStream?[] streams = new WatchStream?[Streams];
 
     public async Task<Reply> ExecuteAsync(Step step)
     {
+        if (tenant is not null)
+            await tenant.DisturbAsync(step);
         Reply response;
         try
         {
@@ -83,7 +85,7 @@ sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? 
     /// user that opened it.
     /// </summary>
     WatchStream StreamOf(int stream, string? user) =>
-        streams[stream] ??= new WatchStream(new Watch.WatchClient(calls.Channel), calls.AuthHeaders(user));
+        streams[stream] ??= new WatchStream(new Watch.WatchClient(calls.Invoker), calls.AuthHeaders(user));
 
     async Task<Reply> CreateAsync(Step.WatchCreate create)
     {
@@ -93,7 +95,7 @@ sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? 
 
     async Task<LeaseKeepAliveResponse> KeepAliveAsync(Step.KeepAlive step)
     {
-        using var call = new Lease.LeaseClient(calls.Channel).LeaseKeepAlive(calls.Options(step.As));
+        using var call = new Lease.LeaseClient(calls.Invoker).LeaseKeepAlive(calls.Options(step.As));
         await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = step.Lease });
         await call.ResponseStream.MoveNext(CancellationToken.None);
         return call.ResponseStream.Current;

@@ -62,7 +62,7 @@ static class Concurrency
         var leader = (await ReadQueueAsync(calls, step.Name)).FirstOrDefault();
         if (leader is null)
             return new Reply("no leader");
-        using var observation = new Election.ElectionClient(calls.Channel).Observe(
+        using var observation = new Election.ElectionClient(calls.Invoker).Observe(
             new LeaderRequest { Name = step.Name },
             calls.Options(step.As)
         );

@@ -45,16 +45,18 @@ sealed class DifferentialRun : IAsyncDisposable
 
     readonly LoopbackCluster referenceCluster;
     readonly LoopbackCluster otherCluster;
+    readonly IAsyncDisposable otherOwner;
     readonly ClusterUnderTest reference;
     readonly ClusterUnderTest other;
     readonly List<Step> executed = [];
     readonly bool[] catchingUp = new bool[ClusterUnderTest.Streams];
 
-    DifferentialRun(LoopbackCluster referenceCluster, LoopbackCluster otherCluster, Func<Step, string, string>? tamper)
+    DifferentialRun(LoopbackCluster referenceCluster, LoopbackCluster otherCluster, Func<Step, string, string>? tamper, TenantUnderTest? tenant = null)
     {
         (this.referenceCluster, this.otherCluster) = (referenceCluster, otherCluster);
         reference = new ClusterUnderTest(referenceCluster[0]);
-        other = new ClusterUnderTest(otherCluster[0], tamper);
+        other = new ClusterUnderTest(otherCluster[0], tamper, tenant);
+        otherOwner = tenant ?? (IAsyncDisposable)otherCluster;
     }
 
     public ClientModel Model { get; } = new();
@@ -66,8 +68,9 @@ sealed class DifferentialRun : IAsyncDisposable
         Product product,
         int members,
         CancellationToken cancellationToken,
-        Func<Step, string, string>? tamper = null
-    )
+        Func<Step, string, string>? tamper = null,
+ bool asTenant = false
+)
     {
         var referenceCluster = await LoopbackCluster.StartAsync(
             Product.Etcd,
@@ -78,6 +81,8 @@ sealed class DifferentialRun : IAsyncDisposable
         );
         try
         {
+            if (asTenant && await TenantUnderTest.StartAsync(members, Flags, cancellationToken) is var tenant)
+                return new DifferentialRun(referenceCluster, tenant.Members, tamper, tenant);
             return new DifferentialRun(
                 referenceCluster,
                 await LoopbackCluster.StartAsync(product, members, cancellationToken, MemoryDirectory, Flags),
@@ -237,7 +242,7 @@ sealed class DifferentialRun : IAsyncDisposable
         await reference.DisposeAsync();
         await other.DisposeAsync();
         await referenceCluster.DisposeAsync();
-        await otherCluster.DisposeAsync();
+        await otherOwner.DisposeAsync();
     }
 
     string Progress(int stream, bool settled) =>

@@ -23,9 +23,9 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     /// </summary>
     const int MaxParallelRuns = 10;
 
-    static readonly int Requests = Setting("DIFFERENTIAL_REQUESTS", 4_000);
+    internal static readonly int Requests = Setting("DIFFERENTIAL_REQUESTS", 4_000);
     static readonly int MaxShrinkAttempts = Setting("DIFFERENTIAL_TRIES", 40);
-    static readonly int FirstSeed = Setting("DIFFERENTIAL_SEED", 1);
+    internal static readonly int FirstSeed = Setting("DIFFERENTIAL_SEED", 1);
 
     [Fact]
     public Task The_store_responds_to_random_requests_like_etcd() =>

@@ -31,12 +31,13 @@ static class JsonResponse
     static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
     /// <param name="login">The auth token in the response, or an empty string if the response has none.</param>
-    public static Reply Read(HttpStatusCode status, string body, MessageDescriptor type, out string login)
+    public static Reply Read(HttpStatusCode status, string body, MessageDescriptor type, RevisionTranslator? revisions, out string login)
     {
         login = "";
         if (status != HttpStatusCode.OK)
             return Rejection(status, body);
         var response = Parser.Parse(body, type);
+        revisions?.ToTenant(response);
         if (response is AuthenticateResponse authenticated)
             login = authenticated.Token;
         return new Reply(

@@ -22,7 +22,7 @@ static class RangeStreaming
                 );
             return new Reply(null, Normalizer.Normalize(await calls.CallAsync(step.Request, step.As)));
         }
-        using var stream = new KV.KVClient(calls.Channel).RangeStream(step.Request, calls.Options(step.As));
+        using var stream = new KV.KVClient(calls.Invoker).RangeStream(step.Request, calls.Options(step.As));
         var merged = new RangeResponse();
         await foreach (var chunk in stream.ResponseStream.ReadAllAsync())
             merged.MergeFrom(chunk.RangeResponse);

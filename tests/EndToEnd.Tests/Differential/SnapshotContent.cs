@@ -43,7 +43,7 @@ static class SnapshotContent
     /// <returns>A description of the problem with the stream, or <c>null</c> if the stream is valid.</returns>
     static async Task<string?> DownloadAsync(Calls calls, string? user, string file)
     {
-        using var call = new Maintenance.MaintenanceClient(calls.Channel).Snapshot(
+        using var call = new Maintenance.MaintenanceClient(calls.Invoker).Snapshot(
             new SnapshotRequest(),
             calls.Options(user)
         );
