@@ -287,6 +287,7 @@ public sealed partial class StateMachine
         times.Restore(new(state.Revision));
         quota.RejectedCost = state.RejectedCost;
         store.Restore(state, compactor.DeletedUpTo, leases);
+        compactor.RestoreSpans();
         usage.Restore(engine, store.Reader.Root, leases);
         Publish();
     }

@@ -31,6 +31,9 @@ sealed class Compactor(ViewSources published, MvccStore store)
             ? Progress.Decode(bytes)
             : progress;
 
+    /// <summary>Resumes trimming spans. The store must have been restored.</summary>
+    public void RestoreSpans() => spans.Restore();
+
     /// <summary>The number of rows deleted since startup.</summary>
     public long Deleted { get; private set; }
 

@@ -32,6 +32,16 @@ sealed class SpanCompactor(MvccStore store)
     /// <summary>The highest revision of a row that the next step may delete.</summary>
     public long NextFloor => (running ?? store.Floors).Highest;
 
+    /// <summary>
+    /// Schedules the first visit of each span. It must take place even if the log scan overtakes the span, because a
+    /// saved index can list keys whose rows are gone, and the scan finds keys only through their rows.
+    /// </summary>
+    public void Restore()
+    {
+        if (!store.Floors.IsUniform)
+            Plan(running = store.Floors);
+    }
+
     /// <summary>Adds about <paramref name="maxRows"/> deletions to the batch and removes them from the index.</summary>
     /// <returns>The number of keys visited.</returns>
     public int Step(int maxRows, EngineBatch batch)

@@ -47,6 +47,27 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void Trimmed_keys_of_a_saved_index_are_dropped_even_if_the_lowest_floor_catches_up_first()
+    {
+        CreateTenants();
+        Churn("shop", 3);
+        machine.DeleteAs("shop", "a");
+        machine.PutAs("blog", "b");
+        machine.CompactAs("shop");
+        machine.Run(new() { Trim = new() { Revision = Revision } });
+        machine.Engine.Save(machine.View.SerializeIndex());
+        machine.CompactAll();
+
+        machine.Reopen();
+        machine.CompactAs("root", physical: true);
+        machine.CompactAll();
+        Assert.Equal(
+            (Revision, 0, 1),
+            (machine.View.SavedIndexRevision.Value, machine.View.HistoryBytes, machine.StoredRows)
+        );
+    }
+
+    [Fact]
     public void A_tenant_compacts_and_loses_only_its_own_history()
     {
         CreateTenants();
