@@ -84,7 +84,8 @@ sealed class SimClient(World world, int number)
             world.Schedule.After(0, ScheduleNextRequest);
         }
         operation.Finished = Finish;
-        world.Schedule.After(world.Random.Next(1_000_000, 8_000_000), Finish);
+        // Tenants need many commands to pass through all their stages, so their clients time out sooner.
+        world.Schedule.After(world.Random.Next(1_000_000, 8_000_000) / (world.Options.Tenants ? 8 : 1), Finish);
     }
 
     void ScheduleNextRequest() =>

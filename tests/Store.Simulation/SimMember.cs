@@ -178,6 +178,8 @@ sealed class SimMember(World world, NodeId id)
                         if (other.Unreachable && snapshotReceivers.ContainsKey(other.Id))
                             snapshotReceivers[other.Id] = false;
                 });
+            if (world.Options.Tenants && IsUp && Replica.State.IsCompacting && world.Random.Next(3) == 0)
+                CompactBatch(1 + world.Random.Next(20));
         }
         else if (sendsKeepAlives)
         {

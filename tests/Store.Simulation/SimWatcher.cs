@@ -121,6 +121,9 @@ sealed class SimWatcher(World world, int number, KeySpan? keys = null)
             try
             {
                 IEventHistory events = member.Replica.State.View.Events;
+                // Skipping is optional, and would hide most reads from disk.
+                if (World.Options.Tenants && World.Random.Next(2) == 0)
+                    stream.SkipUnchanged(events);
                 var ignoresTenants = World.Options.Bug == Bug.WatchIgnoresTenantCompaction;
                 stream.SkipUnchanged(events);
                 more = stream.Pull(ignoresTenants ? new LowestPointOnly(events) : events, responses);

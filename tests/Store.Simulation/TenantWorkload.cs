@@ -128,6 +128,12 @@ sealed class TenantWorkload(World world)
                 Keyspace = 0,
                 Compact = Random.Next(2) == 0,
             },
+            2 => new()
+            {
+                Revision = RecentRevision(),
+                Keyspace = (uint)Random.Next(Model.Tenants.Report.Created) + 1,
+                Compact = true,
+            },
             _ => new()
             {
                 Revision = RecentRevision(),
@@ -137,7 +143,7 @@ sealed class TenantWorkload(World world)
         };
 
     TenantCommand Change(ModelTenant tenant) =>
-        Random.Next(10) switch
+        Random.Next(5) switch
         {
             0 when tenant.Name == RoleUser => new() { Configure = new() { RoleTenants = false } },
             0 => Begin(tenant, TenantState.Deleting),

@@ -35,7 +35,8 @@ sealed class CompactionRunner(MvccStore store, AuthTable auth, UsageTable usage,
     {
         var revision = Math.Min(trim.Revision, store.Revision);
         var target = trim.HasKeyspace ? Tenants.MapOf(trim.Keyspace, revision) : RevisionMap.Uniform(revision);
-        if (trim.Compact)
+        // A deleted tenant was compacted when it was removed. Any later change in its prefix is outside all tenants.
+        if (trim.Compact && (trim.Keyspace == 0 || Tenants.Find(trim.Keyspace) is not null))
             store.RaisePoints(target);
         RaiseFloors(target);
     }

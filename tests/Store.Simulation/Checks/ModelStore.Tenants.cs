@@ -104,8 +104,10 @@ sealed partial class ModelStore
     {
         var tenant = Tenants.All.Find(each => each.Id == trim.Keyspace);
         var regions = trim.HasKeyspace ? Tenants.RegionsOf(tenant) : Tenants.Regions;
-        if (trim.Keyspace == 0 || tenant is not null)
-            Tenants.Raise(regions, Math.Min(trim.Revision, Revision.Value), point: trim.Compact, floor: true);
+        var isDeleted = trim.Keyspace != 0 && tenant is null;
+        if (isDeleted)
+            regions = regions.FindAll(region => region.Prefix == Keyspace.PrefixOf(trim.Keyspace));
+        Tenants.Raise(regions, Math.Min(trim.Revision, Revision.Value), trim.Compact && !isDeleted, floor: true);
         return new(StoreError.None, Revision.Value, null);
     }
 
@@ -127,7 +129,7 @@ sealed partial class ModelStore
     {
         if (Tenants.Of(create.Name) is not null)
             return StoreError.TenantExists;
-        Tenants.Add(create.Name, rolePrefix: null).Quota = create.Limits.QuotaBytes;
+        Tenants.Add(create.Name, rolePrefix: null, Revision.Value).Quota = create.Limits.QuotaBytes;
         return StoreError.None;
     }
 
@@ -146,7 +148,8 @@ sealed partial class ModelStore
         switch (Tenants.Of(TenantWorkload.RoleUser), settings.RoleTenants)
         {
             case (null, true):
-                Tenants.Compact(Tenants.Add(TenantWorkload.RoleUser, TenantWorkload.RolePrefix), Revision.Value);
+                var adopted = Tenants.Add(TenantWorkload.RoleUser, TenantWorkload.RolePrefix, Revision.Value);
+                Tenants.Compact(adopted, Revision.Value);
                 break;
             case ({ Operation: not null }, false):
                 return StoreError.TenantBusy;
@@ -165,7 +168,8 @@ sealed partial class ModelStore
             return begin.State == TenantState.Deleting ? StoreError.None : StoreError.TenantBusy;
         if (begin.State == TenantState.Restoring && begin.To.Revision > Revision.Value)
             return StoreError.FutureRevision;
-        if (begin.State == TenantState.Restoring && begin.To.Revision < Tenants.RegionsOf(tenant)[0].Floor)
+        var oldest = Math.Max(tenant.CreatedRevision, Tenants.RegionsOf(tenant)[0].Floor);
+        if (begin.State == TenantState.Restoring && begin.To.Revision < oldest)
             return StoreError.Compacted;
         tenant.Operation = new()
         {

@@ -11,6 +11,8 @@ sealed record ModelTenant(uint Id, string Name, ByteString Prefix)
 {
     public long Quota { get; set; } = long.MaxValue / 2;
 
+    public long CreatedRevision { get; init; }
+
     /// <summary>The running operation, which fences the tenant.</summary>
     public TenantOperation? Operation { get; set; }
 }
@@ -49,10 +51,13 @@ sealed class ModelTenants
     /// <summary>Returns the region of a tenant, or the regions that no tenant owns.</summary>
     public List<ModelRegion> RegionsOf(ModelTenant? tenant) => Regions.FindAll(region => OwnerOf(region) == tenant);
 
-    public ModelTenant Add(string name, ByteString? rolePrefix)
+    public ModelTenant Add(string name, ByteString? rolePrefix, long revision)
     {
         lastId++;
-        var tenant = new ModelTenant(lastId, name, rolePrefix ?? Keyspace.PrefixOf(lastId));
+        var tenant = new ModelTenant(lastId, name, rolePrefix ?? Keyspace.PrefixOf(lastId))
+        {
+            CreatedRevision = revision,
+        };
         All.Add(tenant);
         if (RegionsOf(tenant).Count == 0)
             Regions.Add(Regions[0] with { Prefix = tenant.Prefix });

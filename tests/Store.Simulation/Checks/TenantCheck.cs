@@ -44,8 +44,8 @@ sealed class TenantCheck(World world)
                 throw Failure(member, $"still stores the rows {string.Join(' ', leaked)}");
             var rebuilt = member.Disk.Engine.Fork();
             rebuilt.Save([]);
-            if (StateMachine.Open(rebuilt, world.StateOptions).View.HistoryBytes != view.HistoryBytes)
-                throw Failure(member, "has a key index whose history differs from the stored rows");
+            if (StateMachine.Open(rebuilt, world.StateOptions).View.ResidentBytes != view.ResidentBytes)
+                throw Failure(member, "has a key index that differs from the stored rows");
         }
     }
 
