@@ -343,12 +343,12 @@ public sealed class ErrorTextTests(ITestOutputHelper output)
         await AssertErrorAsync("Unknown: etcdserver: re-configuration failed due to not enough started members", () =>
             calls.CallAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:2" } }, null)
         );
-        using var watch = new Watch.WatchClient(calls.Channel).Watch(
+        using var watch = new Watch.WatchClient(calls.Invoker).Watch(
             new Metadata { { "hasleader", "true" } },
             cancellationToken: Token
         );
         await AssertErrorAsync("Unavailable: etcdserver: no leader", () => watch.ResponseStream.MoveNext(Token));
-        using var last = new Watch.WatchClient(calls.Channel).Watch(cancellationToken: Token);
+        using var last = new Watch.WatchClient(calls.Invoker).Watch(cancellationToken: Token);
         await last.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = Key("a") } }, Token);
         Assert.True(await last.ResponseStream.MoveNext(Token));
         // While the request stream is open, the .NET client may report the closed connection instead of the final

@@ -44,6 +44,7 @@ public sealed class FuzzTests(ITestOutputHelper output)
         {
             RpcReflection.Descriptor,
             Store.Protocol.History.HistoryReflection.Descriptor,
+            Store.Protocol.Tenants.TenantReflection.Descriptor,
             Store.Protocol.V3lockpb.LockReflection.Descriptor,
             Store.Protocol.V3electionpb.ElectionReflection.Descriptor,
         }
@@ -52,23 +53,26 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     [Fact]
     public Task Requests_with_arbitrary_content_get_a_response() =>
-        FuzzAsync(
-            async (member, random) =>
-            {
-                var messages = new RandomMessages(random);
-                var methods = Methods.Where(method => !Disruptive.Contains(method.Name)).ToArray();
-                using var http = Client(member);
-                for (var n = 0; n < Cases; n++)
-                {
-                    var method = methods[random.Next(methods.Length)];
-                    var message = messages.Create(method.InputType).ToByteArray();
-                    var body = Prefixed(random.Next(2) == 0 ? message : messages.Damage(message));
-                    // As in etcd, a watch stays open after its last request, so an invalid message is appended to close
-                    // it.
-                    await CallAsync(http, method, method.IsClientStreaming ? [.. body, .. InvalidPrefix] : body);
-                }
-            }
+        FuzzAsync((member, random) => SendArbitraryRequestsAsync(member, random, token: null));
+
+    [Fact]
+    public async Task Arbitrary_requests_of_a_tenant_get_a_response_and_do_not_affect_its_neighbor()
+    {
+        await using var cluster = await TenantCluster.StartAsync(1, tls: false, Cancellation);
+        var (tenant, neighbor) = (await cluster.CreateTenantAsync("a"), await cluster.CreateTenantAsync("b"));
+        await cluster.Root.Auth.UserGrantRoleAsync(
+            new() { User = "a", Role = Store.State.AuthView.History },
+            cancellationToken: Cancellation
         );
+        var revision = await neighbor.PutAsync("key", "old");
+        await neighbor.PutAsync("key", "new");
+
+        output.WriteLine($"FUZZ_SEED={FuzzHarness.Seed}");
+        await SendArbitraryRequestsAsync(cluster.Members[0], new(FuzzHarness.Seed), tenant.Token);
+
+        Assert.Equal(("old", "new"), (await neighbor.GetAsync("key", revision), await neighbor.GetAsync("key")));
+        Assert.DoesNotContain(cluster.Members[0].Log().Split('\n'), FuzzHarness.IsStackTrace);
+    }
 
     [Fact]
     public Task Gateway_requests_with_malformed_json_or_framing_are_rejected() =>
@@ -338,6 +342,23 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     Task FuzzAsync(Func<MemberProcess, Random, Task> attack) =>
         FuzzHarness.RunOnSingleMemberAsync(attack, null, output, Cancellation);
+
+    static async Task SendArbitraryRequestsAsync(MemberProcess member, Random random, string? token)
+    {
+        var messages = new RandomMessages(random);
+        var methods = Methods.Where(method => !Disruptive.Contains(method.Name)).ToArray();
+        using var http = Client(member);
+        if (token is not null)
+            http.DefaultRequestHeaders.Add("token", token);
+        for (var n = 0; n < Cases; n++)
+        {
+            var method = methods[random.Next(methods.Length)];
+            var message = messages.Create(method.InputType).ToByteArray();
+            var body = Prefixed(random.Next(2) == 0 ? message : messages.Damage(message));
+            // As in etcd, a watch stays open after its last request, so an invalid message is appended to close it.
+            await CallAsync(http, method, method.IsClientStreaming ? [.. body, .. InvalidPrefix] : body);
+        }
+    }
 
     static HttpClient Client(MemberProcess member) =>
         new() { BaseAddress = new(member.ClientUrl), Timeout = TimeSpan.FromSeconds(20) };

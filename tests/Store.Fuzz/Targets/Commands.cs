@@ -32,6 +32,8 @@ sealed class Commands : Parser
             yield return Records.Join(enable, command.ToByteArray());
         }
         yield return Records.Join(SampleState.Commands.Select(command => command.ToByteArray()));
+        foreach (var commands in SampleTenants.Sequences())
+            yield return Records.Join(commands.Select(command => command.ToByteArray()));
     }
 
     public override void Run(byte[] input)
@@ -49,11 +51,20 @@ sealed class Commands : Parser
             if (command!.Txn is { } transaction)
                 _ = state.View.Txn(transaction);
             SampleState.Apply(state, record);
+            _ = state.CompactBatch(maxRows: 2);
         }
+        Require(state.View.Auth.Tenants.All.All(tenant => HasExactUsage(state, tenant)), "usage equals a recount");
         var reopened = SampleState.Open(engine);
         Require(reopened.View.HashKv(default) == state.View.HashKv(default), "a restart preserves the content");
         RestoreSnapshot(state.View);
         SampleState.Exercise(reopened);
+    }
+
+    static bool HasExactUsage(StateMachine state, Tenant tenant)
+    {
+        var keys = state.View.Range(new() { Key = tenant.Keys.From, RangeEnd = tenant.Keys.RangeEnd }).Count;
+        var usage = state.View.UsageOf(tenant.Id);
+        return (usage.Keys, usage.Leases) == (keys, state.Leases.Count(lease => lease.Tenant == tenant.Id));
     }
 
     /// <summary>Verifies that the handwritten decoders agree with protobuf.</summary>

@@ -46,6 +46,7 @@ sealed class ServiceCalls : Parser
         field ??= EtcdMethods
             .Services.Append(Protocol.GrpcHealth.Health.Descriptor)
             .Append(Protocol.History.HistoryService.Descriptor)
+            .Append(Protocol.Tenants.TenantService.Descriptor)
             .SelectMany(service => service.Methods)
             .Where(method => !Excluded.Contains(method.Name))
             .ToDictionary(method => $"/{method.Service.FullName}/{method.Name}", StringComparer.Ordinal);
