@@ -56,7 +56,7 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
     {
         var lease = await node.LeaseTimeToLiveAsync(new(request.ID), call.Aborted);
         var response = new LeaseTimeToLiveResponse { Header = Header(), ID = request.ID };
-        switch (lease.Error)
+        switch (await IsForeignAsync(new(request.ID), call) ? StoreError.LeaseNotFound : lease.Error)
         {
             case StoreError.None:
                 response.GrantedTTL = lease.GrantedSeconds;
@@ -70,6 +70,14 @@ public sealed class LeaseService(MemberIdentity identity, INode node, FairLimite
                 return lease.Error;
         }
     }
+
+    /// <summary>
+    /// Returns whether a lease belongs to another keyspace. Authorization does not cover this case, because etcd lets
+    /// every user read the TTL of any lease.
+    /// </summary>
+    async ValueTask<bool> IsForeignAsync(LeaseId id, RpcCall call) =>
+        call.Keyspace != Keyspace.Whole
+        && await node.ReadLeasesAsync(leases => leases.Find(id) is { } lease && lease.Tenant != (call.Tenant?.Id ?? 0));
 
     /// <summary>
     /// Adds the keys attached to a lease to the response. A lease can have millions of keys, so they are read one page

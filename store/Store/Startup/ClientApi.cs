@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Store.Api;
@@ -93,12 +94,8 @@ static class ClientApi
             TxnOperationCount.MaxCount(options.MaxTxnOperations),
             flow
         );
-        ImmutableArray<HttpRoute> routes =
-        [
-            .. options.Http.Gateway ? WebRoutes(new(table, grpc, limits), host.Services) : [],
-            .. ProbeRoutes(new(node, options.RequestTimeout, logger), node),
-            .. new DebugPages(running, node).Routes,
-        ];
+        var gateway = options.Http.Gateway ? WithWebSockets(new(table, grpc, limits), host.Services) : null;
+        var routes = Routes(gateway, new(node, options.RequestTimeout, logger), running, node);
         var guard = new CrossSiteGuard(options.Http, options.AdvertiseClientUrls.Select(url => new Uri(url)));
         return new(table, grpc, routes, new(options.Http, guard, access), audit);
     }
@@ -196,6 +193,19 @@ static class ClientApi
         _ = new TenantJobRunner(node, jobs, pacer, Time, logger).RunAsync(stopping);
     }
 
+    /// <summary>Returns every HTTP route. Without a gateway, the web console is not served either.</summary>
+    public static ImmutableArray<HttpRoute> Routes(
+        RequestDelegate? gateway,
+        HealthChecks health,
+        RunningRequests running,
+        INode node
+    ) =>
+        [
+            .. gateway is null ? [] : WebRoutes(gateway),
+            .. ProbeRoutes(health, node),
+            .. new DebugPages(running, node).Routes,
+        ];
+
     static HttpRoute[] ProbeRoutes(HealthChecks health, INode node) =>
         [
             new("/health", Endpoints.Probes, health.HealthAsync),
@@ -207,14 +217,13 @@ static class ClientApi
             new("/metrics", Endpoints.Metrics, MetricsEndpoint.ServeAsync),
         ];
 
-    static HttpRoute[] WebRoutes(JsonGateway gateway, IServiceProvider services)
-    {
-        var serve = new ApplicationBuilder(services).UseWebSockets().Use(_ => gateway.ServeAsync).Build();
-        return
+    static HttpRoute[] WebRoutes(RequestDelegate gateway) =>
         [
-            new(GatewayPaths.Prefix, Endpoints.Web, serve) { IsPrefix = true },
-            new(GatewayPaths.BetaPrefix, Endpoints.Web, serve) { IsPrefix = true },
+            new(GatewayPaths.Prefix, Endpoints.Web, gateway) { IsPrefix = true },
+            new(GatewayPaths.BetaPrefix, Endpoints.Web, gateway) { IsPrefix = true },
             .. ConsolePages.Routes,
         ];
-    }
+
+    static RequestDelegate WithWebSockets(JsonGateway gateway, IServiceProvider services) =>
+        new ApplicationBuilder(services).UseWebSockets().Use(_ => gateway.ServeAsync).Build();
 }
