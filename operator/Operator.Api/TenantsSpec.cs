@@ -24,7 +24,7 @@ public sealed record TenantsSpec
     [Size("1Mi", "500Mi")]
     public Quantity? DefaultQuota { get; init; }
 
-    [Doc("The largest quota that a StoreTenant may request, such as 2Gi. Default: the default quota.")]
+    [Doc("The largest quota that a StoreTenant may request. Default: defaultQuota, or 2Gi.")]
     [Size("1Mi", "2Gi")]
     public Quantity? MaxQuota { get; init; }
 

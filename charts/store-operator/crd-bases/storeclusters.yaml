@@ -1080,7 +1080,7 @@ spec:
                       pattern: "^\\+?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$"
                       maxLength: 32
                       x-kubernetes-int-or-string: true
-                      description: "The largest quota that a StoreTenant may request, such as 2Gi. Default: the default quota."
+                      description: "The largest quota that a StoreTenant may request. Default: defaultQuota, or 2Gi."
                       x-kubernetes-validations:
                         - rule: "isQuantity(string(self)) && [quantity(string(self))].all(q, !q.isLessThan(quantity('1Mi')) && !q.isGreaterThan(quantity('1Pi')))"
                           message: must be a size between 1Mi and 1Pi, such as 2Gi

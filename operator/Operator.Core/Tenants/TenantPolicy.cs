@@ -42,7 +42,8 @@ public static class TenantPolicy
     /// <param name="defaults">The default limits that are in effect in the store.</param>
     public static ConditionValue? CheckLimits(LimitValues requested, TenantsSpec? spec, LimitValues defaults)
     {
-        var max = LimitValues.Of(spec?.MaxQuota, spec?.MaxLimits).Or(defaults);
+        // Without any quota setting, a tenant may request as much as a private etcd provides by default.
+        var max = LimitValues.Of(spec?.MaxQuota ?? spec?.DefaultQuota ?? new("2Gi"), spec?.MaxLimits).Or(defaults);
         return Check("quota", requested.QuotaBytes, max.QuotaBytes, ByteSize.Format)
             ?? Check("limits.leases", requested.Leases, max.Leases)
             ?? Check("limits.watches", requested.Watches, max.Watches)
