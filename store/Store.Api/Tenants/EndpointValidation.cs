@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
 using Store.Net.Certificates;
@@ -11,12 +12,12 @@ namespace Store.Api.Tenants;
 static class EndpointValidation
 {
     const int MaxServerNames = 16;
-    const int MaxPemBytes = 32 << 10;
+    const int MaxBytes = 32 << 10;
 
     /// <summary>Returns the error, or <c>null</c> if the endpoint is valid or absent.</summary>
     public static Status? Check(TenantEndpoint? endpoint, ClusterView cluster) =>
         endpoint is null || endpoint.CalculateSize() == 0 ? null
-        : (CheckNames(endpoint, cluster) ?? CheckCertificates(endpoint)) is { } error
+        : (CheckNames(endpoint, cluster) ?? CheckContents(endpoint) ?? CheckCertificates(endpoint)) is { } error
             ? new Status(StatusCode.InvalidArgument, $"invalid endpoint: {error}")
         : null;
 
@@ -46,33 +47,32 @@ static class EndpointValidation
             && label.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-')
         );
 
+    /// <summary>Responses contain the certificates, so they must not include a private key.</summary>
+    static string? CheckContents(TenantEndpoint endpoint) =>
+        endpoint.CalculateSize() > MaxBytes ? $"the certificates and the key must not exceed {MaxBytes >> 10} KiB"
+        : HasKey(endpoint.CertificatePem) ? "the server certificate contains a private key; remove it"
+        : HasKey(endpoint.ClientCaPem) ? "the client CA contains a private key; remove it"
+        : null;
+
+    static bool HasKey(ByteString pem) => pem.Span.IndexOf("PRIVATE KEY"u8) >= 0;
+
     static string? CheckCertificates(TenantEndpoint endpoint)
     {
         try
         {
-            var chain = ReadPublic("the certificate", endpoint.CertificatePem);
-            using var certificate = chain.WithKey(Read("the key", endpoint.KeyPem)).TargetCertificate;
-            if (!endpoint.ClientCaPem.IsEmpty)
-                ReadPublic("the client CA", endpoint.ClientCaPem).Certificates();
+            var tls = TlsMaterial.FromPem(
+                endpoint.CertificatePem.Span,
+                endpoint.KeyPem.Span,
+                endpoint.ClientCaPem.Span
+            );
+            using var certificate = tls.Server.TargetCertificate;
             return endpoint.ServerNames.FirstOrDefault(name => !certificate.MatchesHostname(name)) is { } name
                 ? $"the certificate is not valid for {TenantErrors.Quote(name)}; add it as a subject alternative name"
                 : null;
         }
-        catch (Exception invalid)
-            when (invalid is ConfigurationException or System.Security.Cryptography.CryptographicException)
+        catch (Exception invalid) when (invalid is ConfigurationException or CryptographicException)
         {
             return invalid.Message;
         }
     }
-
-    /// <summary>Reads a field that responses contain, and that therefore must not hold a key.</summary>
-    static PemFile ReadPublic(string field, ByteString pem) =>
-        pem.Span.IndexOf("PRIVATE KEY"u8) < 0
-            ? Read(field, pem)
-            : throw new ConfigurationException($"{field} contains a private key; remove it");
-
-    static PemFile Read(string field, ByteString pem) =>
-        pem.Length <= MaxPemBytes
-            ? new(field, pem.ToByteArray())
-            : throw new ConfigurationException($"{field} is larger than {MaxPemBytes >> 10} KiB");
 }
