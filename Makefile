@@ -8,12 +8,13 @@ export DOTNET_SKIP_WORKLOAD_INTEGRITY_CHECK = 1
 # Analyzers are slower than the compiler, so they run only once, when `make test` builds the whole solution.
 PUBLISH = dotnet publish -c $(CONFIGURATION) --use-current-runtime --no-self-contained -p:RunAnalyzers=false -v q --nologo
 
-.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down bench images release crds pictures format
+.PHONY: help sdk build plugin next-format test test-all soak fuzz demo demo-down demo-tenants bench images release crds pictures format
 
 help:
 	@printf '%s\n' \
 	  'make demo         Run the demo on the current Kubernetes context, or with three local members' \
 	  'make demo-down    Stop the demo and delete its data' \
+	  'make demo-tenants Show tenant isolation, quotas and restore on three temporary local members' \
 	  'make test         Run the short test suite (about 10 minutes)' \
 	  'make test-all     Run all tests, including end-to-end and etcd comparison tests (about 30 minutes)' \
 	  'make soak         Run the randomized and load tests at full length (several hours)' \
@@ -90,6 +91,9 @@ demo:
 
 demo-down:
 	@.ci/demo down
+
+demo-tenants:
+	@.ci/demo tenants
 
 bench: build
 	dotnet run --project tests/Benchmarks -c $(CONFIGURATION) -- $(BENCH_ARGS)

@@ -46,6 +46,26 @@ public sealed class LoopbackDemoTests
             Shell.RunAsync("make", [target], environment, TimeSpan.FromMinutes(4), cancellationToken: stop);
     }
 
+    /// <summary>The script checks each result that it prints, and fails if the result is not as described.</summary>
+    [Fact]
+    public async Task The_tenant_demo_passes_its_checks_and_leaves_nothing_behind()
+    {
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["DEMO_PORT"] = "24400",
+            ["DEMO_DIR"] = DirectoryPath,
+        };
+        var demo = await Shell.RunAsync(
+            "make",
+            ["demo-tenants"],
+            environment,
+            TimeSpan.FromMinutes(4),
+            cancellationToken: TestContext.Current.CancellationToken
+        );
+        Assert.Contains("Deleted tenant blog", demo.Succeeded().Output, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(Binaries.RepositoryRoot, DirectoryPath + "-tenants")));
+    }
+
     /// <summary>
     /// In a Kubernetes cluster where the demo was not installed, a StoreCluster with the same name as the sample
     /// belongs to the user and must not be deleted.
