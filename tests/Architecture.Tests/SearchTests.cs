@@ -8,6 +8,8 @@ public sealed class SearchTests
     [Theory]
     [InlineData("rotate certificates", "store/docs/security.md")]
     [InlineData("restore after quorum loss", "operator/docs/disaster-recovery.md")]
+    [InlineData("host control planes", "operator/docs/hosting-control-planes.md")]
+    [InlineData("export tenant", "store/docs/tenants.md")]
     [InlineData("RPO", "store/docs/guarantees.md")]
     [InlineData("supported versions", "store/docs/guarantees.md")]
     [InlineData("helm install", "operator/docs/quick-start.md")]
