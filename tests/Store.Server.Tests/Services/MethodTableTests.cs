@@ -156,6 +156,8 @@ public sealed class MethodTableTests : IDisposable
                     field.Name == "success" ? Sample(field.MessageType) : "http://127.0.0.1:1"
                 );
         }
+        if (message is Protocol.Tenants.TenantRestoreRequest restore)
+            restore.To = new() { Revision = 1 };
         return message;
     }
 
