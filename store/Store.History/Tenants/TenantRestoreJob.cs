@@ -114,7 +114,7 @@ public sealed class TenantRestoreJob(INode node, AgentPool agents, ApiOptions op
     }
 
     /// <summary>
-    /// Returns whether retrying is pointless. Only the agent that has read the source before can tell that it has
+    /// Returns whether retrying is pointless. Only the agent that has read the source before can detect that it has
     /// become unreadable, because the other agents may never have had the key.
     /// </summary>
     bool IsPermanent(RpcException failure, TenantJob job) =>
