@@ -91,7 +91,7 @@ public sealed class MemberNetworkTests
         var world = new World().Spec(spec => spec with { Tenants = new() });
         var sources = MemberNetworkPolicy
             .Build(world.View(), NetworkPolicyPeers)
-            .Spec.Ingress.Where(rule => rule.Ports.Any(port => port.Port.Value is "2381" or "2385"))
+            .Spec.Ingress.Where(rule => rule.Ports.Any(port => $"{port.Port}" is "2381" or "2385"))
             .SelectMany(rule => rule.FromProperty)
             .Select(peer => peer.NamespaceSelector is { } others ? others.MatchLabels?.Single().Value : "own");
         Assert.Equal(["store-system", "own", "monitoring"], sources);
