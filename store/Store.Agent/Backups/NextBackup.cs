@@ -116,7 +116,7 @@ public abstract record NextBackup
     /// While a later full backup is in progress, incremental backups extend the existing chain, so that a failed full
     /// backup leaves no gap.
     /// </summary>
-    static Manifest? FindChainEnd(IReadOnlyCollection<Manifest> backups, Manifest? inProgress)
+    internal static Manifest? FindChainEnd(IReadOnlyCollection<Manifest> backups, Manifest? inProgress)
     {
         var newest = RecoveryPlan.Newest(backups);
         return inProgress is null || newest?.Chain[^1].History == inProgress.History

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Store.Agent.Backups;
 using Store.Agent.Catalog;
 using Store.Agent.Monitoring;
 using Store.Agent.Verification;
@@ -86,16 +87,17 @@ sealed class VerificationLoop(
     async Task VerifyAsync(CancellationToken stopping)
     {
         var directory = (await services.Member.StatusAsync(stopping)).DirectoryPath;
-        var newest = RecoveryPlan.Newest((await services.Catalog.ReadAsync(directory, stopping)).Backups);
+        var backups = (await services.Catalog.ReadAsync(directory, stopping)).Backups;
+        var newest = RecoveryPlan.Newest(backups);
         if (newest is not null && !services.Reader.CanDecrypt(newest))
         {
             unreadable = state.Status.LastFull?.Id;
             AgentLog.VerificationDeferred(logger, unreadable ?? "");
             return;
         }
-        var reference = newest is null
-            ? null
-            : await services.Creator.CreateIncrementalAsync(newest.Chain[^1], withHash: true, stopping);
+        var reference = NextBackup.FindChainEnd(backups, inProgress: null) is { } end
+            ? await services.Creator.CreateIncrementalAsync(end, withHash: true, stopping)
+            : null;
         var result = await services.RestoreVerifier.RunAsync(directory, reference, stopping);
         (last, lastDirectory) = (result, directory);
         await SaveAsync(directory, result, stopping);
