@@ -19,7 +19,8 @@ sealed record MemberError(StatusCode Code, string Detail) : ReconcileError($"{Co
 /// </param>
 sealed class MemberSession(Func<CallInvoker> channel, string? token, bool deadlines, CancellationToken cancellation)
 {
-    const int MaxDetailLength = 200;
+    /// <summary>Long enough for an error that describes both the retained history and the backups.</summary>
+    const int MaxDetailLength = 500;
 
     public Cluster.ClusterClient Cluster => new(channel());
     public Maintenance.MaintenanceClient Maintenance => new(channel());

@@ -56,7 +56,7 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             TenantRestoreResponse.Started started => Track(restore, Status, started.Operation, now),
             TenantRestoreResponse.Rejected rejected => RestoreRun.Fail(
                 Status with { Confirmation = null },
-                $"the store rejected the restore, and nothing was changed: {rejected.Message}",
+                $"the store rejected the restore before it started: {rejected.Message}",
                 now
             ),
             TenantRestoreResponse.Unknown unknown when Request == TenantRestoreCall.Start => Status with
