@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf.Collections;
 using Store.Protocol.Replicated;
 
 namespace Store.State;
@@ -93,7 +94,7 @@ public sealed record TenantDirectory
             Bytes = Bytes - tenant.Bytes,
         };
 
-    static IEnumerable<string> ServerNames(Tenant tenant) => tenant.Record.Endpoint?.ServerNames ?? [];
+    static RepeatedField<string> ServerNames(Tenant tenant) => tenant.Record.Endpoint?.ServerNames ?? [];
 
     /// <summary>Returns the number of tenants whose prefix sorts at or before the key.</summary>
     int CountUpTo(ReadOnlySpan<byte> key)
