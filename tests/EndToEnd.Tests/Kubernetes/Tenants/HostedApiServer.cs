@@ -42,12 +42,13 @@ sealed class HostedApiServer : IAsyncDisposable
         if (ready.ExitCode != 0)
             Assert.Fail($"{ready}{await Kubectl.TryAsync("logs", "-n", @namespace, pod, "--tail=30")}");
         var address = await Kubectl.RunAsync("get", "-n", @namespace, pod, "-o", "jsonpath={.status.podIP}");
-        // The API server generates a self-signed serving certificate.
+#pragma warning disable MA0039 // The API server generates a self-signed serving certificate.
         var handler = new HttpClientHandler
         {
             ServerCertificateCustomValidationCallback = HttpClientHandler.DangerousAcceptAnyServerCertificateValidator,
             UseProxy = false,
         };
+#pragma warning restore MA0039
         var http = new HttpClient(handler) { BaseAddress = new($"https://{address}:6443/api/v1/") };
         http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         return new(http, @namespace);
