@@ -306,7 +306,7 @@ public sealed class TenantSnapshotTests
         public Dictionary<string, List<BackendPair>> Buckets { get; } =
             buckets.ToDictionary(bucket => bucket.Name, bucket => bucket.Pairs.ToList());
 
-        public IEnumerable<BackendPair> Read(string bucket) => Buckets[bucket];
+        public List<BackendPair> Read(string bucket) => Buckets[bucket];
 
         public void Edit(string tenant, Action<TenantRecord> change)
         {
