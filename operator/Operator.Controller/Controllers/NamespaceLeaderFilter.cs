@@ -8,8 +8,12 @@ using Operator.Controller.LeaderElection;
 namespace Operator.Controller.Controllers;
 
 /// <summary>Skips objects in namespaces that another installation manages, and records an event.</summary>
-sealed class NamespaceLeaderFilter<T>(IReconciler<T> inner, NamespaceLeadership leadership, Caches caches, EventRecorder events)
-    : IReconciler<T>
+sealed class NamespaceLeaderFilter<T>(
+    IReconciler<T> inner,
+    NamespaceLeadership leadership,
+    Caches caches,
+    EventRecorder events
+) : IReconciler<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(10);

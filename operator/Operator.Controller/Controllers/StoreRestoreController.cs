@@ -42,7 +42,11 @@ sealed class StoreRestoreController(
             return Result.Done;
         if (VeleroRestoreGuard.AwaitsStatus(entity.Metadata, entity.Status?.Phase, time.GetUtcNow()))
             return Result.After(VeleroRestoreGuard.PollInterval);
-        return await (entity.Spec.TenantRef is null ? RestoreClusterAsync(entity, cancellation) : RestoreTenantAsync(entity, cancellation));
+        return await (
+            entity.Spec.TenantRef is null
+                ? RestoreClusterAsync(entity, cancellation)
+                : RestoreTenantAsync(entity, cancellation)
+        );
     }
 
     public void Forget(ObjectKey key)
@@ -53,7 +57,9 @@ sealed class StoreRestoreController(
 
     async Task<Result> RestoreTenantAsync(StoreRestore entity, CancellationToken cancellation)
     {
-        var others = caches.Restores.All.Where(other => other.Namespace() == entity.Namespace() && other.Spec.TenantRef == entity.Spec.TenantRef);
+        var others = caches.Restores.All.Where(other =>
+            other.Namespace() == entity.Namespace() && other.Spec.TenantRef == entity.Spec.TenantRef
+        );
         var status = await tenants.AdvanceAsync(entity, FindOtherInProgress(entity, others), cancellation);
         status = JobConditions.Report(entity, status, cluster: null, time.GetUtcNow().UtcDateTime);
         if (status != entity.Status)
@@ -64,7 +70,9 @@ sealed class StoreRestoreController(
                 RecordEvent(caches.TenantOf(entity), entity, status);
         }
 
-        return status.IsFinished ? Result.Done : Result.After(status.IsInProgress ? InProgressInterval : WaitingInterval);
+        return status.IsFinished
+            ? Result.Done
+            : Result.After(status.IsInProgress ? InProgressInterval : WaitingInterval);
     }
 
     async Task<Result> RestoreClusterAsync(StoreRestore entity, CancellationToken cancellation)

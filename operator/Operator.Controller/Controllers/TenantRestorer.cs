@@ -11,7 +11,13 @@ using Operator.Core.Tenants;
 namespace Operator.Controller.Controllers;
 
 /// <summary>Observes the tenant of a StoreRestore, and sends the request that the restore needs next.</summary>
-sealed class TenantRestorer(StoreTenantObserver observer, TenantHosts hosts, Caches caches, Fence fence, TimeProvider time)
+sealed class TenantRestorer(
+    StoreTenantObserver observer,
+    TenantHosts hosts,
+    Caches caches,
+    Fence fence,
+    TimeProvider time
+)
 {
     sealed record StartCall(string Uid, CancellationTokenSource Cancellation, Task<TenantRestoreResponse> Response);
 
@@ -23,7 +29,11 @@ sealed class TenantRestorer(StoreTenantObserver observer, TenantHosts hosts, Cac
 
     /// <summary>Advances the restore, and returns its new status.</summary>
     /// <param name="otherRestore">The name of another StoreRestore of this tenant that is in progress, if any.</param>
-    public async Task<StoreRestoreStatus> AdvanceAsync(StoreRestore restore, string? otherRestore, CancellationToken cancellation)
+    public async Task<StoreRestoreStatus> AdvanceAsync(
+        StoreRestore restore,
+        string? otherRestore,
+        CancellationToken cancellation
+    )
     {
         var view = caches.TenantOf(restore) is { } tenant ? await observer.LocateAsync(tenant, cancellation) : null;
         var run = TenantRestoreRun.Decide(restore, new(view, otherRestore), time.GetUtcNow().UtcDateTime);
@@ -66,7 +76,12 @@ sealed class TenantRestorer(StoreTenantObserver observer, TenantHosts hosts, Cac
         return await call.Response;
     }
 
-    async Task<TenantRestoreResponse> SendAsync(StoreRestore restore, TenantView view, TenantRestoreCall kind, CancellationToken cancellation) =>
+    async Task<TenantRestoreResponse> SendAsync(
+        StoreRestore restore,
+        TenantView view,
+        TenantRestoreCall kind,
+        CancellationToken cancellation
+    ) =>
         hosts.Connect(view.Cluster!, cancellation) is { } client
             ? await client.RestoreAsync(view.Tenant.StoreName, restore, kind)
             : new TenantRestoreResponse.Unknown("no member is available");

@@ -52,10 +52,19 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     public StoreRestoreStatus Complete(StoreRestore restore, TenantRestoreResponse response, DateTime now) =>
         response switch
         {
-            TenantRestoreResponse.Planned plan => Prompt(restore, Status with { Tenant = new() { Revision = plan.Revision, PlannedKeys = plan.Keys } }),
+            TenantRestoreResponse.Planned plan => Prompt(
+                restore,
+                Status with
+                {
+                    Tenant = new() { Revision = plan.Revision, PlannedKeys = plan.Keys },
+                }
+            ),
             TenantRestoreResponse.Started started => Track(restore, Status, started.Operation, now),
             TenantRestoreResponse.Rejected rejected => RestoreRun.Fail(
-                Status with { Confirmation = null },
+                Status with
+                {
+                    Confirmation = null,
+                },
                 $"the store rejected the restore before it started: {rejected.Message}",
                 now
             ),
@@ -71,21 +80,30 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
     static string ConfirmationFor(StoreRestore restore, TenantRecord tenant) =>
         $"{restore.Spec.TenantRef!.Name}@epoch={tenant.Id}.{tenant.Operation?.Id ?? 0}";
 
-    static TenantRestoreRun Plan(StoreRestore restore, StoreRestoreStatus status, TenantRestoreContext context, DateTime now)
+    static TenantRestoreRun Plan(
+        StoreRestore restore,
+        StoreRestoreStatus status,
+        TenantRestoreContext context,
+        DateTime now
+    )
     {
-        var blocker = CheckTenant(restore, context.View) ?? CheckIdle(restore, context) ?? RestorePlan.CheckNotInFuture(restore.Spec, now);
+        var blocker = CheckTenant(restore, context.View)
+            ?? CheckIdle(restore, context)
+            ?? RestorePlan.CheckNotInFuture(restore.Spec, now);
         if (blocker is not null)
             return new(new StoreRestoreStatus { Phase = StoreRestoreStatus.Pending, Message = blocker });
         var confirmation = ConfirmationFor(restore, context.View!.Stored!);
         var isPlanned = status.Confirmation == confirmation;
         var planned = isPlanned ? status : new StoreRestoreStatus { Confirmation = confirmation, PlannedAt = now };
         if (restore.Spec.Confirm == confirmation)
-            return new(planned with
-            {
-                Phase = StoreRestoreStatus.Restoring,
-                Message = $"starting to restore {Subject(restore)}",
-                StartedAt = now,
-            });
+            return new(
+                planned with
+                {
+                    Phase = StoreRestoreStatus.Restoring,
+                    Message = $"starting to restore {Subject(restore)}",
+                    StartedAt = now,
+                }
+            );
         // A dry run reads all of the tenant's keys, so it is not repeated while the restore awaits confirmation.
         return new(Prompt(restore, planned), isPlanned ? null : TenantRestoreCall.DryRun);
     }
@@ -104,7 +122,14 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
             : Abandon($"another restore, import or deletion has changed {Subject(restore)}");
 
         TenantRestoreRun Abandon(string cause) =>
-            new(RestoreRun.Fail(status, $"{cause}. The result of this restore is unknown; check the data before you create a new StoreRestore", now));
+            new(
+                RestoreRun.Fail(
+                    status,
+                    $"{cause}. The result of this restore is unknown; check the data before you create a new"
+                        + $" StoreRestore",
+                    now
+                )
+            );
     }
 
     /// <summary>Returns why this namespace cannot restore the tenant now, or <c>null</c> if it can.</summary>
@@ -138,7 +163,12 @@ public sealed record TenantRestoreRun(StoreRestoreStatus Status, TenantRestoreCa
         };
     }
 
-    static StoreRestoreStatus Track(StoreRestore restore, StoreRestoreStatus status, TenantOperationRecord operation, DateTime now)
+    static StoreRestoreStatus Track(
+        StoreRestore restore,
+        StoreRestoreStatus status,
+        TenantOperationRecord operation,
+        DateTime now
+    )
     {
         status = status with
         {

@@ -1,4 +1,5 @@
 using Store.State;
+using Store.Telemetry.Throttling;
 
 namespace Store.Rpc.FlowControl;
 
@@ -40,6 +41,11 @@ public sealed class TenantShare(uint id, TimeProvider time)
     public long RejectedWatches => Volatile.Read(ref rejectedWatches);
 
     public long RejectedConnections => Volatile.Read(ref rejectedConnections);
+
+    /// <summary>The state of <see cref="BulkWrites"/>, which protects it with its own lock.</summary>
+    internal TokenBucket? LightWrites { get; set; }
+
+    internal long? LastBulkWrite { get; set; }
 
     internal bool TryAddConnection(long limit)
     {

@@ -5,7 +5,7 @@ using Store.State;
 
 namespace Store.Rpc.Pipeline;
 
-/// <summary>Delays the writes of a tenant that exceeds its write rate.</summary>
+/// <summary>Delays the writes of a tenant that exceeds its write rate or writes in bulk.</summary>
 sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
 {
     public override ValueTask<RpcResult> OnRequestAsync(RpcCall call)
@@ -19,20 +19,43 @@ sealed class WriteRateStage(INode node, FlowController flow) : RpcStage
         var limit = cost.CanAdd ? share.Additions : share.Removals;
         // Waiting writes count as long-lived memory, whose threshold leaves room for the tenant's other requests.
         var canWait = call.Connection!.Memory.HasCapacity(MemoryUse.LongLived);
+        // A write rate that is configured for the tenant itself is a promise, so such a tenant never takes turns.
+        var takesTurns =
+            flow.Tenants.Bulk.MustTakeTurns(share, FlowController.RequestCost(call.RequestBytes))
+            && call.Method.Flow == FlowClass.Limited
+            && call.Tenant!.Record.Limits is not { WriteBytesPerSecond: not 0 };
+        if (takesTurns && (!canWait || flow.Tenants.Bulk.Turns.IsQueueFull(call.Client)))
+            return new(StoreError.TenantWriteRate);
         return limit.Reserve(cost.At(rate), rate, canWait) is not { } delay ? new(StoreError.TenantWriteRate)
-            : delay > TimeSpan.Zero ? WaitAsync(call, limit, delay, cost.At(rate))
+            : delay > TimeSpan.Zero || takesTurns ? WaitAsync(call, limit, delay, cost.At(rate), takesTurns)
             : default;
     }
 
+    public override RpcResult OnResponse(RpcCall call, RpcResult response)
+    {
+        // Release the turn before the response is sent, so that a client that does not read cannot keep it.
+        OnEnd(call);
+        return response;
+    }
+
+    public override void OnEnd(RpcCall call)
+    {
+        call.Turn?.Dispose();
+        call.Turn = null;
+    }
+
     /// <summary>Waits without any permit, so that the write blocks no other request.</summary>
-    async ValueTask<RpcResult> WaitAsync(RpcCall call, WriteRateLimit limit, TimeSpan delay, long cost)
+    async ValueTask<RpcResult> WaitAsync(RpcCall call, WriteRateLimit limit, TimeSpan delay, long cost, bool takesTurns)
     {
         var permit = call.Permit;
         permit?.Dispose();
         call.Incoming?.Dispose();
         (call.Permit, call.Incoming) = (null, null);
         call.Charge(call.RequestBytes);
-        await limit.WaitAsync(delay, cost, call.Aborted);
+        if (delay > TimeSpan.Zero)
+            await limit.WaitAsync(delay, cost, call.Aborted);
+        if (takesTurns)
+            call.Turn = await call.AcquireAsync(flow.Tenants.Bulk.Turns);
         if (permit is not null)
             call.Permit = await call.AcquireAsync(flow.Requests, FlowController.RequestCost(call.RequestBytes));
         return default;

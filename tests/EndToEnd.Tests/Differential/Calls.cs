@@ -81,8 +81,8 @@ sealed class Calls(MemberProcess member, TenantUnderTest? tenant = null) : IDisp
             response.StatusCode,
             await response.Content.ReadAsStringAsync(),
             method.OutputType,
- tenant?.Revisions,
- out var login
+            tenant?.Revisions,
+            out var login
         );
         if (login.Length > 0)
             tokens[((AuthenticateRequest)request).Name] = login;
@@ -100,7 +100,13 @@ sealed class Calls(MemberProcess member, TenantUnderTest? tenant = null) : IDisp
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync());
         var line = await body.ReadLineAsync() ?? "";
         return line.StartsWith(JsonResponse.Result, StringComparison.Ordinal)
-            ? JsonResponse.Read(response.StatusCode, line[JsonResponse.Result.Length..^1], type, tenant?.Revisions, out _)
+            ? JsonResponse.Read(
+                response.StatusCode,
+                line[JsonResponse.Result.Length..^1],
+                type,
+                tenant?.Revisions,
+                out _
+            )
             : JsonResponse.Rejection(response.StatusCode, line);
     }
 

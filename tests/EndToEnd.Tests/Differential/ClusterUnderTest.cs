@@ -6,7 +6,11 @@ namespace EndToEnd.Tests;
 
 /// <summary>Executes steps on one of the clusters under comparison and returns the responses.</summary>
 /// <param name="tamper">A function that alters responses, to prove that differences are detected.</param>
-sealed class ClusterUnderTest(MemberProcess member, Func<Step, string, string>? tamper = null, TenantUnderTest? tenant = null) : IAsyncDisposable
+sealed class ClusterUnderTest(
+    MemberProcess member,
+    Func<Step, string, string>? tamper = null,
+    TenantUnderTest? tenant = null
+) : IAsyncDisposable
 {
     /// <summary>
     /// The index of the stream for watches that start at a future revision. etcd sends no progress notifications for

@@ -51,7 +51,12 @@ sealed class DifferentialRun : IAsyncDisposable
     readonly List<Step> executed = [];
     readonly bool[] catchingUp = new bool[ClusterUnderTest.Streams];
 
-    DifferentialRun(LoopbackCluster referenceCluster, LoopbackCluster otherCluster, Func<Step, string, string>? tamper, TenantUnderTest? tenant = null)
+    DifferentialRun(
+        LoopbackCluster referenceCluster,
+        LoopbackCluster otherCluster,
+        Func<Step, string, string>? tamper,
+        TenantUnderTest? tenant = null
+    )
     {
         (this.referenceCluster, this.otherCluster) = (referenceCluster, otherCluster);
         reference = new ClusterUnderTest(referenceCluster[0]);
@@ -69,8 +74,8 @@ sealed class DifferentialRun : IAsyncDisposable
         int members,
         CancellationToken cancellationToken,
         Func<Step, string, string>? tamper = null,
- bool asTenant = false
-)
+        bool asTenant = false
+    )
     {
         var referenceCluster = await LoopbackCluster.StartAsync(
             Product.Etcd,

@@ -31,7 +31,13 @@ static class JsonResponse
     static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
     /// <param name="login">The auth token in the response, or an empty string if the response has none.</param>
-    public static Reply Read(HttpStatusCode status, string body, MessageDescriptor type, RevisionTranslator? revisions, out string login)
+    public static Reply Read(
+        HttpStatusCode status,
+        string body,
+        MessageDescriptor type,
+        RevisionTranslator? revisions,
+        out string login
+    )
     {
         login = "";
         if (status != HttpStatusCode.OK)

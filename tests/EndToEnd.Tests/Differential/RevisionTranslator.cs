@@ -64,7 +64,11 @@ sealed class RevisionTranslator : Interceptor
         where TRequest : class
         where TResponse : class
     {
-        var (method, sent, received) = (context.Method, context.Method.RequestMarshaller, context.Method.ResponseMarshaller);
+        var (method, sent, received) = (
+            context.Method,
+            context.Method.RequestMarshaller,
+            context.Method.ResponseMarshaller
+        );
         var requests = new Marshaller<TRequest>(
             (request, output) => sent.ContextualSerializer((TRequest)ToCluster((IMessage)request), output),
             sent.ContextualDeserializer
@@ -75,7 +79,11 @@ sealed class RevisionTranslator : Interceptor
             ToTenant((IMessage)response);
             return response;
         });
-        return new(new(method.Type, method.ServiceName, method.Name, requests, responses), context.Host, context.Options);
+        return new(
+            new(method.Type, method.ServiceName, method.Name, requests, responses),
+            context.Host,
+            context.Options
+        );
     }
 
     static void Translate(IMessage message, Func<long, long> translate)

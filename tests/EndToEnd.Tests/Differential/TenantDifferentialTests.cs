@@ -51,7 +51,12 @@ public sealed class TenantDifferentialTests
     {
         for (var done = 0; done < requests; done += StepsPerSequence)
         {
-            var generator = new RequestGenerator(seed * 10_000 + done, seed % 3 == 2, withAuth: false, singleMember: true);
+            var generator = new RequestGenerator(
+                seed * 10_000 + done,
+                seed % 3 == 2,
+                withAuth: false,
+                singleMember: true
+            );
             for (var n = 0; n < Math.Min(StepsPerSequence, requests - done); n++)
                 if (generator.Next(known) is var step && TenantUnderTest.IsPermitted(step))
                     yield return step;
@@ -65,11 +70,27 @@ public sealed class TenantDifferentialTests
         const long Lease = 5_000;
         var all = new RangeRequest { Key = Everything, RangeEnd = Everything };
         yield return new Step.Unary(new LeaseGrantRequest { ID = Lease, TTL = 3_600 });
-        yield return new Step.WatchCreate(0, new() { Key = Everything, RangeEnd = Everything, PrevKv = true, Fragment = true });
+        yield return new Step.WatchCreate(
+            0,
+            new()
+            {
+                Key = Everything,
+                RangeEnd = Everything,
+                PrevKv = true,
+                Fragment = true,
+            }
+        );
         for (var i = 0; i < 12; i++)
         {
             var (key, value) = (ByteString.CopyFromUtf8($"large{i % 9}"), ByteString.CopyFrom(new byte[600_000 + i]));
-            yield return new Step.Unary(new PutRequest { Key = key, Value = value, Lease = i % 2 * Lease });
+            yield return new Step.Unary(
+                new PutRequest
+                {
+                    Key = key,
+                    Value = value,
+                    Lease = i % 2 * Lease,
+                }
+            );
         }
         RangeRequest[] ranges =
         [
@@ -82,6 +103,13 @@ public sealed class TenantDifferentialTests
             yield return new Step.Unary(range);
             yield return new Step.Streamed(range);
         }
-        yield return new Step.Unary(new DeleteRangeRequest { Key = Everything, RangeEnd = Everything, PrevKv = true });
+        yield return new Step.Unary(
+            new DeleteRangeRequest
+            {
+                Key = Everything,
+                RangeEnd = Everything,
+                PrevKv = true,
+            }
+        );
     }
 }

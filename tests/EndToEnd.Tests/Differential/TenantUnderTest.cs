@@ -24,7 +24,11 @@ sealed class TenantUnderTest : IAsyncDisposable
 
     public RevisionTranslator Revisions { get; } = new();
 
-    public static async Task<TenantUnderTest> StartAsync(int members, string[] flags, CancellationToken cancellationToken)
+    public static async Task<TenantUnderTest> StartAsync(
+        int members,
+        string[] flags,
+        CancellationToken cancellationToken
+    )
     {
         // Without retention, the neighbors' compactions delete rows between those of the tenant.
         string[] all = [.. flags, "--history-retention=0"];
@@ -46,7 +50,14 @@ sealed class TenantUnderTest : IAsyncDisposable
         step switch
         {
             Step.Unary { Request: var request } => request
-                is not (AlarmRequest or DefragmentRequest or HashRequest or HashKVRequest or MoveLeaderRequest or DowngradeRequest)
+                is not (
+                    AlarmRequest
+                    or DefragmentRequest
+                    or HashRequest
+                    or HashKVRequest
+                    or MoveLeaderRequest
+                    or DowngradeRequest
+                )
                 && !request.Descriptor.Name.StartsWith("Auth", StringComparison.Ordinal),
             _ => step is not (Step.Membership or Step.Snapshot),
         };
@@ -89,7 +100,10 @@ sealed class TenantUnderTest : IAsyncDisposable
         Token = (await cluster.CreateTenantAsync("tenant", limits)).Token!;
         await cluster.CreateTenantAsync(neighbors[1], limits);
         foreach (var name in neighbors)
-            await calls.CallAsync(new AuthenticateRequest { Name = name, Password = TenantCluster.PasswordOf(name) }, null);
+            await calls.CallAsync(
+                new AuthenticateRequest { Name = name, Password = TenantCluster.PasswordOf(name) },
+                null
+            );
     }
 
     async Task<long> RevisionAsync() => (await cluster.Root.Maintenance.StatusAsync(new())).Header.Revision;

@@ -16,7 +16,15 @@ public sealed class TenantRestoreRunTests
 
     static readonly TenantRecord Idle = new("shop.shop", StoreTenant.StoreOwner) { Id = 7 };
 
-    static readonly TenantOperationRecord Running = new(120, Uid, Revision: 40, StartRevision: 90, ChangedKeys: 3, IsRunning: true, Failure: "");
+    static readonly TenantOperationRecord Running = new(
+        120,
+        Uid,
+        Revision: 40,
+        StartRevision: 90,
+        ChangedKeys: 3,
+        IsRunning: true,
+        Failure: ""
+    );
 
     static readonly TenantOperationRecord Finished = Running with { ChangedKeys = 12, IsRunning = false };
 
@@ -74,9 +82,23 @@ public sealed class TenantRestoreRunTests
     [InlineData(false, "a backup is missing", Failed)]
     public void After_a_lost_response_the_restore_is_found_by_its_token(bool isRunning, string failure, string phase)
     {
-        var run = Decide(Started(), Idle with { Operation = Running with { IsRunning = isRunning, Failure = failure } });
+        var run = Decide(
+            Started(),
+            Idle with
+            {
+                Operation = Running with { IsRunning = isRunning, Failure = failure },
+            }
+        );
         Assert.Equal((phase, null), (run.Status.Phase, run.Request));
-        Assert.Equal(new TenantRestoreStatus { Revision = 40, ChangedKeys = 3, PreviousRevision = 90 }, run.Status.Tenant);
+        Assert.Equal(
+            new TenantRestoreStatus
+            {
+                Revision = 40,
+                ChangedKeys = 3,
+                PreviousRevision = 90,
+            },
+            run.Status.Tenant
+        );
     }
 
     [Fact]
@@ -117,7 +139,9 @@ public sealed class TenantRestoreRunTests
     [Fact]
     public void A_rejection_fails_the_restore_and_a_timeout_does_not()
     {
-        foreach (var (restore, phase) in new[] { (Restore(confirm: null), AwaitingConfirmation), (Started(), Restoring) })
+        foreach (
+            var (restore, phase) in new[] { (Restore(confirm: null), AwaitingConfirmation), (Started(), Restoring) }
+        )
         {
             var run = Decide(restore, Idle);
             var rejected = run.Complete(restore, new TenantRestoreResponse.Rejected("too old"), Now);
@@ -133,8 +157,18 @@ public sealed class TenantRestoreRunTests
     static StoreRestore Restore(string? confirm = Confirmation) =>
         new()
         {
-            Metadata = new() { Name = "undo", NamespaceProperty = "shop", Uid = Uid },
-            Spec = new() { TenantRef = new() { Name = "shop" }, Time = "2026-11-28T11:00:00Z", Confirm = confirm },
+            Metadata = new()
+            {
+                Name = "undo",
+                NamespaceProperty = "shop",
+                Uid = Uid,
+            },
+            Spec = new()
+            {
+                TenantRef = new() { Name = "shop" },
+                Time = "2026-11-28T11:00:00Z",
+                Confirm = confirm,
+            },
         };
 
     static StoreRestore Started() => Restore() with { Status = Decide(Restore(), Idle).Status };
@@ -144,7 +178,11 @@ public sealed class TenantRestoreRunTests
 
     static TenantView View(TenantRecord? stored)
     {
-        var spec = new StoreTenantSpec { ClusterRef = new() { Name = "shared" }, Secret = new() { Name = "shop" } };
+        var spec = new StoreTenantSpec
+        {
+            ClusterRef = new() { Name = "shared" },
+            Secret = new() { Name = "shop" },
+        };
         return new(new StoreTenant { Spec = spec }, Now, "cluster.local") { IsAllowed = true, Stored = stored };
     }
 }

@@ -22,17 +22,32 @@ public sealed class TenantRestoreTests
         for (var write = 0; write < Writes; write++)
         {
             var name = $"undo{write}";
-            var spec = new StoreRestoreSpec { TenantRef = new() { Name = Name }, Time = "2020-01-01T01:00:00.5+01:00" };
-            world.Create(new StoreRestore { Metadata = new() { Name = name, NamespaceProperty = Namespace }, Spec = spec });
+            var spec = new StoreRestoreSpec
+            {
+                TenantRef = new() { Name = Name },
+                Time = "2020-01-01T01:00:00.5+01:00",
+            };
+            world.Create(
+                new StoreRestore
+                {
+                    Metadata = new() { Name = name, NamespaceProperty = Namespace },
+                    Spec = spec,
+                }
+            );
             var planned = RunUntil(world, name, StoreRestoreStatus.AwaitingConfirmation);
             Assert.Equal(3, planned.Status!.Tenant!.PlannedKeys);
 
             world.Simulation.Writes.CrashAt = (world.Simulation.Writes.Writes.Count + write, before);
-            world.Edit("storerestores", new(Namespace, name), item => item["spec"]!["confirm"] = planned.Status.Confirmation);
+            world.Edit("storerestores", new(Namespace, name), item =>
+                item["spec"]!["confirm"] = planned.Status.Confirmation
+            );
             var writes = world.WritesDuring(() => RunUntil(world, name, StoreRestoreStatus.Succeeded));
 
             var request = Assert.Single(world.Users.Tenants.Restores.Skip(write));
-            Assert.Equal((StoreName, planned.Uid(), 1_577_836_800_500), (request.Name, request.Token, request.To.TimeMs));
+            Assert.Equal(
+                (StoreName, planned.Uid(), 1_577_836_800_500),
+                (request.Name, request.Token, request.To.TimeMs)
+            );
             Assert.All(writes, written => Assert.Matches("restores/|TenantRestore|Authenticate|/status$", written));
         }
 

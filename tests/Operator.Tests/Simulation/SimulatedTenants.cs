@@ -104,14 +104,30 @@ sealed class SimulatedTenants(SimulatedUsers users)
         return Describe(tenant);
     }
 
-    /// <summary>Completes the restore at once. A repeated token is not recognized, so that tests can detect it.</summary>
+    /// <summary>
+    /// Completes the restore at once. A repeated token is not recognized, so that tests can detect it.
+    /// </summary>
     TenantResponse Restore(TenantRestoreRequest request)
     {
         var tenant = Find(request.Name);
         if (request.DryRun)
-            return new() { Plan = new() { To = new() { Revision = 40 }, Recreated = 2, Deleted = 1 } };
+            return new()
+            {
+                Plan = new()
+                {
+                    To = new() { Revision = 40 },
+                    Recreated = 2,
+                    Deleted = 1,
+                },
+            };
         Restores.Add(request);
-        tenant.Operation = new() { Id = (ulong)Restores.Count, Token = request.Token, StartRevision = 90, EndRevision = 91 };
+        tenant.Operation = new()
+        {
+            Id = (ulong)Restores.Count,
+            Token = request.Token,
+            StartRevision = 90,
+            EndRevision = 91,
+        };
         return Describe(tenant);
     }
 

@@ -38,11 +38,32 @@ static class SampleTenants
             },
             new() { AuthEnable = new() },
             Manage(new() { Configure = new() { RoleTenants = true } }),
-            Manage(new() { Create = new() { Name = Name, Users = { "user" } } }),
-            AsUser(new() { LeaseGrant = new() { ID = 3, TTL = 60 } }),
-            AsUser(new() { Put = new() { Key = Key, Lease = 3 } }),
+            Manage(
+                new()
+                {
+                    Create = new() { Name = Name, Users = { "user" } },
+                }
+            ),
+            AsUser(
+                new()
+                {
+                    LeaseGrant = new() { ID = 3, TTL = 60 },
+                }
+            ),
+            AsUser(
+                new()
+                {
+                    Put = new() { Key = Key, Lease = 3 },
+                }
+            ),
             AsUser(new() { Put = new() { Key = Key } }),
-            AsUser(new() { Compaction = new() { Revision = 7 }, RetainHistory = true }),
+            AsUser(
+                new()
+                {
+                    Compaction = new() { Revision = 7 },
+                    RetainHistory = true,
+                }
+            ),
         ];
 
     public static IEnumerable<Command[]> Sequences()
@@ -67,12 +88,36 @@ static class SampleTenants
         var (grant, put) = (new LeaseGrantRequest { ID = 4, TTL = 60 }, new PutRequest { Key = Key, Lease = 4 });
         return
         [
-            Manage(new() { Begin = new() { Name = Name, State = state, To = new() { Revision = 6 }, WithData = true } }),
+            Manage(
+                new()
+                {
+                    Begin = new()
+                    {
+                        Name = Name,
+                        State = state,
+                        To = new() { Revision = 6 },
+                        WithData = true,
+                    },
+                }
+            ),
             Manage(new() { Batch = new(batch) { Deletes = { Key } } }),
-            Manage(new() { Batch = new(batch) { Leases = { grant }, Puts = { put } } }),
+            Manage(
+                new()
+                {
+                    Batch = new(batch) { Leases = { grant }, Puts = { put } },
+                }
+            ),
             Manage(new() { Batch = new(batch) { Purge = 3 } }),
-            Manage(new() { End = new() { Tenant = Id, Operation = operation } }),
-            new() { Trim = new() { Revision = 9, Keyspace = Id } },
+            Manage(
+                new()
+                {
+                    End = new() { Tenant = Id, Operation = operation },
+                }
+            ),
+            new()
+            {
+                Trim = new() { Revision = 9, Keyspace = Id },
+            },
         ];
     }
 
