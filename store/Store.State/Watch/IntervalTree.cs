@@ -33,6 +33,22 @@ sealed class IntervalTree<T>
     /// </summary>
     public void Match(ReadOnlySpan<byte> key, List<T> found) => Stab(root, key, found);
 
+    /// <summary>Adds the values of all ranges that contain any key in [low, high].</summary>
+    public void MatchSpan(ReadOnlySpan<byte> low, ReadOnlySpan<byte> high, List<T> found) =>
+        Overlap(root, low, high, found);
+
+    static void Overlap(Node? node, ReadOnlySpan<byte> low, ReadOnlySpan<byte> high, List<T> found)
+    {
+        for (; node is not null && node.Furthest.EndsAfter(low); node = node.Right)
+        {
+            Overlap(node.Left, low, high, found);
+            if (node.Range.Key.SequenceCompareTo(high) > 0)
+                return;
+            if (node.Range.EndsAfter(low))
+                found.Add(node.Value);
+        }
+    }
+
     static void Stab(Node? node, ReadOnlySpan<byte> key, List<T> found)
     {
         while (node is not null && node.Furthest.EndsAfter(key))

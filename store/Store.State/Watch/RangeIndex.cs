@@ -42,6 +42,15 @@ sealed class RangeIndex<T>
         ranges?.Match(key, found);
     }
 
+    /// <summary>Adds the values of all ranges that contain any key in [low, high].</summary>
+    public void MatchSpan(ReadOnlySpan<byte> low, ReadOnlySpan<byte> high, List<T> found)
+    {
+        foreach (var (key, value) in singles ?? [])
+            if (low.SequenceCompareTo(key) <= 0 && high.SequenceCompareTo(key) >= 0)
+                found.Add(value);
+        ranges?.MatchSpan(low, high, found);
+    }
+
     sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
     {
         public static readonly KeyComparer Instance = new();

@@ -10,6 +10,11 @@ namespace Store.State;
 /// </summary>
 public sealed class WatchHub(Revision published)
 {
+    const int MinExactMatches = 1_000;
+    static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create(
+        static (a, b) => a.Span.SequenceCompareTo(b.Span)
+    );
+
     readonly RangeIndex<List<WatchStream>> subscribers = new();
     readonly List<WatchStream> streams = [];
     readonly List<WatchStream> waiting = [];
@@ -76,18 +81,42 @@ public sealed class WatchHub(Revision published)
     void NotifyStreams(IEnumerable<RevisionEvents> changes)
     {
         foreach (var change in changes)
+            NotifyStreams(change);
+    }
+
+    /// <summary>
+    /// Marks the streams that watch a key of the revision. The number of matches can be the product of its keys and the
+    /// watchers, so once they outnumber the watchers, every stream that watches between its lowest and highest key is
+    /// marked instead. That span lies within one tenant if the tenant made the change.
+    /// </summary>
+    void NotifyStreams(RevisionEvents change)
+    {
+        var (events, matches) = (change.Events, 0L);
+        for (var i = 0; i < events.Count; i++)
         {
-            foreach (var stored in change.Events)
+            if (matches > WatcherCount + MinExactMatches)
             {
-                matched.Clear();
-                subscribers.Match(stored.Key.Span, matched);
-                foreach (var group in matched)
-                {
-                    foreach (var stream in group)
-                        stream.Mark(change.Revision);
-                }
+                var keys = events.Select(each => each.Key);
+                subscribers.MatchSpan(keys.Min(KeyOrder).Span, keys.Max(KeyOrder).Span, matched);
+                MarkMatched(change.Revision);
+                return;
             }
+            subscribers.Match(events[i].Key.Span, matched);
+            matches += MarkMatched(change.Revision);
         }
+    }
+
+    int MarkMatched(Revision revision)
+    {
+        var marks = 0;
+        foreach (var group in matched)
+        {
+            marks += group.Count;
+            foreach (var stream in group)
+                stream.Mark(revision);
+        }
+        matched.Clear();
+        return marks;
     }
 
     void WakeWaiting()
